@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { call, decode, encode, grpcClient, openStream } from '../support/grpc-client.ts';
-import { liveSkipReason, MemberProcess, realTool } from '../support/processes.ts';
+import { liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
 import { ProxyProcess } from '../support/proxy/proxy-process.ts';
 import type { CommandStep, Step } from './etcdctl-script.ts';
 import { ScriptRun, type StepOutput } from './run-script.ts';
@@ -103,6 +103,32 @@ describe('etcdctl through proxies', { skip: liveSkipReason('etcd', 'etcdctl') },
       }),
     );
     for (const found of others) assert.deepEqual(found, expected);
+  });
+
+  it('leased keys: ours and etcd’s give them up to one another, and answer without a cluster', async (t) => {
+    const member = await MemberProcess.start({ kind: 'etcd-ts' });
+    t.after(() => member.dispose());
+    const options = { endpoints: [member.endpoint], flags: ['--experimental-leasing-prefix=own/'] };
+    const ours = await ProxyProcess.start({ kind: 'etcd-ts', ...options });
+    t.after(() => ours.dispose());
+    const theirs = await ProxyProcess.start({ kind: 'etcd', ...options });
+    t.after(() => theirs.dispose());
+    const at = async ({ endpoint }: { endpoint: string }, ...args: string[]) =>
+      (await run(realTool('etcdctl') ?? '', [`--endpoints=${endpoint}`, ...args])).stdout;
+    for (const [key, owner, writer] of [
+      ['a', ours, theirs],
+      ['b', theirs, ours],
+    ] as const) {
+      await at(writer, 'put', key, '1');
+      assert.equal(await at(owner, 'get', key), `${key}\n1\n`);
+      assert.equal(await at(member, 'get', `own/${key}`), `own/${key}\n\n`);
+      assert.equal(await at(writer, 'put', key, '2'), 'OK\n');
+      assert.equal(await at(owner, 'get', key), `${key}\n2\n`);
+    }
+    await at(ours, 'put', 'c', '1');
+    await at(ours, 'get', 'c');
+    await member.kill();
+    assert.equal(await at(ours, 'get', 'c'), 'c\n1\n');
   });
 });
 

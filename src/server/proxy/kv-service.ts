@@ -13,7 +13,7 @@ import {
 } from '../../pb/index.ts';
 import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import { forwardUnary } from './forwarded.ts';
-import type { CachedKeys, RangeCache } from './range-cache.ts';
+import { keysOf, type RangeCache } from './range-cache.ts';
 import { failureBy, optionsFor, type Upstream } from './upstream.ts';
 
 export interface KvPorts {
@@ -110,8 +110,4 @@ function invalidateOperation(operation: RequestOp, cache: RangeCache): void {
   if (requestTxn !== undefined) invalidateTxn(requestTxn, cache);
   if (requestDeleteRange === undefined) return;
   cache.invalidate(keysOf(requestDeleteRange.key, requestDeleteRange.rangeEnd));
-}
-
-export function keysOf(key: Uint8Array, rangeEnd?: Uint8Array): CachedKeys {
-  return { key: latin1(key), end: rangeEnd === undefined ? '' : latin1(rangeEnd) };
 }

@@ -1,110 +1,57 @@
 /**
- * Registers a proxy, so that other proxies and clients find it: by a key under a common prefix,
- * with a lease that the proxy keeps alive. Key and value are those of etcd's client library
- * (`naming/endpoints`).
+ * Registers a proxy, so that other proxies and clients find it, and knows all that have: by a key
+ * under a common prefix, with a lease that the proxy keeps alive. Key and value are those of etcd's
+ * client library (`naming/endpoints`).
  */
-import type { LeaseId } from '../../base/ids.ts';
-import type { Logger } from '../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import {
-  KVService,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseService,
-} from '../../pb/index.ts';
-import { proxyKey, proxyValue } from './proxy-record.ts';
-import { ask, type Upstream, type UpstreamCall } from './upstream.ts';
+import { latin1 } from '../../base/bytes.ts';
+import { KVService } from '../../pb/index.ts';
+import { PrefixFollower, type PrefixFollowerPorts } from './prefix-follower.ts';
+import { type ProxyRecord, proxyKey, proxyValue, readProxyValue } from './proxy-record.ts';
+import { ProxySession, type SessionPorts } from './session.ts';
+import { ask } from './upstream.ts';
 
-export interface RegistrationOptions {
+export interface RegistrationOptions extends ProxyRecord {
   readonly prefix: string;
   readonly ttlS: number;
-  /** Where clients reach the proxy. */
-  readonly address: string;
-  /** Name of the machine that it runs on. */
-  readonly name: string;
 }
-
-export interface RegistrationPorts {
-  readonly upstream: Upstream;
-  readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
-  readonly logger: Logger;
-}
-
-/** Wait between two attempts to register. */
-const RETRY_MS = 1000;
 
 export class ProxyRegistration {
-  readonly #options: RegistrationOptions;
-  readonly #ports: RegistrationPorts;
-  #lease: LeaseId | undefined = undefined;
-  #keepAlive: { readonly call: UpstreamCall; readonly timer: Timer } | undefined = undefined;
-  #retry: Timer | undefined = undefined;
-  #isStopped = false;
+  readonly #session: ProxySession;
+  readonly #follower: PrefixFollower;
+  readonly #proxies = new Map<string, ProxyRecord>();
 
-  constructor(options: RegistrationOptions, ports: RegistrationPorts) {
-    this.#options = options;
-    this.#ports = ports;
+  constructor(options: RegistrationOptions, ports: SessionPorts & PrefixFollowerPorts) {
+    const { prefix, ttlS, address, name } = options;
+    this.#session = new ProxySession(ttlS, ports, async (lease) => {
+      const put = { key: proxyKey(prefix, address), value: proxyValue({ address, name }), lease };
+      await ask(ports.upstream, KVService.methods.Put, put);
+      ports.logger.info('registered session with lease', { addr: address, 'lease-ttl': ttlS });
+    });
+    this.#follower = new PrefixFollower(`${prefix}/`, ports, {
+      onReset: () => this.#proxies.clear(),
+      onPut: ({ key, value }) => this.#set(key, readProxyValue(value)),
+      onDelete: (key) => this.#set(key, undefined),
+    });
+  }
+
+  /** The registered proxies, in the order of their keys. */
+  get all(): readonly ProxyRecord[] {
+    return [...this.#proxies].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, proxy]) => proxy);
   }
 
   start(): void {
-    this.#register().catch((error: unknown) => this.#lost('failed to create a session', error));
+    this.#session.start();
+    this.#follower.start();
   }
 
-  /** Removes the key at once, by revoking its lease. */
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#retry?.cancel();
-    this.#endKeepAlive();
-    if (this.#lease === undefined) return;
-    const { upstream, logger } = this.#ports;
-    const options = { timeoutMs: RETRY_MS };
-    await ask(upstream, LeaseService.methods.LeaseRevoke, { ID: this.#lease }, options).catch(
-      (error: unknown) => logger.warn('failed to revoke the lease of the proxy', { error }),
-    );
+  /** Removes this proxy's key at once. */
+  stop(): Promise<void> {
+    this.#follower.stop();
+    return this.#session.stop();
   }
 
-  async #register(): Promise<void> {
-    const { upstream, logger } = this.#ports;
-    const { prefix, address, name, ttlS } = this.#options;
-    const { ID } = await ask(upstream, LeaseService.methods.LeaseGrant, { TTL: ttlS });
-    this.#lease = ID;
-    const put = { key: proxyKey(prefix, address), value: proxyValue({ address, name }), lease: ID };
-    await ask(upstream, KVService.methods.Put, put);
-    if (this.#isStopped) return;
-    logger.info('registered session with lease', { addr: address, 'lease-ttl': ttlS });
-    this.#keepUp(ID);
-  }
-
-  #keepUp(ID: LeaseId): void {
-    const { upstream, scheduler } = this.#ports;
-    const call = upstream.open(
-      LeaseService.methods.LeaseKeepAlive.path,
-      {},
-      {
-        onMessage: (message) => {
-          if (LeaseKeepAliveResponse.decode(message).TTL === 0) this.#lost(EXPIRED);
-        },
-        onEnd: (failure) => this.#lost(EXPIRED, failure?.message),
-      },
-    );
-    const request = LeaseKeepAliveRequest.encode({ ID });
-    const periodMs = (this.#options.ttlS * 1000) / 3;
-    this.#keepAlive = { call, timer: scheduler.every(periodMs, () => call.send(request)) };
-    call.send(request);
-  }
-
-  #lost(message: string, error?: unknown): void {
-    this.#endKeepAlive();
-    if (this.#isStopped) return;
-    this.#ports.logger.warn(message, { error });
-    this.#retry = this.#ports.scheduler.after(RETRY_MS, () => this.start());
-  }
-
-  #endKeepAlive(): void {
-    this.#keepAlive?.call.cancel();
-    this.#keepAlive?.timer.cancel();
-    this.#keepAlive = undefined;
+  #set(key: Uint8Array, proxy: ProxyRecord | undefined): void {
+    if (proxy === undefined) this.#proxies.delete(latin1(key));
+    else this.#proxies.set(latin1(key), proxy);
   }
 }
-
-const EXPIRED = 'session expired; possible network partition or server restart';

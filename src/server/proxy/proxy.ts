@@ -11,13 +11,13 @@ import type { ServiceEntry } from '../api/decoded-request.ts';
 import { OpenCalls } from '../api/open-calls.ts';
 import { forwardedTable } from './forwarded.ts';
 import { keepAliveService } from './keep-alives.ts';
-import { KnownProxies } from './known-proxies.ts';
-import { type CacheCounters, keysOf, kvService } from './kv-service.ts';
+import { type CacheCounters, kvService } from './kv-service.ts';
+import { Leased } from './leasing/leased.ts';
 import { namespaced } from './namespaced.ts';
 import { Ordered } from './ordered.ts';
 import type { ProxyRecord } from './proxy-record.ts';
 import { ProxyRegistration } from './proxy-registration.ts';
-import { RangeCache } from './range-cache.ts';
+import { keysOf, RangeCache } from './range-cache.ts';
 import { SharedWatches } from './shared-watches.ts';
 import type { Upstream } from './upstream.ts';
 import { watchService } from './watch-service.ts';
@@ -27,6 +27,8 @@ export interface ProxyOptions {
   readonly namespace: string;
   /** No range is answered with an older revision than clients have seen. */
   readonly isOrdered: boolean;
+  /** The prefix of the claims on leased keys; when it is empty, no key is leased. */
+  readonly leasingPrefix: string;
   /**
    * Where clients reach the proxy. When it is empty, clients get the list of the cluster's members
    * instead of the proxies.
@@ -53,34 +55,36 @@ export class Proxy {
   /** Watches and keep-alives, which end when the proxy stops. */
   readonly #calls = new OpenCalls();
   readonly #registration: ProxyRegistration | undefined;
-  readonly #known: KnownProxies | undefined;
+  readonly #leased: Leased | undefined;
 
   constructor(options: ProxyOptions, ports: ProxyPorts) {
-    const { namespace, isOrdered, address, hostName, resolver } = options;
+    const { namespace, isOrdered, leasingPrefix, address, hostName, resolver } = options;
     const inside = namespaced(ports.upstream, namespace);
-    const upstream = isOrdered ? new Ordered(inside) : inside;
+    const direct = isOrdered ? new Ordered(inside) : inside;
     this.cache = new RangeCache(ports.clock);
     this.watches = new SharedWatches({
-      upstream,
+      upstream: direct,
       scheduler: ports.scheduler,
       onEvent: (event) => this.#changed(event),
     });
     const { cache, cacheCounters: counters, watches } = this;
+    const own = { ...ports, upstream: direct, watches };
+    if (leasingPrefix !== '') this.#leased = new Leased(leasingPrefix, own);
+    const upstream = this.#leased ?? direct;
     if (resolver !== undefined && address !== '') {
       const registered = { ...resolver, address, name: hostName };
-      this.#registration = new ProxyRegistration(registered, { ...ports, upstream });
-      this.#known = new KnownProxies(resolver.prefix, { ...ports, upstream, watches });
+      this.#registration = new ProxyRegistration(registered, own);
     }
     const self = [{ address, name: hostName }];
     const proxies = (): typeof self => {
-      const known = this.#known?.all ?? [];
+      const known = this.#registration?.all ?? [];
       return known.length === 0 ? self : [...known];
     };
     this.table = new Map([
       ...forwardedTable(upstream),
       // The cache may hold older answers than clients have seen, so ordered proxies have none.
       ...(isOrdered ? [] : kvService({ upstream, cache, counters })),
-      watchService({ upstream, watches, calls: this.#calls }),
+      watchService({ upstream: direct, watches, calls: this.#calls }),
       keepAliveService(upstream, this.#calls),
       ...(address === '' ? [] : [memberListService(proxies)]),
     ]);
@@ -88,13 +92,12 @@ export class Proxy {
 
   start(): void {
     this.#registration?.start();
-    this.#known?.start();
+    this.#leased?.owned.start();
   }
 
   async stop(): Promise<void> {
     this.#calls.endAll();
-    this.#known?.stop();
-    await this.#registration?.stop();
+    await Promise.all([this.#registration?.stop(), this.#leased?.owned.stop()]);
   }
 
   /**

@@ -3,6 +3,7 @@
  * keys. Writes that do not pass through this proxy are not seen, so answers are used for a short
  * time only.
  */
+import { latin1 } from '../../base/bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 
 /** Most answers that are kept, as in etcd's proxy; the ones used longest ago are dropped. */
@@ -18,6 +19,16 @@ export const CACHED_MS_MAX = 10_000;
 export interface CachedKeys {
   readonly key: string;
   readonly end: string;
+}
+
+export function keysOf(key: Uint8Array, rangeEnd?: Uint8Array): CachedKeys {
+  return { key: latin1(key), end: rangeEnd === undefined ? '' : latin1(rangeEnd) };
+}
+
+/** How many answers a cache keeps, and for how long. */
+export interface CacheBounds {
+  readonly rangesMax: number;
+  readonly msMax: number;
 }
 
 /** An answer that is kept, or still awaited. */
@@ -47,9 +58,14 @@ export class RangeCache {
   readonly #ofKey = new Map<string, Set<CachedRange>>();
   /** Kept and awaited answers that writes can change and that are about more than one key. */
   readonly #ofMany = new Set<CachedRange>();
+  readonly #bounds: CacheBounds;
   #bytes = 0;
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(
+    clock: Pick<Clock, 'monotonicMs'>,
+    bounds: CacheBounds = { rangesMax: CACHED_RANGES_MAX, msMax: CACHED_MS_MAX },
+  ) {
+    this.#bounds = bounds;
     this.#clock = clock;
   }
 
@@ -62,7 +78,7 @@ export class RangeCache {
     const range = this.#kept.get(id);
     if (range === undefined) return undefined;
     this.#kept.delete(id);
-    if (this.#clock.monotonicMs() - range.askedMs >= CACHED_MS_MAX) {
+    if (this.#clock.monotonicMs() - range.askedMs >= this.#bounds.msMax) {
       this.#forget(range);
       return undefined;
     }
@@ -93,7 +109,7 @@ export class RangeCache {
     this.#kept.set(range.id, range);
     this.#bytes += response.length;
     for (const oldest of this.#kept.values()) {
-      if (this.#kept.size <= CACHED_RANGES_MAX && this.#bytes <= CACHED_BYTES_MAX) break;
+      if (this.#kept.size <= this.#bounds.rangesMax && this.#bytes <= CACHED_BYTES_MAX) break;
       this.#remove(oldest);
     }
   }
@@ -138,7 +154,7 @@ export class RangeCache {
   }
 }
 
-function overlap(a: CachedKeys, b: CachedKeys): boolean {
+export function overlap(a: CachedKeys, b: CachedKeys): boolean {
   return isBefore(a.key, b) && isBefore(b.key, a);
 }
 

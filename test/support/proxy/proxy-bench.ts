@@ -22,6 +22,7 @@ export const WATCH: string = WatchService.methods.Watch.path;
 const OPTIONS: ProxyOptions = {
   namespace: '',
   isOrdered: false,
+  leasingPrefix: '',
   address: '',
   hostName: 'here',
   resolver: undefined,
@@ -48,8 +49,8 @@ export class ProxyBench {
   }
 
   /** One more proxy before the same member. */
-  another(options: Partial<ProxyOptions>): Proxy {
-    const { upstream, logger, sim } = this;
+  another(options: Partial<ProxyOptions>, upstream: MemberUpstream = this.upstream): Proxy {
+    const { logger, sim } = this;
     const { scheduler } = sim;
     return new Proxy({ ...OPTIONS, ...options }, { upstream, logger, scheduler, clock: scheduler });
   }

@@ -88,7 +88,10 @@ const PROXY_FLAGS: readonly CommandFlag[] = [
     type: 'bool',
     about: 'no serializable read is older than what clients have seen',
   },
-  text('experimental-leasing-prefix', 'not built: refused'),
+  text(
+    'experimental-leasing-prefix',
+    'claim keys below this prefix, to answer linearizable reads from memory',
+  ),
   { name: 'experimental-enable-grpc-logging', type: 'bool', about: 'not built: ignored' },
   { name: 'enable-pprof', type: 'bool', about: 'not built: ignored' },
   { name: 'debug', type: 'bool', about: 'log more' },

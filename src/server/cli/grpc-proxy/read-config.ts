@@ -22,12 +22,6 @@ import type { CommandFlagValues } from '../cobra/flag.ts';
 /** Throws ConfigError for values that are wrong or that contradict one another. */
 export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
   checkResolver(flags);
-  if (flags.text('experimental-leasing-prefix') !== '') {
-    throw new ConfigError(
-      'CONFIG_REFUSED',
-      'refused to start with --experimental-leasing-prefix (leased keys are not built)',
-    );
-  }
   const tls = clientTls(flags);
   const resolver = {
     prefix: flags.text('resolver-prefix'),
@@ -44,6 +38,7 @@ export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
     proxy: {
       namespace: flags.text('namespace'),
       isOrdered: flags.isSet('experimental-serializable-ordering'),
+      leasingPrefix: flags.text('experimental-leasing-prefix'),
       address: flags.text('advertise-client-url'),
       resolver: resolver.prefix === '' ? undefined : resolver,
     },

@@ -54,6 +54,7 @@ describe('etcd-ts grpc-proxy', () => {
     assert.deepEqual(proxy, {
       namespace: '',
       isOrdered: false,
+      leasingPrefix: '',
       address: '127.0.0.1:23790',
       resolver: undefined,
     });
@@ -111,7 +112,6 @@ describe('etcd-ts grpc-proxy', () => {
     ['--cert-file=c', 'KeyFile and CertFile must both be present[key: , cert: c]'],
     ['--listen-addr=x', 'URL address does not have the form "host:port": http://x'],
     ['--metrics-addr=https://a:1', 'cannot listen on TLS for https://a:1'],
-    ['--experimental-leasing-prefix=x', 'refused to start with --experimental-leasing-prefix'],
   ];
   for (const [flags, reason] of refused) {
     it(`${flags} -> ${reason}`, async () => {

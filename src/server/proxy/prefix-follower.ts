@@ -1,44 +1,46 @@
-/** Keeps a list of all proxies that have registered under a prefix, by watching their keys. */
-import { latin1 } from '../../base/bytes.ts';
+/** Follows the keys below a prefix for the proxy itself: reads them, then watches them. */
 import type { Revision } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { Event, EventType, KeyValue, KVService, WatchCreateRequest } from '../../pb/index.ts';
 import { KeySpace } from './key-space.ts';
-import { type ProxyRecord, readProxyValue } from './proxy-record.ts';
 import type { SharedWatches } from './shared-watches.ts';
 import { ask, type Upstream } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
 import type { WatchNews } from './watch-news.ts';
 
-export interface KnownProxiesPorts {
+export interface PrefixFollowerPorts {
   readonly upstream: Upstream;
   readonly watches: SharedWatches;
   readonly scheduler: Pick<Scheduler, 'after'>;
   readonly logger: Logger;
 }
 
+export interface PrefixListener {
+  /** All keys follow anew: at the start, and whenever changes may have been missed. */
+  onReset(): void;
+  onPut(kv: KeyValue): void;
+  onDelete(key: Uint8Array): void;
+}
+
 /** Wait between two attempts to read and watch the keys. */
 const RETRY_MS = 1000;
 
-export class KnownProxies implements Follower {
+export class PrefixFollower implements Follower {
   feed: WatchFeed | undefined = undefined;
   at = 0;
   next: Revision = 0;
   readonly metadata: Readonly<Record<string, string>> = {};
   readonly #range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
-  readonly #ports: KnownProxiesPorts;
-  readonly #proxies = new Map<string, ProxyRecord>();
+  readonly #ports: PrefixFollowerPorts;
+  readonly #listener: PrefixListener;
   #retry: Timer | undefined = undefined;
+  #isStopped = false;
 
-  constructor(prefix: string, ports: KnownProxiesPorts) {
-    this.#range = new KeySpace(`${prefix}/`).everything;
+  constructor(prefix: string, ports: PrefixFollowerPorts, listener: PrefixListener) {
+    this.#range = new KeySpace(prefix).everything;
     this.#ports = ports;
-  }
-
-  /** The registered proxies, in the order of their keys. */
-  get all(): readonly ProxyRecord[] {
-    return [...this.#proxies].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, proxy]) => proxy);
+    this.#listener = listener;
   }
 
   start(): void {
@@ -46,6 +48,7 @@ export class KnownProxies implements Follower {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#retry?.cancel();
     this.feed?.remove(this);
   }
@@ -57,8 +60,8 @@ export class KnownProxies implements Follower {
   hear({ events, last }: WatchNews): void {
     for (const event of events) {
       const { type, kv = new Uint8Array(0) } = Event.decode(event);
-      const { key, value } = KeyValue.decode(kv);
-      this.#set(key, type === EventType.DELETE ? undefined : value);
+      if (type === EventType.DELETE) this.#listener.onDelete(KeyValue.decode(kv).key);
+      else this.#listener.onPut(KeyValue.decode(kv));
     }
     this.next = last + 1;
   }
@@ -77,19 +80,15 @@ export class KnownProxies implements Follower {
     const { upstream, watches } = this.#ports;
     const request = { ...this.#range, serializable: true };
     const { header, kvs } = await ask(upstream, KVService.methods.Range, request);
-    this.#proxies.clear();
-    for (const { key, value } of kvs.map((kv) => KeyValue.decode(kv))) this.#set(key, value);
+    if (this.#isStopped) return;
+    this.#listener.onReset();
+    for (const kv of kvs) this.#listener.onPut(KeyValue.decode(kv));
     this.next = (header?.revision ?? 0) + 1;
     watches.follow(WatchCreateRequest.create(this.#range), this);
   }
 
-  #set(key: Uint8Array, value: Uint8Array | undefined): void {
-    const proxy = value && readProxyValue(value);
-    if (proxy === undefined) this.#proxies.delete(latin1(key));
-    else this.#proxies.set(latin1(key), proxy);
-  }
-
   #lost(error: unknown): void {
+    if (this.#isStopped) return;
     this.#ports.logger.warn('failed to establish endpoint watch', { error });
     this.#retry = this.#ports.scheduler.after(RETRY_MS, () => this.start());
   }

@@ -1,0 +1,103 @@
+/**
+ * The transactions of the leasing protocol, which etcd's client library and proxy speak too. A claim
+ * on `key` is the key `<prefix>key`, with the lease of its owner. Nobody writes a claimed key: a
+ * writer sets the claim to `REVOKE`, and waits until the owner has deleted it or its lease ends.
+ */
+import { equalBytes, fromLatin1 } from '../../../base/bytes.ts';
+import type { LeaseId, Revision } from '../../../base/ids.ts';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  DeleteRangeRequest,
+  KeyValue,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  type ResponseOp,
+  TxnRequest,
+  type TxnResponse,
+} from '../../../pb/index.ts';
+import type { ProxyKeyRange } from '../key-space.ts';
+
+/** Time to live of an owner's lease, as with etcd's proxy: so long a dead owner holds writers up. */
+export const CLAIM_TTL_S = 60;
+
+const REVOKE = fromLatin1('REVOKE');
+
+export function isRevoked(claim: KeyValue): boolean {
+  return equalBytes(claim.value, REVOKE);
+}
+
+/** Reads a key and makes `claim` on it, unless it is claimed or can end by a lease of its own. */
+export function readAndClaim(range: RangeRequest, claim: Uint8Array, lease: LeaseId): TxnRequest {
+  const read = RequestOp.create({ requestRange: range });
+  const requestTxn = TxnRequest.create({
+    compare: [createdAt(claim, 0)],
+    success: [RequestOp.create({ requestPut: PutRequest.create({ key: claim, lease }) })],
+    failure: [reading({ key: claim })],
+  });
+  return TxnRequest.create({
+    compare: [Compare.create({ target: CompareTarget.LEASE, key: range.key, lease: 0n })],
+    success: [read, RequestOp.create({ requestTxn })],
+    failure: [read],
+  });
+}
+
+/** Whether the answer to {@link readAndClaim} shows a claim of `lease`, new or old, that stands. */
+export function isOwned({ responses }: TxnResponse, lease: LeaseId): boolean {
+  const claiming = responses[1]?.responseTxn;
+  if (claiming === undefined) return false;
+  if (claiming.succeeded) return true;
+  return claimsIn(claiming.responses).some((claim) => claim.lease === lease && !isRevoked(claim));
+}
+
+/** Carries out `write` if no claim in `ranges` is newer than `checked`; else reads the claims. */
+export function guarded(
+  write: RequestOp,
+  ranges: readonly ProxyKeyRange[],
+  checked: Revision,
+): TxnRequest {
+  const older = { target: CompareTarget.CREATE, result: CompareResult.LESS };
+  return TxnRequest.create({
+    compare: ranges.map((range) =>
+      Compare.create({ ...older, ...range, createRevision: checked + 1 }),
+    ),
+    success: [write],
+    failure: ranges.map(reading),
+  });
+}
+
+export function claimsIn(responses: readonly ResponseOp[]): KeyValue[] {
+  return responses
+    .flatMap(({ responseRange }) => responseRange?.kvs ?? [])
+    .map((kv) => KeyValue.decode(kv));
+}
+
+/** Asks the owner of a claim to give it up. */
+export function revocation(claim: KeyValue): TxnRequest {
+  const requestPut = PutRequest.create({ key: claim.key, value: REVOKE, ignoreLease: true });
+  return whileItStands(claim, { requestPut });
+}
+
+/** Gives a claim up. */
+export function release(claim: KeyValue): TxnRequest {
+  return whileItStands(claim, {
+    requestDeleteRange: DeleteRangeRequest.create({ key: claim.key }),
+  });
+}
+
+function whileItStands(claim: KeyValue, operation: Partial<RequestOp>): TxnRequest {
+  return TxnRequest.create({
+    compare: [createdAt(claim.key, claim.createRevision)],
+    success: [RequestOp.create(operation)],
+  });
+}
+
+function createdAt(key: Uint8Array, createRevision: Revision): Compare {
+  return Compare.create({ target: CompareTarget.CREATE, key, createRevision });
+}
+
+function reading(range: Partial<ProxyKeyRange>): RequestOp {
+  return RequestOp.create({ requestRange: RangeRequest.create(range) });
+}

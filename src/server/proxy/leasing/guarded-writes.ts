@@ -1,0 +1,83 @@
+/**
+ * The writer's side of leasing: a write waits until no key of it is claimed. Claims of this very
+ * proxy are no exception, so a write whose outcome is unknown cannot change what it has in memory.
+ */
+import { fromLatin1 } from '../../../base/bytes.ts';
+import type { Revision } from '../../../base/ids.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import { type KeyValue, KVService, type RequestOp, type TxnResponse } from '../../../pb/index.ts';
+import { KeySpace, type ProxyKeyRange } from '../key-space.ts';
+import { type CachedKeys, keysOf, overlap } from '../range-cache.ts';
+import type { SessionPorts } from '../session.ts';
+import { ask, type UpstreamOptions } from '../upstream.ts';
+import { CLAIM_TTL_S, claimsIn, guarded, isRevoked, revocation } from './claims.ts';
+
+/** Guards count among a transaction's operations. More ranges than these share a single one. */
+const GUARDS_MAX = 4;
+/** Revocations that one write has under way at a time. */
+const REVOCATIONS_MAX = 500;
+/** The wait between two attempts doubles up to this. */
+const PAUSE_MS_MAX = 500;
+/** A write without a time limit is given up after this: a dead owner's lease has ended by then. */
+const WAIT_MS_MAX: number = 2 * CLAIM_TTL_S * 1000;
+
+export class GuardedWrites {
+  readonly #claims: KeySpace;
+  readonly #ports: SessionPorts;
+
+  constructor(prefix: string, ports: SessionPorts) {
+    this.#claims = new KeySpace(prefix);
+    this.#ports = ports;
+  }
+
+  /** Resolves to the transaction whose one operation was `write`. Rejects with `RpcError`. */
+  async carryOut(write: RequestOp, options: UpstreamOptions): Promise<TxnResponse> {
+    const { upstream, clock, scheduler } = this.#ports;
+    const { Txn } = KVService.methods;
+    const written = writtenBy(write);
+    const ranges = written.length > GUARDS_MAX ? [spanOf(written)] : written;
+    const guards = ranges.map((keys) => this.#claimsOn(keys));
+    const untilMs = clock.monotonicMs() + (options.timeoutMs ?? WAIT_MS_MAX);
+    let checked: Revision = 0;
+    for (let pauseMs = 2; clock.monotonicMs() < untilMs; ) {
+      const response = await ask(upstream, Txn, guarded(write, guards, checked), options);
+      if (response.succeeded) return response;
+      const inTheWay = claimsIn(response.responses).filter((claim) => this.#isOn(claim, written));
+      if (inTheWay.length === 0) checked = response.header?.revision ?? 0;
+      const unasked = inTheWay.filter((claim) => !isRevoked(claim)).slice(0, REVOCATIONS_MAX);
+      await Promise.all(unasked.map((claim) => ask(upstream, Txn, revocation(claim), options)));
+      if (unasked.length === 0) pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+      await new Promise<void>((resume) => scheduler.after(pauseMs, resume));
+    }
+    throw new RpcError('DeadlineExceeded', 'the owner of a leased key has not given it up');
+  }
+
+  #claimsOn({ key, end }: CachedKeys): ProxyKeyRange {
+    const range = { key: fromLatin1(key), rangeEnd: fromLatin1(end) };
+    this.#claims.enter(range);
+    return range;
+  }
+
+  #isOn(claim: KeyValue, ranges: readonly CachedKeys[]): boolean {
+    const claimed = keysOf(this.#claims.outside(claim.key));
+    return ranges.some((keys) => overlap(keys, claimed));
+  }
+}
+
+/** The keys that an operation may write, whichever branches it takes. */
+function writtenBy({ requestPut, requestDeleteRange, requestTxn }: RequestOp): CachedKeys[] {
+  if (requestPut !== undefined) return [keysOf(requestPut.key)];
+  if (requestDeleteRange !== undefined) {
+    return [keysOf(requestDeleteRange.key, requestDeleteRange.rangeEnd)];
+  }
+  return [...(requestTxn?.success ?? []), ...(requestTxn?.failure ?? [])].flatMap(writtenBy);
+}
+
+/** The smallest range that holds all of `ranges`. */
+function spanOf(ranges: readonly CachedKeys[]): CachedKeys {
+  const ends = ranges.map(({ key, end }) => (end === '' ? `${key}\0` : end));
+  return {
+    key: ranges.map(({ key }) => key).reduce((a, b) => (a < b ? a : b)),
+    end: ends.includes('\0') ? '\0' : ends.reduce((a, b) => (a > b ? a : b)),
+  };
+}

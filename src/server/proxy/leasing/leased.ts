@@ -1,0 +1,75 @@
+/**
+ * `--experimental-leasing-prefix`: a cluster whose keys are claimed when they are read, so that
+ * linearizable reads come from memory, even while the cluster cannot be reached.
+ */
+import { copyBytes } from '../../../base/bytes.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import { KVService, type MessageCodec, RequestOp, type ResponseOp } from '../../../pb/index.ts';
+import { decoded } from '../../api/decoded-request.ts';
+import type { Upstream, UpstreamCall, UpstreamEvents, UpstreamOptions } from '../upstream.ts';
+import { GuardedWrites } from './guarded-writes.ts';
+import { type LeasingPorts, OwnedKeys } from './owned-keys.ts';
+
+const { Range, Put, DeleteRange, Txn } = KVService.methods;
+
+export class Leased implements Upstream {
+  readonly owned: OwnedKeys;
+  readonly #writes: GuardedWrites;
+  readonly #upstream: Upstream;
+
+  constructor(prefix: string, ports: LeasingPorts) {
+    this.owned = new OwnedKeys(prefix, ports);
+    this.#writes = new GuardedWrites(prefix, ports);
+    this.#upstream = ports.upstream;
+  }
+
+  async call(
+    path: string,
+    request: Uint8Array,
+    options: Parameters<Upstream['call']>[2],
+  ): Promise<Uint8Array> {
+    const write = async <Response>(
+      operation: Partial<RequestOp>,
+      codec: MessageCodec<Response>,
+      field: keyof ResponseOp,
+    ): Promise<Uint8Array> => {
+      const txn = await this.#writes.carryOut(RequestOp.create(operation), options);
+      return codec.encode({ ...txn.responses[0]?.[field], header: txn.header } as Response);
+    };
+    switch (path) {
+      case Range.path:
+        return this.#read(copyBytes(request), options);
+      case Put.path:
+        return write({ requestPut: kept(Put.request, request) }, Put.response, 'responsePut');
+      case Txn.path:
+        return write({ requestTxn: kept(Txn.request, request) }, Txn.response, 'responseTxn');
+      case DeleteRange.path: {
+        const requestDeleteRange = kept(DeleteRange.request, request);
+        return write({ requestDeleteRange }, DeleteRange.response, 'responseDeleteRange');
+      }
+      default:
+        return this.#upstream.call(path, request, options);
+    }
+  }
+
+  open(path: string, options: UpstreamOptions, events: UpstreamEvents): UpstreamCall {
+    return this.#upstream.open(path, options, events);
+  }
+
+  /** Reads of users always go to the cluster: it alone knows what each of them may see. */
+  async #read(request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
+    const { token, authorization } = options.metadata ?? {};
+    const isOfUser = (token ?? authorization) !== undefined;
+    const answer = isOfUser
+      ? undefined
+      : await this.owned.read(kept(Range.request, request), options);
+    return answer ?? this.#upstream.call(Range.path, request, options);
+  }
+}
+
+/** Decodes a request that is needed beyond this turn. Throws `RpcError`. */
+function kept<Request>(codec: MessageCodec<Request>, bytes: Uint8Array): Request {
+  const request = decoded(codec, copyBytes(bytes), 'unary');
+  if (request instanceof RpcError) throw request;
+  return request;
+}

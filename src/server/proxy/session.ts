@@ -1,0 +1,107 @@
+/** A lease of the proxy itself: granted, kept alive, and granted anew whenever it has ended. */
+import type { LeaseId } from '../../base/ids.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '../../pb/index.ts';
+import { ask, type Upstream, type UpstreamCall } from './upstream.ts';
+
+export interface SessionPorts {
+  readonly upstream: Upstream;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly scheduler: Pick<Scheduler, 'after'>;
+  readonly logger: Logger;
+}
+
+/** Wait after an attempt that has failed. */
+const RETRY_MS = 1000;
+
+const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = LeaseService.methods;
+
+export class ProxySession {
+  readonly #ttlMs: number;
+  readonly #ports: SessionPorts;
+  readonly #prepare: (lease: LeaseId) => Promise<void> | void;
+  #lease: LeaseId | undefined = undefined;
+  /** Counted from when a renewal was sent, so the lease lives at least that long. */
+  #aliveUntilMs = 0;
+  #renewal: UpstreamCall | undefined = undefined;
+  #timer: Timer | undefined = undefined;
+  #isStopped = false;
+
+  /** `prepare` runs for each new lease before anybody gets it. If it fails, another is granted. */
+  constructor(
+    ttlS: number,
+    ports: SessionPorts,
+    prepare: (lease: LeaseId) => Promise<void> | void,
+  ) {
+    this.#ttlMs = ttlS * 1000;
+    this.#ports = ports;
+    this.#prepare = prepare;
+  }
+
+  /** The lease, while it is sure not to have expired. */
+  get lease(): LeaseId | undefined {
+    return this.#ports.clock.monotonicMs() < this.#aliveUntilMs ? this.#lease : undefined;
+  }
+
+  start(): void {
+    this.#grant().catch((error: unknown) => this.#lost('failed to create a session', error));
+  }
+
+  /** Revokes the lease, so that its keys go at once. */
+  async stop(): Promise<void> {
+    const ID = this.#lease;
+    this.#isStopped = true;
+    this.#lease = undefined;
+    this.#timer?.cancel();
+    this.#renewal?.cancel();
+    if (ID === undefined) return;
+    const { upstream, logger } = this.#ports;
+    await ask(upstream, LeaseRevoke, { ID }, { timeoutMs: RETRY_MS }).catch((error: unknown) =>
+      logger.warn('failed to revoke the lease of the proxy', { error }),
+    );
+  }
+
+  async #grant(): Promise<void> {
+    const askedMs = this.#ports.clock.monotonicMs();
+    const { ID } = await ask(this.#ports.upstream, LeaseGrant, { TTL: this.#ttlMs / 1000 });
+    await this.#prepare(ID);
+    if (this.#isStopped) return;
+    this.#lease = ID;
+    this.#renewed(ID, askedMs);
+  }
+
+  #renewed(ID: LeaseId, askedMs: number): void {
+    this.#aliveUntilMs = askedMs + this.#ttlMs;
+    this.#later(this.#ttlMs / 3, () => this.#renew(ID));
+  }
+
+  #renew(ID: LeaseId): void {
+    const askedMs = this.#ports.clock.monotonicMs();
+    this.#renewal = this.#ports.upstream.open(
+      LeaseKeepAlive.path,
+      { timeoutMs: Math.ceil(this.#ttlMs / 3) },
+      {
+        onMessage: (message) => {
+          this.#renewal?.cancel();
+          if (LeaseKeepAliveResponse.decode(message).TTL > 0) this.#renewed(ID, askedMs);
+          else this.#lost('session expired; possible network partition or server restart');
+        },
+        onEnd: () => this.#later(RETRY_MS, () => this.#renew(ID)),
+      },
+    );
+    this.#renewal.send(LeaseKeepAliveRequest.encode({ ID }));
+  }
+
+  #lost(message: string, error?: unknown): void {
+    if (this.#isStopped) return;
+    this.#lease = undefined;
+    this.#ports.logger.warn(message, { error });
+    this.#later(RETRY_MS, () => this.start());
+  }
+
+  #later(delayMs: number, task: () => void): void {
+    this.#timer = this.#ports.scheduler.after(delayMs, task);
+  }
+}
