@@ -110,6 +110,11 @@ export class Replica {
     this.#watchers.remove(watch);
   }
 
+  /** Another copy takes the place of this one: all waits end, so that clients ask again. */
+  retire(): void {
+    this.#watchers.endAll();
+  }
+
   /** Whether something's time is over. */
   hasEnded(nowNs: bigint): boolean {
     return this.#tree.hasEnded(nowNs);

@@ -8,6 +8,8 @@ export interface Watch extends Scope {
   readonly since: number;
   /** Called for each event; the watch goes on until it is removed. */
   readonly tell: (event: TreeEvent) => void;
+  /** Called when no event will come any more. */
+  readonly end?: () => void;
 }
 
 export class Watchers {
@@ -30,6 +32,15 @@ export class Watchers {
     if (there?.delete(watch) !== true) return;
     if (there.size === 0) this.#byPath.delete(watch.path);
     this.#count--;
+  }
+
+  endAll(): void {
+    for (const there of this.#byPath.values()) {
+      for (const watch of there) {
+        this.remove(watch);
+        watch.end?.();
+      }
+    }
   }
 
   tell(event: TreeEvent): void {

@@ -8,6 +8,7 @@ import type { CodedError } from '../../base/coded-error.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../mvcc/index.ts';
+import type { TxnRequest } from '../../pb/index.ts';
 import {
   actionOf,
   type Replica,
@@ -21,9 +22,10 @@ import { spaceCost } from '../apply/space-cost.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
-import { transaction } from './transaction.ts';
+import { proposeAsRoot, transaction, unguarded } from './transaction.ts';
 import { TreeFollower } from './tree-follower.ts';
 import type { TreeImport } from './tree-import.ts';
+import { Turns } from './turns.ts';
 
 /** Time between two looks for nodes that have ended. */
 const EXPIRY_MS = 500;
@@ -55,26 +57,42 @@ export interface ReplicatedTreePorts {
 export class ReplicatedTree {
   readonly #ports: ReplicatedTreePorts;
   readonly #follower: TreeFollower;
+  readonly #turns: Turns;
   #writes: WaitingWrite[] = [];
   /** Reads that wait for the first complete copy. */
-  #early: (() => void)[] = [];
+  readonly #early: (() => void)[] = [];
   #former: TreeImport | undefined;
-  #isOpen = false;
+  /** False until the keys of a former store are in the tree. */
+  #isOpen: boolean;
   #isProposing = false;
   #isPlanned = false;
+  #isExpiryDue = false;
   #timer: Timer | undefined;
 
   constructor(ports: ReplicatedTreePorts) {
     this.#ports = ports;
     const { member, scheduler, empty, former } = ports;
     this.#former = former;
-    const onReady = (): void => this.#ready();
-    this.#follower = new TreeFollower({ member, hub: member.hub, scheduler, empty, onReady });
+    this.#isOpen = former === undefined;
+    const turns = new Turns(member.cluster.localId, ports.clock);
+    const onChange = (): void => this.#changed();
+    this.#turns = turns;
+    this.#follower = new TreeFollower({
+      member,
+      hub: member.hub,
+      scheduler,
+      empty,
+      turns,
+      onChange,
+    });
   }
 
   start(): void {
     this.#follower.start();
-    this.#timer = this.#ports.scheduler.every(EXPIRY_MS, () => this.#expire());
+    this.#timer = this.#ports.scheduler.every(EXPIRY_MS, () => {
+      this.#isExpiryDue = this.replica.hasEnded(this.#expiryNs);
+      this.#plan();
+    });
   }
 
   stop(): void {
@@ -100,7 +118,8 @@ export class ReplicatedTree {
 
   /** Calls `run` when this member's copy has everything that was answered before now. */
   whenCurrent(run: () => void, fail: (error: ServerError) => void): void {
-    this.#ports.member.linearizable({ run: () => this.whenReady(run), fail });
+    const catchUp = (): void => this.#follower.whenCaughtUp(() => this.whenReady(run));
+    this.#ports.member.linearizable({ run: catchUp, fail });
   }
 
   /** Writes; `done` is called once. */
@@ -109,39 +128,40 @@ export class ReplicatedTree {
     this.#plan();
   }
 
-  #ready(): void {
+  #changed(): void {
     const former = this.#former;
     this.#former = undefined;
-    if (former === undefined) return this.#open();
-    this.#isProposing = true;
-    former.run(() => {
-      this.#isProposing = false;
-      this.#open();
+    former?.run(() => {
+      this.#isOpen = true;
+      this.#changed();
     });
-  }
-
-  #open(): void {
-    this.#isOpen = true;
-    const early = this.#early;
-    this.#early = [];
-    for (const run of early) run();
+    for (const run of this.#early.splice(0)) this.whenReady(run);
     this.#plan();
   }
 
   /** All writes of a turn go together, and those that come while a transaction is under way. */
   #plan(): void {
-    if (this.#isPlanned || this.#isProposing || this.#writes.length === 0) return;
-    if (!this.#follower.isReady) return;
+    const hasWork = this.#writes.length > 0 || this.#isExpiryDue || this.#turns.hasTicket;
+    if (this.#isPlanned || this.#isProposing || !hasWork) return;
     this.#isPlanned = true;
     this.#ports.scheduler.defer(() => {
       this.#isPlanned = false;
-      if (!this.#isProposing && this.#follower.isReady) this.#next();
+      if (this.#isOpen && this.#follower.isReady) this.#next();
     });
   }
 
   #next(): void {
-    const batch = this.#writes.splice(0, batchSize(this.#writes));
-    if (batch.length === 0) return;
+    const turns = this.#turns;
+    if (this.#writes.length === 0 && !this.#isExpiryDue) {
+      if (turns.hasTicket) this.#changeTicket({ removed: [turns.ticket] });
+    } else if (!turns.mayWrite) {
+      if (!turns.hasTicket) this.#changeTicket(this.#newTicket);
+    } else if (this.#isExpiryDue) this.#expire();
+    else this.#carryOut(this.#writes.splice(0, batchSize(this.#writes)), false);
+  }
+
+  /** `isCurrent`: this member's copy has all that was written before the batch came. */
+  #carryOut(batch: readonly WaitingWrite[], isCurrent: boolean): void {
     const requests = batch.map(({ request }) => request);
     const { outcomes, changes } = this.replica.try(requests, this.nowNs);
     this.#isProposing = true;
@@ -158,55 +178,59 @@ export class ReplicatedTree {
       }
       this.#plan();
     };
-    if (changes === undefined) this.#confirm(settled);
-    else this.#propose(changes, settled);
+    if (changes !== undefined) this.#propose(this.#guarded(changes), settled);
+    else if (isCurrent) settled('done');
+    // Nothing but refusals, which an old copy may have got wrong.
+    else this.whenCurrent(() => this.#carryOut(batch, true), settled);
   }
 
-  /** Settles refusals, which are right only if this member's copy has all that was written. */
-  #confirm(settled: (result: Settled) => void): void {
-    const { replica } = this;
-    const { index } = replica;
-    this.whenCurrent(
-      () => settled(replica === this.replica && replica.index === index ? 'done' : 'outdated'),
-      settled,
-    );
+  /** Nodes whose time was over at this moment are this member's to take away. */
+  get #expiryNs(): bigint {
+    return this.#ports.member.raft.isLeader ? this.nowNs : this.nowNs - EXPIRY_GRACE_NS;
   }
 
-  /** Proposes changes under the condition that nobody has written since they were tried. */
-  #propose(changes: RowChanges, settled: (result: Settled) => void): void {
+  /** Stays due until nothing is left: there may be more than fits into one transaction. */
+  #expire(): void {
+    const { changes } = this.replica.tryExpiry(this.#expiryNs);
+    this.#isExpiryDue = false;
+    if (changes === undefined) return this.#plan();
+    this.#isProposing = true;
+    this.#propose(this.#guarded(changes), (result) => {
+      this.#isProposing = false;
+      this.#isExpiryDue = typeof result === 'string';
+      this.#plan();
+    });
+  }
+
+  get #newTicket(): Partial<RowChanges> {
+    return { put: [{ key: this.#turns.ticket, value: new Uint8Array(0) }] };
+  }
+
+  /** After a refusal of the cluster, the timer makes the next attempt. */
+  #changeTicket(changes: Partial<RowChanges>): void {
+    this.#isProposing = true;
+    this.#propose(unguarded(changes), (result) => {
+      this.#isProposing = false;
+      if (result === 'done') this.#plan();
+    });
+  }
+
+  /** Makes the changes if nobody has written since they were tried, and else takes a ticket. */
+  #guarded(changes: RowChanges): TxnRequest {
+    const removed = [...changes.removed, ...this.#turns.used];
+    return transaction({ ...changes, removed }, this.#follower.indexRevision, this.#newTicket);
+  }
+
+  #propose(request: TxnRequest, settled: (result: Settled) => void): void {
     const { member } = this.#ports;
-    const request = transaction(changes, this.#follower.indexRevision);
     if (!member.quota.hasRoomFor(spaceCost({ kind: 'txn', request }))) {
       const noSpace = new ServerError('SERVER_NO_SPACE', 'database space exceeded');
       member.quota.raiseAlarm(() => settled(noSpace));
       return;
     }
-    const { isEnabled, revision } = member.auth;
-    const identity = isEnabled ? { username: 'root', revision } : undefined;
-    member.proposeOwn(
-      'txn',
-      request,
-      (outcome) => {
-        if (outcome.error === undefined) settled(outcome.response.succeeded ? 'done' : 'outdated');
-        else settled(outcome.error.code === 'AUTH_OLD_REVISION' ? 'outdated' : outcome.error);
-      },
-      identity,
-    );
-  }
-
-  #expire(): void {
-    if (this.#isProposing || !this.#follower.isReady) return;
-    const { raft } = this.#ports.member;
-    const nowNs = raft.isLeader ? this.nowNs : this.nowNs - EXPIRY_GRACE_NS;
-    if (!this.replica.hasEnded(nowNs)) return;
-    const { changes } = this.replica.tryExpiry(nowNs);
-    if (changes === undefined) return;
-    this.#isProposing = true;
-    this.#propose(changes, (result) => {
-      this.#isProposing = false;
-      // There may be more than fits into one transaction.
-      if (result === 'done') this.#expire();
-      this.#plan();
+    proposeAsRoot(member, request, (outcome) => {
+      if (outcome.error === undefined) settled(outcome.response.succeeded ? 'done' : 'outdated');
+      else settled(outcome.error.code === 'AUTH_OLD_REVISION' ? 'outdated' : outcome.error);
     });
   }
 }
@@ -225,6 +249,7 @@ function batchSize(writes: readonly WaitingWrite[]): number {
   let bytes = 0;
   for (const [at, { request }] of writes.entries()) {
     if (at === TRIED_MAX || bytes > BATCH_BYTES) return at;
+    bytes += request.path.length;
     if (request.kind !== 'delete') bytes += request.value.length;
   }
   return writes.length;

@@ -1,4 +1,4 @@
-/** Changes of the tree as a transaction on the keys that it lies in. */
+/** Changes of the tree as transactions on the keys that it lies in, and how they are proposed. */
 import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import {
@@ -11,11 +11,30 @@ import {
   TxnRequest,
 } from '../../pb/index.ts';
 import { INDEX_KEY, type RowChanges } from '../../v2/index.ts';
+import type { Outcome } from '../apply/requests.ts';
+import type { Member } from '../member/member.ts';
+import type { MemberView } from '../member/member-view.ts';
 
-/** Succeeds if the tree was written last at revision `unchanged`; 0: if it never was. */
+export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeOwn'>;
+
+/** Proposes as root of the current API: the tree has users of its own, who are checked before. */
+export function proposeAsRoot(
+  member: Proposer,
+  request: TxnRequest,
+  done: (outcome: Outcome<'txn'>) => void,
+): void {
+  const { isEnabled, revision } = member.auth;
+  member.proposeOwn('txn', request, done, isEnabled ? { username: 'root', revision } : undefined);
+}
+
+/**
+ * Makes `changes` if the tree was written last at revision `unchanged` (0: if it never was), and
+ * else `otherwise`.
+ */
 export function transaction(
-  { removed, removedBelow, put }: RowChanges,
+  changes: Partial<RowChanges>,
   unchanged: Revision,
+  otherwise: Partial<RowChanges> = {},
 ): TxnRequest {
   const isUnchanged = Compare.create({
     result: CompareResult.EQUAL,
@@ -23,11 +42,28 @@ export function transaction(
     key: fromLatin1(INDEX_KEY),
     modRevision: unchanged,
   });
+  return TxnRequest.create({
+    compare: [isUnchanged],
+    success: operations(changes),
+    failure: operations(otherwise),
+  });
+}
+
+/** Makes `changes` whatever the tree holds. */
+export function unguarded(changes: Partial<RowChanges>): TxnRequest {
+  return TxnRequest.create({ success: operations(changes) });
+}
+
+function operations({
+  removed = [],
+  removedBelow = [],
+  put = [],
+}: Partial<RowChanges>): RequestOp[] {
   const deletions = [
     ...removed.map((key) => ({ key: fromLatin1(key) })),
     ...removedBelow.map((prefix) => ({ key: fromLatin1(prefix), rangeEnd: endOf(prefix) })),
   ];
-  const success = [
+  return [
     ...deletions.map((range) =>
       RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(range) }),
     ),
@@ -35,7 +71,6 @@ export function transaction(
       RequestOp.create({ requestPut: PutRequest.create({ key: fromLatin1(key), value }) }),
     ),
   ];
-  return TxnRequest.create({ compare: [isUnchanged], success });
 }
 
 /** The first key behind all that begin with `prefix`, which ends with a slash. */

@@ -9,7 +9,6 @@ import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { MvccError, type WatchHub, type WatchStream } from '../../mvcc/index.ts';
 import {
   Event,
-  EventType,
   KeyValue,
   RangeRequest,
   WatchCreateRequest,
@@ -18,6 +17,7 @@ import {
 } from '../../pb/index.ts';
 import { INDEX_KEY, type Replica, ROW_PREFIX, type RowChange } from '../../v2/index.ts';
 import type { MemberView } from '../member/member-view.ts';
+import type { Turns } from './turns.ts';
 
 const FIRST_KEY = fromLatin1(ROW_PREFIX);
 /** The key behind all that begin with the prefix, whose last character is a slash. */
@@ -31,15 +31,21 @@ export interface FollowerPorts {
   readonly scheduler: Scheduler;
   /** Makes a copy of a tree that is empty. */
   readonly empty: () => Replica;
-  /** Called when the copy is complete: at the start, and after a gap in the history again. */
-  readonly onReady: () => void;
+  readonly turns: Pick<Turns, 'note' | 'clear'>;
+  /** Called when the copy has become complete, and after each change of it. */
+  readonly onChange: () => void;
 }
 
 export class TreeFollower {
   readonly #ports: FollowerPorts;
   #replica: Replica;
   #stream: WatchStream | undefined;
-  #apply: (changes: readonly RowChange[]) => void = () => undefined;
+  /** Changes that were committed while the rows are read. */
+  #later: KeyValue[] = [];
+  /** Readers that wait for the copy to reach a revision. */
+  #waiting: { readonly revision: Revision; readonly run: () => void }[] = [];
+  /** The copy has every change up to here. */
+  #revision: Revision = 0;
   /** Where the index was written last; 0 for never. */
   #indexRevision: Revision = 0;
   #isReady = false;
@@ -76,24 +82,48 @@ export class TreeFollower {
     this.#stream = undefined;
   }
 
+  /** Calls `run` when the copy has all that the store has now. After a snapshot it is behind. */
+  whenCaughtUp(run: () => void): void {
+    const { member } = this.#ports;
+    const request = RangeRequest.create({ key: fromLatin1(INDEX_KEY), keysOnly: true });
+    Promise.resolve(member.store.range(request))
+      .then((answer) => {
+        if (answer instanceof MvccError) return this.whenCaughtUp(run);
+        const [row] = answer.kvs.map((kv) => KeyValue.decode(kv));
+        this.#waiting.push({ revision: row?.modRevision ?? 0, run });
+        this.#wake();
+      })
+      .catch((error: unknown) => member.fatal(error));
+  }
+
+  #wake(): void {
+    if (!this.#isReady || this.#waiting.length === 0) return;
+    const due = this.#waiting.filter(({ revision }) => revision <= this.#revision);
+    this.#waiting = this.#waiting.filter(({ revision }) => revision > this.#revision);
+    for (const { run } of due) run();
+  }
+
   async #load(): Promise<void> {
     const replica = this.#ports.empty();
-    this.#indexRevision = 0;
     const revision = this.#ports.member.store.currentRevision;
-    const later: RowChange[] = [];
-    this.#follow(revision + 1, (changes) => later.push(...changes));
-    const isWhole = await this.#read(revision, (changes) => replica.load(changes));
-    if (this.#isStopped) return;
-    if (!isWhole) return this.#load();
-    replica.apply(later);
+    this.#indexRevision = 0;
+    this.#later = [];
+    this.#ports.turns.clear();
+    const stream = this.#follow(revision + 1);
+    const isWhole = await this.#read(revision, (rows) => {
+      if (this.#stream === stream) replica.load(rows.map((row) => this.#change(row)));
+    });
+    if (this.#stream !== stream) return;
+    if (!isWhole) return this.#startOver();
+    this.#replica.retire();
     this.#replica = replica;
-    this.#apply = (changes) => replica.apply(changes);
+    this.#revision = revision;
     this.#isReady = true;
-    this.#ports.onReady();
+    this.#apply(this.#later.splice(0));
   }
 
   /** Hands all rows of a revision to `take`; false when it was compacted meanwhile. */
-  async #read(revision: Revision, take: (changes: RowChange[]) => void): Promise<boolean> {
+  async #read(revision: Revision, take: (rows: KeyValue[]) => void): Promise<boolean> {
     let key = FIRST_KEY;
     for (;;) {
       const { store } = this.#ports.member;
@@ -101,17 +131,14 @@ export class TreeFollower {
       const answer = await store.range(request);
       if (answer instanceof MvccError) return false;
       const rows = answer.kvs.map((kv) => KeyValue.decode(kv));
-      take(rows.map((row) => this.#put(row)));
+      take(rows);
       const last = rows.at(-1);
       if (!answer.more || last === undefined) return true;
       key = keySuccessor(last.key);
     }
   }
 
-  /** From now on `apply` gets each change as it is committed. */
-  #follow(startRevision: Revision, apply: (changes: readonly RowChange[]) => void): void {
-    this.#stream?.close();
-    this.#apply = apply;
+  #follow(startRevision: Revision): WatchStream {
     const stream = this.#ports.hub.openStream({
       send: (response) => {
         if (this.#stream === stream) this.#take(WatchResponse.decode(response));
@@ -123,30 +150,47 @@ export class TreeFollower {
     const createRequest = WatchCreateRequest.create({ ...range, startRevision });
     const isTaken = stream.handle(WatchRequest.create({ createRequest }));
     assert(isTaken, 'a stream that always takes more is never full');
+    return stream;
   }
 
   #take({ canceled, events }: WatchResponse): void {
-    if (canceled) {
-      // The state of another member has taken the place of this one's, and what happened between
-      // them is compacted. The stream must not be closed from in here.
-      this.#isReady = false;
-      this.#ports.scheduler.defer(() => {
-        if (!this.#isStopped) this.start();
-      });
-      return;
-    }
-    if (events.length > 0) this.#apply(events.map((bytes) => this.#change(bytes)));
+    const rows = events.map((event) =>
+      KeyValue.decode(defined(Event.decode(event).kv, 'an event has its key')),
+    );
+    // Canceled: another member's state has taken the place of this one's, and what happened in
+    // between is compacted. The index is deleted by way of a member that does not guard it.
+    if (canceled || rows.some((row) => isGone(row) && latin1(row.key) === INDEX_KEY)) {
+      this.#startOver();
+    } else if (this.#isReady) this.#apply(rows);
+    else for (const row of rows) this.#later.push(row);
   }
 
-  #change(bytes: Uint8Array): RowChange {
-    const { type, kv } = Event.decode(bytes);
-    const row = KeyValue.decode(defined(kv, 'an event has its key'));
-    return type === EventType.DELETE ? { key: latin1(row.key), value: undefined } : this.#put(row);
+  #startOver(): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    this.#isReady = false;
+    // A stream must not be closed while it sends.
+    this.#ports.scheduler.defer(() => {
+      stream?.close();
+      if (!this.#isStopped) this.start();
+    });
   }
 
-  #put({ key, value, modRevision }: KeyValue): RowChange {
-    const name = latin1(key);
-    if (name === INDEX_KEY) this.#indexRevision = modRevision;
-    return { key: name, value };
+  #apply(rows: readonly KeyValue[]): void {
+    this.#replica.apply(rows.map((row) => this.#change(row)));
+    this.#revision = rows.at(-1)?.modRevision ?? this.#revision;
+    this.#ports.onChange();
+    this.#wake();
   }
+
+  #change(row: KeyValue): RowChange {
+    const key = latin1(row.key);
+    if (key === INDEX_KEY) this.#indexRevision = row.modRevision;
+    this.#ports.turns.note(key, row.createRevision);
+    return { key, value: isGone(row) ? undefined : row.value };
+  }
+}
+
+function isGone(row: KeyValue): boolean {
+  return row.version === 0;
 }

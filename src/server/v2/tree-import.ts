@@ -5,9 +5,7 @@
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { INDEX_KEY, type Row } from '../../v2/index.ts';
-import type { Member } from '../member/member.ts';
-import type { MemberView } from '../member/member-view.ts';
-import { transaction } from './transaction.ts';
+import { type Proposer, proposeAsRoot, transaction } from './transaction.ts';
 
 /** Rows and bytes of one transaction, so that it stays far below what a request may take. */
 const ROWS_AT_ONCE = 500;
@@ -16,7 +14,7 @@ const BYTES_AT_ONCE: number = 256 * 1024;
 const RETRY_MS = 500;
 
 export interface TreeImportPorts {
-  readonly member: Pick<MemberView, 'auth'> & Pick<Member, 'proposeOwn'>;
+  readonly member: Proposer;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
   /** Called when the cluster has the rows for good, or has others already. */
@@ -57,22 +55,14 @@ export class TreeImport {
     if (first >= this.#rows.length) return done(true);
     const { member, scheduler, logger } = this.#ports;
     const put = this.#batch(first);
-    const request = transaction({ put, removed: [], removedBelow: [] }, 0);
-    const { isEnabled, revision } = member.auth;
-    const identity = isEnabled ? { username: 'root', revision } : undefined;
-    member.proposeOwn(
-      'txn',
-      request,
-      (outcome) => {
-        const { error } = outcome;
-        if (error !== undefined) {
-          logger.warn('keys of the v2 API wait to be imported', { error });
-          scheduler.after(RETRY_MS, () => this.#from(first, done));
-        } else if (outcome.response.succeeded) this.#from(first + put.length, done);
-        else done(false);
-      },
-      identity,
-    );
+    proposeAsRoot(member, transaction({ put }, 0), (outcome) => {
+      const { error } = outcome;
+      if (error !== undefined) {
+        logger.warn('keys of the v2 API wait to be imported', { error });
+        scheduler.after(RETRY_MS, () => this.#from(first, done));
+      } else if (outcome.response.succeeded) this.#from(first + put.length, done);
+      else done(false);
+    });
   }
 
   #batch(first: number): Row[] {

@@ -17,6 +17,8 @@ import { answerEvents } from './keys-watch.ts';
 const METHODS = ['HEAD', 'GET', 'PUT', 'POST', 'DELETE'];
 /** Directories above a key. More would take more of the stack than there is. */
 const DEPTH_MAX = 1000;
+/** A key's length times its depth: each directory above it is stored under its whole path. */
+const PATH_BYTES_MAX: number = 4 * 1024 * 1024;
 
 export interface KeysPorts {
   readonly tree: SharedTree;
@@ -65,8 +67,10 @@ export class KeysHandler {
     const { tree, auth, callers } = this.#ports;
     const { method = '' } = request;
     const path = key === '/' ? KEYS_DIRECTORY : KEYS_DIRECTORY + key;
-    if (path.split('/').length > DEPTH_MAX) {
-      const text = `a key may lie in ${DEPTH_MAX} directories at most`;
+    const depth = path.split('/').length;
+    const depthMax = Math.min(DEPTH_MAX, Math.floor(PATH_BYTES_MAX / path.length));
+    if (depth > depthMax) {
+      const text = `a key of this length may lie in ${depthMax} directories at most`;
       return answerError(response, keysError(209, text));
     }
     const wanted = parseKeysRequest({

@@ -37,7 +37,12 @@ export function answerEvents(
     replica.unwatch(watch);
     response.end();
   };
-  const watch: Watch = { ...scope, since: Math.max(next, replica.index + 1), tell };
+  const watch: Watch = {
+    ...scope,
+    since: Math.max(next, replica.index + 1),
+    tell,
+    end: () => response.end(),
+  };
   replica.watch(watch);
   response.on('close', () => replica.unwatch(watch));
 }

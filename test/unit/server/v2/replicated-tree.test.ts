@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { DeleteRangeRequest, KVService, PutRequest } from '../../../../src/pb/index.ts';
+import type { Member } from '../../../../src/server/member/member.ts';
+import { ReplicatedTree, type WriteOutcome } from '../../../../src/server/v2/replicated-tree.ts';
+import { Replica, ROW_PREFIX, TreeError, type WriteRequest } from '../../../../src/v2/index.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { setting } from '../../../support/v2/requests.ts';
+
+/** The tree of member `localId`, whose proposals and reads take `delayMs` to the leader. */
+function treeOf({ member, scheduler }: SimMember, localId: bigint, delayMs: number) {
+  const own = {
+    cluster: { localId },
+    proposeOwn: (...args: Parameters<Member['proposeOwn']>) =>
+      scheduler.after(delayMs, () => member.proposeOwn(...args)),
+    linearizable: (...args: Parameters<Member['linearizable']>) =>
+      scheduler.after(delayMs, () => member.linearizable(...args)),
+  };
+  const { store, hub, auth, quota, raft } = member;
+  const tree = new ReplicatedTree({
+    member: { store, hub, auth, quota, raft, fatal: assert.ifError, ...own } as unknown as Member,
+    clock: scheduler,
+    scheduler,
+    empty: () => new Replica(),
+  });
+  tree.start();
+  return tree;
+}
+
+async function started() {
+  const sim = new SimMember(1);
+  await sim.start();
+  const write = (tree: ReplicatedTree, request: WriteRequest) =>
+    sim.settled(new Promise<WriteOutcome>((done) => tree.write(request, done)));
+  return { sim, write, near: treeOf(sim, 1n, 1) };
+}
+
+/** Writes without a pause; returns how often so far. */
+function busy(tree: ReplicatedTree): () => number {
+  let count = 0;
+  const again = (): void => tree.write(setting('/busy', { value: `${count++}` }), again);
+  again();
+  return () => count;
+}
+
+describe('the replicated tree', () => {
+  it('V2-I2 members near and far write without a pause -> each has its turns', async () => {
+    const { sim, near } = await started();
+    const counts = [near, treeOf(sim, 2n, 20), treeOf(sim, 3n, 50)].map(busy);
+    await sim.pass(3000);
+    for (const count of counts) assert.ok(count() >= 15, `only ${count()} writes`);
+  });
+
+  it('V2-I2 beside writes without a pause, refusals are answered and nodes expire', async () => {
+    const { sim, near, write } = await started();
+    await write(near, setting('/brief', { expiresNs: near.nowNs + 200_000_000n }));
+    busy(near);
+    let outcome: WriteOutcome | undefined;
+    treeOf(sim, 2n, 20).write(setting('/none', { prevExist: true }), (told) => {
+      outcome = told;
+    });
+    await sim.pass(700);
+    assert.equal(outcome instanceof TreeError && outcome.number, 100);
+    assert.equal(near.replica.find('/brief'), undefined);
+  });
+
+  it('the ticket of a dead member holds up one write, for a second at most', async () => {
+    const { sim, near, write } = await started();
+    const ticket = PutRequest.create({ key: fromLatin1(`${ROW_PREFIX}turn/dead`) });
+    sim.unary(KVService.methods.Put.path, PutRequest, ticket);
+    await sim.pass(50);
+    for (const [leastMs, mostMs] of [
+      [400, 1100],
+      [0, 100],
+    ] as const) {
+      const sinceMs = sim.scheduler.monotonicMs();
+      await write(near, setting('/a'));
+      const tookMs = sim.scheduler.monotonicMs() - sinceMs;
+      assert.ok(tookMs >= leastMs && tookMs < mostMs, `it took ${tookMs} ms`);
+    }
+  });
+
+  it('V2-I3 all rows are deleted by way of another member -> waits end, the tree begins anew', async () => {
+    const { sim, near, write } = await started();
+    await write(near, setting('/a'));
+    let ends = 0;
+    near.replica.watch({
+      path: '/b',
+      isRecursive: false,
+      since: 1,
+      tell: () => assert.fail(),
+      end: () => ends++,
+    });
+    const all = DeleteRangeRequest.create({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+    sim.unary(KVService.methods.DeleteRange.path, DeleteRangeRequest, all);
+    await sim.pass(100);
+    await write(near, setting('/b'));
+    assert.deepEqual([ends, near.replica.index, [...near.replica.namesIn('/')]], [1, 4, ['b']]);
+  });
+});
