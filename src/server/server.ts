@@ -28,7 +28,7 @@ import { HttpAccess } from './http/http-access.ts';
 import { clientHttpServer } from './http/http-server.ts';
 import { JsonGateway } from './http/json/json-gateway.ts';
 import { monitoringHandler } from './http/monitoring-routes.ts';
-import { type OpenedV2, openV2 } from './http/v2/open-v2.ts';
+import { type OpenedV2, openV2, type V2Options } from './http/v2/open-v2.ts';
 import { V2Refusal } from './http/v2/v2-refusal.ts';
 import { KnownPasswords } from './logins/passwords.ts';
 import type { SignedTokens } from './logins/signed-tokens.ts';
@@ -322,15 +322,7 @@ export class Server {
     const counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
     const version = versionView(member);
     const { meters: peers } = transport;
-    if (config.hasV2) {
-      const trustsCommonNames = config.clientTls?.clientCertAuth ?? false;
-      const shared = {
-        clock: realClock,
-        scheduler: realScheduler,
-        logger: this.#logger.named('v2'),
-      };
-      this.#v2 = openV2({ member, peers, passwords, trustsCommonNames, waitingTree, ...shared });
-    }
+    if (config.hasV2) this.#openV2(config, { member, peers, passwords, waitingTree });
     const monitoring = {
       health: memberHealth(member, this.#logger.named('health')),
       metrics: memberMetrics({
@@ -372,6 +364,21 @@ export class Server {
       record: records.record,
       onHandlerError: (error, path) => this.#handlerFailed(error, path),
     };
+  }
+
+  #openV2(
+    config: Config,
+    parts: Pick<V2Options, 'member' | 'peers' | 'passwords' | 'waitingTree'>,
+  ): void {
+    const logger = this.#logger.named('v2');
+    if (config.compactionRetention === undefined) {
+      logger.warn('writes of the v2 API fill the quota with history unless it is compacted', {
+        hint: 'set --auto-compaction-retention=1h',
+      });
+    }
+    const trustsCommonNames = config.clientTls?.clientCertAuth ?? false;
+    const time = { clock: realClock, scheduler: realScheduler };
+    this.#v2 = openV2({ ...parts, ...time, trustsCommonNames, logger });
   }
 
   #services(

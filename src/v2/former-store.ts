@@ -95,7 +95,7 @@ export class FormerStore {
     const { put, removed, removedBelow } = changes;
     for (const key of removed) this.#drop(key);
     for (const prefix of removedBelow) {
-      for (const key of [...this.#rows.keys()]) if (key.startsWith(prefix)) this.#drop(key);
+      for (const key of this.#rows.keys()) if (key.startsWith(prefix)) this.#drop(key);
     }
     for (const row of put) this.#keep(row);
     this.#index = this.#replica.index;
@@ -199,6 +199,7 @@ const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)
 function timeOf(text: string): ExpiryNs {
   const [, seconds = '', decimals = '', zone = 'Z'] = TIME.exec(text) ?? [];
   if (text === NO_TIME || seconds === '') return STAYS;
+  // oxlint-disable-next-line no-restricted-globals -- a text with its zone is read, no clock
   return BigInt(Date.parse(seconds + zone)) * NS_PER_MS + BigInt(decimals.padEnd(9, '0'));
 }
 

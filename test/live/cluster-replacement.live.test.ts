@@ -50,13 +50,14 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     await startReal();
     load = await ClusterLoad.start(() => cluster.members.map(({ endpoint }) => endpoint));
     await replaceAll('etcd-ts');
-    await untilVersion('3.6.0');
+    await untilVersion('3.7.0');
     t.diagnostic(`${load.acknowledged} writes when all are ours`);
     const line = await oracleLine();
-    const isDowngraded = line !== '3.6';
-    if (isDowngraded) {
-      await downgrade('ENABLE', line);
-      await untilVersion(`${line}.0`);
+    const isDowngraded = line !== '3.7';
+    // A downgrade goes one minor version at a time.
+    for (const step of ['3.6', '3.5'].filter((each) => each >= line)) {
+      await downgrade('ENABLE', step);
+      await untilVersion(`${step}.0`);
     }
     await replaceAll('etcd', async () => {
       // Members of 3.5 let no other join while it is enabled; they keep the version down themselves.

@@ -1,5 +1,5 @@
 /**
- * Where `etcdutl-ts`, which has the 3.6 line's command lines, answers otherwise than the etcdutl of
+ * Where `etcdutl-ts`, which has the 3.7 line's command lines, answers otherwise than the etcdutl of
  * 3.5, and where it answers otherwise than any etcdutl. Any other difference fails.
  *
  * Rewritten before comparing: our name, and of each log line its time and the place in the source; of
@@ -26,7 +26,7 @@ const SINCE_36: readonly KnownDifference[] = [
     why: 'who it is',
     line: /version/,
     etcd: /^0\netcdutl version: 3\.5\.30\nAPI version: 3\.5\n$/,
-    ours: /^0\netcdutl version: 3\.6\.14\nAPI version: 3\.6\n$/,
+    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
   },
   {
     why: 'the commands of 3.5 are not those of 3.6, nor those that we have beside them',
@@ -41,10 +41,10 @@ const SINCE_36: readonly KnownDifference[] = [
     ours: /^0\n/,
   },
   {
-    why: 'the table library of 3.6 draws other lines',
+    why: 'the table has a column for the version since 3.6',
     line: /^snapshot status \S+ -w table$/,
     etcd: /^0\n┌─/,
-    ours: /^0\n\+-/,
+    ours: /^0\n┌─.*VERSION/s,
   },
   {
     why: '--data-dir of restore has a default since 3.6, the name of the member',

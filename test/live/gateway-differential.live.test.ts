@@ -49,7 +49,7 @@ describe('HTTP calls to the gateways of etcd and etcd-ts', { skip: liveSkipReaso
       return [];
     });
     assert.deepEqual(unknown, []);
-    const unseen = KNOWN_HTTP.filter((known) => (known.line ?? line) === line && !seen.has(known));
+    const unseen = KNOWN_HTTP.filter((known) => known.lines.includes(line) && !seen.has(known));
     assert.deepEqual(unseen, [], 'every known difference was seen');
     t.diagnostic(`${STEPS.length} calls against etcd ${line}`);
   });

@@ -1,17 +1,17 @@
 /** Compares what real etcd and we answered to one script, but for the known differences. */
 import { isDeepStrictEqual } from 'node:util';
 import { realTool, run } from '../support/processes.ts';
-import { KNOWN_GRPC, type KnownGrpcDifference } from './known-differences.ts';
+import { KNOWN_GRPC, type KnownGrpcDifference, type OracleLine } from './known-differences.ts';
 import type { Result, StepResult } from './run-grpc-script.ts';
 
-export type OracleLine = '3.5' | '3.6';
+export type { OracleLine };
 
 /** The line of the real etcd at hand. */
 export async function oracleLine(): Promise<OracleLine> {
   const { stdout } = await run(realTool('etcd') ?? 'etcd', ['--version']);
-  const line = /etcd Version: (3\.[56])\./.exec(stdout)?.[1];
-  if (line !== '3.5' && line !== '3.6') throw new TypeError(`no oracle of a known line: ${stdout}`);
-  return line;
+  const line = /etcd Version: (3\.[567])\./.exec(stdout)?.[1];
+  if (line === undefined) throw new TypeError(`no oracle of a known line: ${stdout}`);
+  return line as OracleLine;
 }
 
 /** A value that differs between two results. */
@@ -37,14 +37,14 @@ export function unseenDifferences(
   runs: readonly { etcd: readonly StepResult[]; ours: readonly StepResult[] }[],
 ): KnownGrpcDifference[] {
   const found = runs.flatMap((both) => differencesOf(both.etcd, both.ours));
-  return KNOWN_GRPC.filter((known) => (known.line ?? line) === line).filter(
+  return KNOWN_GRPC.filter((known) => known.lines.includes(line)).filter(
     (known) => !found.some((difference) => isCase(line, difference)(known)),
   );
 }
 
 function isCase(line: OracleLine, found: Difference): (known: KnownGrpcDifference) => boolean {
   return (known) =>
-    (known.line ?? line) === line &&
+    known.lines.includes(line) &&
     known.step.test(found.step) &&
     known.at === found.at &&
     isValue(known.etcd, found.etcd) &&

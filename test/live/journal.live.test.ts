@@ -49,7 +49,9 @@ interface Entry {
   readonly _PID: string;
 }
 
-describe('the journal', { skip: liveSkipReason('etcd') || systemdSkipReason() }, () => {
+describe('the journal', {
+  skip: [liveSkipReason('etcd'), systemdSkipReason()].find(Boolean) ?? false,
+}, () => {
   let machine: SystemdMachine;
 
   before(async () => {

@@ -1,5 +1,5 @@
 /**
- * Where the 3.6 line, which we build, answers otherwise than the 3.5 oracle, and everything a
+ * Where we answer otherwise than a real etcd, with the lines of etcd that it is about, and everything a
  * comparison rewrites before it compares. Any other difference fails.
  *
  * Rewritten for etcdctl: lease ids (`run-script.ts`, withoutIds), remaining seconds and order of the keys of
@@ -16,6 +16,11 @@
  * Ranges that are sorted have at most 12 rows: etcd's sort is stable only up to there.
  */
 import type { StepOutput } from './run-script.ts';
+
+export type OracleLine = '3.5' | '3.6' | '3.7';
+
+const ALL_LINES: readonly OracleLine[] = ['3.5', '3.6', '3.7'];
+const BEFORE_37: readonly OracleLine[] = ['3.5', '3.6'];
 
 interface KnownDifference {
   readonly why: string;
@@ -44,8 +49,7 @@ export function expectedDifference(step: StepOutput, mine: string): boolean {
 /** One value in the answers to some steps that differs, exactly so. */
 export interface KnownGrpcDifference {
   readonly why: string;
-  /** The line of the oracle it is against; all when unset. */
-  readonly line?: '3.5';
+  readonly lines: readonly OracleLine[];
   readonly step: RegExp;
   /** A field of the answer, or `code` or `text` of a failure. */
   readonly at: string;
@@ -59,30 +63,44 @@ const SINCE_36 = 'Status says more since 3.6';
 export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
   ...(
     [
-      ['version', '3.5.30', '3.6.14'],
-      ['storageVersion', '', '3.6.0'],
       ['dbSizeQuota', '0', '2147483648'],
       ['downgradeInfo', null, { enabled: false, targetVersion: '' }],
     ] as const
   ).map(([field, etcd, ours]) => ({
     why: SINCE_36,
-    line: '3.5' as const,
+    lines: ['3.5'] as const,
     step: /^Maintenance\/Status /,
     at: field,
     etcd,
     ours,
   })),
   {
+    why: 'who it is',
+    lines: BEFORE_37,
+    step: /^Maintenance\/Status /,
+    at: 'version',
+    etcd: /^3\.[56]\.\d+$/,
+    ours: '3.7.1',
+  },
+  {
+    why: 'who it is',
+    lines: BEFORE_37,
+    step: /^Maintenance\/Status /,
+    at: 'storageVersion',
+    etcd: /^(3\.6\.0)?$/,
+    ours: '3.7.0',
+  },
+  {
     why: 'HashKV tells the revision since 3.6',
-    line: '3.5',
+    lines: ['3.5'],
     step: /^Maintenance\/HashKV /,
     at: 'hashRevision',
     etcd: '0',
     ours: /^-?\d+$/,
   },
   {
-    why: 'Hash takes in what 3.6 keeps of the cluster, which 3.5 does not have',
-    line: '3.5',
+    why: 'Hash takes in the versions of the cluster and of its storage',
+    lines: BEFORE_37,
     step: /^Maintenance\/Hash /,
     at: 'hash',
     etcd: /^\d+$/,
@@ -90,6 +108,7 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
   },
   {
     why: 'a group that ends with the number of another: 3.7 refuses it as we do, 3.6 only counts',
+    lines: BEFORE_37,
     step: /^Lease\/LeaseTimeToLive 6 bytes d308ac021001$/,
     at: 'code',
     etcd: undefined,
@@ -100,8 +119,7 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
 /** How the answer to some HTTP calls differs: patterns of status and body. */
 export interface KnownHttpDifference {
   readonly why: string;
-  /** The line of the oracle it is against; all when unset. */
-  readonly line?: '3.5';
+  readonly lines: readonly OracleLine[];
   readonly step: RegExp;
   readonly etcd: RegExp;
   readonly ours: RegExp;
@@ -114,57 +132,63 @@ const FIRST_REQUEST =
 export const KNOWN_HTTP: readonly KnownHttpDifference[] = [
   {
     why: NOT_THE_SAME_TWICE,
+    lines: ALL_LINES,
     step: /member\/add /,
     etcd: /^200 .*"member":{"ID":"\d+",/,
     ours: /^200 .*"member":{"ID":"\d+",/,
   },
   {
     why: NOT_THE_SAME_TWICE,
+    lines: ALL_LINES,
     step: /lock\/lock {}/,
     etcd: /^200 .*"key":"[\w+/]+=*"}\]$/,
     ours: /^200 .*"key":"[\w+/]+=*"}\]$/,
   },
   {
     why: 'the backends are not the same',
+    lines: ALL_LINES,
     step: /maintenance\/(?:status|snapshot|hash) /,
     etcd: /^200 .*"(?:dbSize|blob|hash)":/,
     ours: /^200 .*"(?:dbSize|blob|hash)":/,
   },
   {
     why: 'HashKV tells the revision since 3.6',
-    line: '3.5',
+    lines: ['3.5'],
     step: /hashkv/,
     etcd: /"compact_revision":"3"}\]$/,
     ours: /"compact_revision":"3","hash_revision":"\d+"}\]$/,
   },
   {
     why: 'etcd 3.5 can only go on with a downgrade that began',
-    line: '3.5',
+    lines: ['3.5'],
     step: /downgrade {"action":"CANCEL"}/,
     etcd: /^400 .*no inflight downgrade job/,
-    ours: /^200 .*"version":"3\.6"/,
+    ours: /^200 .*"version":"3\.7"/,
   },
   {
     why: 'unknown sort options are refused since 3.6',
-    line: '3.5',
+    lines: ['3.5'],
     step: /"sort_order":17/,
     etcd: /^200 /,
     ours: /^400 .*invalid sort option/,
   },
   {
     why: 'Go misses the characters that half a surrogate pair lacks, where text follows it',
+    lines: ALL_LINES,
     step: /ud800/,
     etcd: /^400 .*proto: unexpected EOF/,
     ours: /^400 .*invalid escape code in string/,
   },
   {
     why: FIRST_REQUEST,
+    lines: ALL_LINES,
     step: /\/v3\/watch /,
     etcd: /^0 "no answer"$/,
     ours: /^400 .*"code":3/,
   },
   {
     why: FIRST_REQUEST,
+    lines: ALL_LINES,
     step: /keepalive/,
     etcd: /^200 \[\]$/,
     ours: /^400 .*"code":3/,

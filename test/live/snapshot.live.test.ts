@@ -271,7 +271,7 @@ describe('the snapshot stream', { skip: SKIP }, () => {
     assertFraming(await received(snapshotStream(other)));
     const ours = await received(snapshotStream(client));
     assertFraming(ours);
-    assert.deepEqual(ours.versions, new Set(['3.6.0']));
+    assert.deepEqual(ours.versions, new Set(['3.7.0']));
   });
 
   it('several at a time, with nothing written -> all the same file', async () => {

@@ -173,7 +173,7 @@ async function assertGoesOn(ours: MemberProcess, facts: Fields, writes = 0): Pro
   for (let tries = 0; tries < 100 && hasDatabase(ours); tries++) await pause(20);
   assert.equal(hasDatabase(ours), false, 'the database of etcd is removed');
   const { storageVersion } = await call(client, `${API}Maintenance/Status`, {});
-  assert.equal(storageVersion, '3.6.0');
+  assert.equal(storageVersion, '3.7.0');
   client.close();
 }
 

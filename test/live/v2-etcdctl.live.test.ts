@@ -78,7 +78,9 @@ async function runStep(step: Step, side: Side): Promise<Printed> {
  */
 function comparable({ command, stdout, stderr, exit }: Printed): Printed {
   const inOrder = (line: string): string =>
-    /^ETCD_INITIAL_CLUSTER=/.test(line) ? (line.match(/m\d=[^,"]+/g) ?? []).sort().join() : line;
+    line.startsWith('ETCD_INITIAL_CLUSTER=')
+      ? (line.match(/m\d=[^,"]+/g) ?? []).sort().join()
+      : line;
   const lines = stdout
     .replace(/TTL: 5\d$/gm, 'TTL: 60')
     .split('\n')

@@ -78,7 +78,8 @@ describe('proxy for the first API', { skip }, () => {
     while (!proxy.log.includes('ready to proxy')) await new Promise((r) => setTimeout(r, 25));
     const { stderr } = await run(realTool('etcdctl') ?? 'etcdctl', [
       `--endpoints=${proxy.endpoint}`,
-      ...['get', 'a'],
+      'get',
+      'a',
     ]);
     assert.match(stderr, /Unimplemented desc = unknown service etcdserverpb\.KV/);
   });

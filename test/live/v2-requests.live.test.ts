@@ -11,7 +11,7 @@ const FLAGS = ['--enable-v2'];
 /** Clusters that are younger refuse changes of their members. */
 const SETTLING_MS = 6000;
 
-/** Where the answers of 3.6, which we build, are not those of 3.5. */
+/** Where the answers of 3.7, which we build, are not those of 3.5. */
 const KNOWN_DIFFERENCES: readonly (Pick<CorpusCase, 'name' | 'response_body'> & {
   readonly why: string;
 })[] = [

@@ -30,8 +30,9 @@ function linesOf(series: Series): string {
   }
 }
 
-function summaryLines({ name, read }: SummarySeries): string {
-  const summary = read();
+function summaryLines(series: SummarySeries): string {
+  const { name } = series;
+  const summary = series.read();
   if (summary === undefined) return '';
   const quantiles = summary.quantiles.map(
     ([share, value]) => `${name}{quantile="${share}"} ${numberText(value)}\n`,

@@ -87,7 +87,11 @@ function identitySeries(member: ServerFacts): NumberSeries[] {
     infoGauge(
       'etcd_cluster_version',
       "Which version is running. 1 for 'cluster_version' label with current cluster version",
-      ['cluster_version', () => member.cluster.version && minorText(member.cluster.version)],
+      [
+        'cluster_version',
+        () =>
+          member.cluster.version === undefined ? undefined : minorText(member.cluster.version),
+      ],
     ),
   ];
 }

@@ -86,11 +86,11 @@ export class DatabaseFile {
 }
 
 function printAt(path: string, files: FileSystem): DatabasePrint {
-  const { file, facts, close } = openSnapshot(files, path);
+  const opened = openSnapshot(files, path);
   try {
-    return printOf(file, facts.index);
+    return printOf(opened.file, opened.facts.index);
   } finally {
-    close();
+    opened.close();
   }
 }
 

@@ -200,7 +200,7 @@ export const SHOWN_WITH_PEERS: readonly string[] = [
   'etcd_network_peer_sent_bytes_total',
 ];
 
-const NO_V2 = 'the v2 store, which is not built: 3.6 keeps membership in it, and nothing else';
+const NO_V2 = 'etcd counts its membership there; our counts of the v2 API are at /v2/stats/store';
 const NO_PROXY = 'belongs to the gRPC proxy, which is a program of its own here';
 const NO_COUNT = 'V8 counts neither objects nor all bytes that were ever allocated';
 const NO_SPANS = 'structures of the memory of Go';

@@ -12,7 +12,12 @@ export const backupCommand: Command = {
     { name: 'backup-wal-dir', type: 'string', about: 'Path to the backup wal dir' },
     DATA_DIR_FLAG,
     WAL_DIR_FLAG,
-    { name: 'with-v3', type: 'bool', about: 'Backup v3 backend data', defaultText: 'true' },
+    {
+      name: 'with-v3',
+      type: 'bool',
+      about: 'Backup v3 backend data, among which etcd-ts keeps the keys of its v2 API',
+      defaultText: 'true',
+    },
   ],
   commands: [],
   run,

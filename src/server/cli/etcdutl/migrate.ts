@@ -18,7 +18,7 @@ export const migrateCommand: Command = {
       name: 'target-version',
       type: 'string',
       about:
-        'Target etcd version to migrate contents of data dir. Minimal value 3.5. Format "X.Y" for example 3.6. A data dir of etcd-ts becomes one of etcd.',
+        'Target etcd version to migrate contents of data dir. Minimal value 3.5. Format "X.Y" for example 3.6. A data dir of etcd-ts becomes one of etcd, which keeps the keys of the v2 API below _etcd-ts/v2/ without serving them.',
       isRequired: true,
     },
     {

@@ -21,7 +21,7 @@ export class DatabaseCopies {
   #timer: Timer | undefined;
   /** The copy that is being written, and what ends it. */
   #running: Promise<void> | undefined;
-  #stop = new AbortController();
+  readonly #stop = new AbortController();
 
   constructor(ports: DatabaseCopiesPorts) {
     this.#ports = ports;

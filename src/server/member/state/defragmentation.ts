@@ -20,7 +20,7 @@ export async function defragmentStarting(
   thresholdBytes: number | undefined,
   ports: DefragmentationPorts,
 ): Promise<void> {
-  if (!thresholdBytes) return;
+  if (thresholdBytes === undefined || thresholdBytes === 0) return;
   const { totalBytes, inUseBytes } = ports.size;
   if (totalBytes - inUseBytes >= thresholdBytes) return defragmentServing(ports);
   ports.logger.info('Skipping defragmentation', {

@@ -48,6 +48,11 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
     const log = readStoppedLog(paths, ports.files);
     const { nodeID: member, clusterID: cluster } = logIdentity(log.metadata);
     const stranger = strangerOf(options.wallMs);
+    if (!withV3) {
+      ports.logger.warn(
+        'keys that etcd-ts has served at /v2/ lie among the v3 data, and are left out',
+      );
+    }
     const source = withV3 ? state.source : NO_ROWS;
     const edits = withV3 ? editsFor(stranger) : editsOfNothing(stranger, log);
     await writeDataDir(

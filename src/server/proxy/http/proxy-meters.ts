@@ -3,7 +3,7 @@
 import { exponentialBounds, Histogram } from '../../../base/histogram.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Labels } from '../../meters/labelled-histogram.ts';
-import type { NumberSeries, SeriesGroup } from '../../metrics/series.ts';
+import type { NumberSeries, Sample, SeriesGroup } from '../../metrics/series.ts';
 
 /** Why a request has not come to a member, or an answer not to the client. */
 export type Dropped = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
@@ -73,9 +73,7 @@ class Counts {
   }
 
   series(name: string, help: string): NumberSeries {
-    const read = (): NumberSeries['read'] extends () => infer R ? R : never => [
-      ...this.#samples.values(),
-    ];
+    const read = (): Sample[] => [...this.#samples.values()];
     return { type: 'counter', name: `etcd_proxy_${name}`, help, read };
   }
 }

@@ -154,7 +154,7 @@ describe('former-flags: environment', () => {
       const warnings = warningsOf(notices);
       assert.equal(warnings.length, 1);
       assert.match(warnings[0] ?? '', /^--[a-z-3]+ has no effect: /);
-      assert.ok(warnings[0]?.includes(instead), warnings[0]);
+      assert.ok((warnings[0] ?? '').includes(instead), warnings[0]);
     });
   }
 });

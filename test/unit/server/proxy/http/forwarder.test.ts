@@ -92,10 +92,10 @@ describe('forwarder: what passes', () => {
     const sent = request(`${proxy}/v2/keys/a%2Fb?x=%20y&x`, {
       method: 'PUT',
       headers: [
-        ...['Host', 'etcd.example', 'X-Forwarded-For', '10.0.0.9', 'X-Own', '1', 'X-Own', '2'],
-        ...['TE', 'trailers', 'Proxy-Authorization', 'secret', 'Keep-Alive', 'timeout=5'],
-        ...['Content-Length', '7', 'Authorization', 'Basic x'],
-      ],
+        ['Host', 'etcd.example', 'X-Forwarded-For', '10.0.0.9', 'X-Own', '1', 'X-Own', '2'],
+        ['TE', 'trailers', 'Proxy-Authorization', 'secret', 'Keep-Alive', 'timeout=5'],
+        ['Content-Length', '7', 'Authorization', 'Basic x'],
+      ].flat(),
     });
     sent.end('value=1');
     const [answer] = (await once(sent, 'response')) as [IncomingMessage];
@@ -108,10 +108,10 @@ describe('forwarder: what passes', () => {
       method: 'PUT',
       url: '/v2/keys/a%2Fb?x=%20y&x',
       headers: [
-        ...['Host', 'etcd.example', 'X-Own', '1', 'X-Own', '2', 'Content-Length', '7'],
-        ...['Authorization', 'Basic x', 'X-Forwarded-For', '10.0.0.9, 127.0.0.1'],
-        ...['Connection', 'keep-alive'],
-      ],
+        ['Host', 'etcd.example', 'X-Own', '1', 'X-Own', '2', 'Content-Length', '7'],
+        ['Authorization', 'Basic x', 'X-Forwarded-For', '10.0.0.9, 127.0.0.1'],
+        ['Connection', 'keep-alive'],
+      ].flat(),
       body: 'value=1',
     });
   });

@@ -45,7 +45,7 @@ describe('V2ProxyServer with TLS', () => {
       { ...credentials, requestCert: true, rejectUnauthorized: true },
       (asked, response) => {
         const { subject } = (asked.socket as TLSSocket).getPeerCertificate();
-        response.end(`hello ${subject.CN}`);
+        response.end(`hello ${String(subject.CN)}`);
       },
     );
     await once(client.listen(0, '127.0.0.1'), 'listening');
