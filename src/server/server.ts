@@ -121,6 +121,10 @@ export class Server {
     this.#fail = fail;
   }
 
+  announce(): void {
+    this.#ports?.announce();
+  }
+
   /** Lets running calls end, puts everything on disk, lets go of ports and files. */
   async stop(): Promise<void> {
     const sinceMs = realClock.monotonicMs();

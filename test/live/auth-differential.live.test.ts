@@ -80,7 +80,9 @@ describe('auth against real etcd', { skip: liveSkipReason('etcd', 'etcdctl') }, 
         isOwn && typeof answer === 'object' ? 'an answer' : answer;
       // Before 3.6.12 and 3.6.9, anyone could ask for these.
       const isOpen = line === '3.5' && /Maintenance\/Status|KV\/Compact/.test(step.path);
-      if (!isOpen) {
+      // Before 3.7 only root could.
+      const isClosed = line !== '3.7' && step.path.endsWith('AuthStatus') && user !== 'root';
+      if (!isOpen && !isClosed) {
         const [ourWord, itsWord] = [told(got), told(expected)].map((one) => inWords(one, line));
         assert.deepEqual(ourWord, itsWord, `${user}: ${JSON.stringify(step)}`);
       }

@@ -272,7 +272,7 @@ describe('clients', () => {
     it('/version over HTTP/1.1 and HTTP/2; nothing else', { skip: curlSkipReason() }, async () => {
       for (const way of ['--http1.1', '--http2-prior-knowledge']) {
         const version = await curl(way, `${member.peerUrl}/version`);
-        assert.match(version.body, /^\{"etcdserver":"[\d.]+","etcdcluster":"3\.6\.0","storage":/);
+        assert.match(version.body, /^\{"etcdserver":"[\d.]+","etcdcluster":"3\.7\.0","storage":/);
         assert.equal((await curl(way, `${member.peerUrl}/health`)).status, 404);
       }
     });

@@ -76,7 +76,7 @@ describe('the npm package', () => {
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
     const version = await npm('exec', '--', 'etcdutl-ts', 'version');
-    assert.match(version.stdout, /^etcdutl version: 3\.6/);
+    assert.match(version.stdout, /^etcdutl version: 3\.7/);
 
     const { url, flags } = await place();
     // A group of its own, as a shell makes for each command: Ctrl-C goes to all of it.

@@ -127,7 +127,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
   it('a unit of a guide, as root -> started when it serves, stopped without a failure', async () => {
     const started = await machine.run('systemctl', 'start', 'etcd');
     assert.deepEqual([started.code, started.stderr], [0, '']);
-    assert.match(await version(ports.guide), /^3\.6/);
+    assert.match(await version(ports.guide), /^3\.7/);
     await machine.run('systemctl', 'stop', 'etcd');
     assert.equal(await machine.show('etcd', 'ActiveState'), 'inactive');
     assert.equal(await machine.show('etcd', 'Result'), 'success');
@@ -149,7 +149,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
   it('ours, without root -> started when it serves', async () => {
     const started = await machine.run('systemctl', 'start', OURS);
     assert.deepEqual([started.code, started.stderr], [0, '']);
-    assert.match(await version(ports.ours), /^3\.6/);
+    assert.match(await version(ports.ours), /^3\.7/);
     const owner = await machine.run('stat', '-c', '%U', '/var/lib/etcd/member');
     assert.equal(owner.stdout, 'etcd\n');
   });
@@ -159,7 +159,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     assert.equal(await machine.show(OURS, 'NRestarts'), '0');
     await machine.run('systemctl', 'kill', '--kill-whom=main', '--signal=STOP', OURS);
     await untilRestarted(1);
-    assert.match(await version(ports.ours), /^3\.6/);
+    assert.match(await version(ports.ours), /^3\.7/);
   });
 
   it('a member that was killed is started again; one that was stopped is not', async () => {

@@ -13,6 +13,8 @@ import type { CommandHost, Ending } from './command-host.ts';
 export interface RunningServer {
   /** Rejects when the server cannot go on. */
   readonly failed: Promise<never>;
+  /** Logs that clients are served. */
+  announce?(): void;
   stop(): Promise<void>;
 }
 
@@ -57,8 +59,11 @@ export async function runDaemon(
     logger.fatal('failed to start etcd', failure(error));
     return { code: 1 };
   }
+  // Signals are taken first: one may follow the news at once, and must lead to a clean stop.
+  const ending = serve(host, { ...daemon, server }, logger);
+  server.announce?.();
   void tellReady(host, logger);
-  return serve(host, { ...daemon, server }, logger);
+  return ending;
 }
 
 /** Tells the service manager that clients are served. They are, whether or not this succeeds. */

@@ -114,6 +114,10 @@ export class MemberListeners {
   serveClients({ http }: PortHandlers): void {
     const grpc = defined(this.#grpc, 'peers are served first');
     this.#ports.client.serve({ grpc, http: http(grpc) });
+  }
+
+  /** Logs that clients are served, and where. */
+  announce(): void {
     this.#logger.info('ready to serve client requests');
     logServing(clientPoints(this.#config), this.#ports.client, this.#logger);
   }

@@ -8,7 +8,7 @@ import { deletion, setting } from '../../support/v2/requests.ts';
 const FIRST = 4;
 
 describe('history', () => {
-  it('V2-I3: the last thousand events are kept, and older ones are refused', () => {
+  it('TREE-I2: the last thousand events are kept, and older ones are refused', () => {
     const tree = new StoredTree();
     for (let at = 0; at < HISTORY_EVENTS + 1; at++) tree.write(setting('/a', { value: `${at}` }));
     const scope = { path: '/a', isRecursive: false };

@@ -6,7 +6,7 @@ import { StoredTree } from '../../support/v2/replicas.ts';
 import { deletion, setting } from '../../support/v2/requests.ts';
 
 describe('replica', () => {
-  it('V2-I2: a tried write leaves no trace', () => {
+  it('TREE-I1: a tried write leaves no trace', () => {
     const { replica } = new StoredTree();
     replica.try([setting('/a/b', { expiresNs: 5n })], 0n);
     assert.deepEqual(

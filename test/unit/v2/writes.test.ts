@@ -58,7 +58,7 @@ describe('writes', () => {
     assert.deepEqual(found, [false, false, false, true]);
   });
 
-  it('V2-I4: nodes end in the order of their times, a directory with all that it holds', () => {
+  it('TREE-I3: nodes end in the order of their times, a directory with all that it holds', () => {
     const tree = treeWith();
     tree.write(setting('/1/late', { expiresNs: 30n }));
     tree.write(setting('/1/dir', { isDirectory: true, expiresNs: 20n }));

@@ -52,6 +52,7 @@ const OTHERS: Readonly<Record<string, Told>> = {
     nobody: 'authentication failed, invalid user ID or password',
     user: 'authentication failed, invalid user ID or password',
   },
+  'etcdserverpb.Auth/AuthStatus': FOR_ALL,
   'etcdserverpb.Auth/UserGet': FOR_USERS,
   'etcdserverpb.Cluster/MemberList': FOR_USERS,
   'etcdserverpb.Lease/LeaseGrant': FOR_USERS,

@@ -11,6 +11,7 @@ import { loadMeta } from '../../../../src/mvcc/backend/meta.ts';
 import { revisionKey } from '../../../../src/mvcc/backend/revision-key.ts';
 import { WriteBuffer } from '../../../../src/mvcc/write-buffer.ts';
 import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
+import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
 import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
@@ -234,7 +235,7 @@ describe('LevelDB backend: open', () => {
 describe('LevelDB backend: meters', () => {
   test('commits and open views -> counted', async (t) => {
     const meters = new BackendMeters();
-    const backend = await LevelBackend.open(await temporaryFolder(t), 'create', { meters });
+    const backend = await PackedBackend.open(await temporaryFolder(t), 'create', { meters });
     const batch = backend.batch();
     batch.put(Bucket.meta, Uint8Array.of(1), Uint8Array.of(2));
     await batch.commit();

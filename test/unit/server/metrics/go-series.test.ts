@@ -41,6 +41,9 @@ describe('go series', () => {
 
   it('buffers, which V8 has outside of its heap -> part of the memory in use', async () => {
     const page = new MetricsPage([goSeries()]);
+    // Twice: buffers that other tests have left are freed behind the collection that finds them.
+    collect();
+    collect();
     const before = (await valuesOf(page)).get('go_memstats_alloc_bytes') ?? Number.NaN;
     const buffer = new Uint8Array(64 * 1024 * 1024).fill(1);
     const after = (await valuesOf(page)).get('go_memstats_alloc_bytes') ?? Number.NaN;

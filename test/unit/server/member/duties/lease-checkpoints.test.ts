@@ -91,7 +91,7 @@ async function cluster(leaseCheckpoints: CheckpointMode | undefined): Promise<Si
   sim.found(() => ({ rate: 1, wallOffsetMs: 0 }));
   await sim.run(() => sim.machines.every(({ isPublished }) => isPublished), 60_000, 'a cluster');
   await sim.run(
-    () => sim.machines.every(({ member }) => member?.cluster.version === '3.6.0'),
+    () => sim.machines.every(({ member }) => member?.cluster.version === '3.7.0'),
     60_000,
     'its version',
   );
