@@ -1,5 +1,5 @@
 /** What a process has used, from Linux' /proc. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { BenchError } from '../bench-error.ts';
 
 /** /proc counts in ticks of this length on every platform that Node runs on. */
@@ -17,7 +17,27 @@ const OTHER_FILES = 200;
  * Throws BENCH_CONNECTION when the process is gone.
  */
 export function cpuUs(pid: number): number {
-  const stat = read(pid, 'stat');
+  return usOf(read(pid, 'stat'));
+}
+
+/**
+ * The same for each thread of a Node process, by its id. None for other programs: threads of Go have
+ * no jobs of their own, so no single one is a limit.
+ */
+export function threadCpuUs(pid: number): Map<string, number> {
+  const threads = new Map<string, number>();
+  if (!/^[^\0]*\bnode\0/.test(read(pid, 'cmdline'))) return threads;
+  for (const id of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      threads.set(id, usOf(read(pid, `task/${id}/stat`)));
+    } catch {
+      // The thread has ended meanwhile.
+    }
+  }
+  return threads;
+}
+
+function usOf(stat: string): number {
   // The name is in parentheses and may hold any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[UTIME]) + Number(fields[STIME])) * TICK_US;

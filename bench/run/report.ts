@@ -18,7 +18,7 @@ import type { StartFigures, StartResult } from './run-start.ts';
 import type { StarvedLeasesFigures, StarvedLeasesResult } from './run-starved-leases.ts';
 import type { LoadFigures, LoadResult } from './run-workload.ts';
 import { type Figure, mebibytes, tableText } from './table.ts';
-import { firstRows, memberRows } from './window-rows.ts';
+import { firstRows, memberRows, THREAD_ROWS } from './window-rows.ts';
 
 /** With fewer, answers could come from a cache. */
 const DISTINCT_REQUESTS_MIN = 100_000;
@@ -204,6 +204,7 @@ function workloadText({ workload, unit, servers }: LoadResult): string {
   const figures = [
     ...LOAD_FIGURES,
     ...memberRows(servers, (round) => round),
+    ...THREAD_ROWS,
     ...firstRows(servers),
   ];
   return tableText(`${workload}, ${unit}`, servers, figures);

@@ -33,3 +33,20 @@ export function firstRows(servers: readonly ServerRounds<LoadFigures>[]): Figure
     { title: `${title}: p99 ms`, digits: 2, of: ({ first }) => first?.p99Ms },
   ];
 }
+
+/**
+ * CPU of the busiest threads, and the rate that follows for members with more cores each: no member
+ * gets beyond its cores, nor beyond its busiest thread. Disks, locks and networks may end it sooner.
+ */
+export const THREAD_ROWS: readonly Figure<WindowFigures>[] = [
+  { title: 'CPU us of busiest thread', digits: 1, of: ({ threadCpuUs }) => threadCpuUs[0] },
+  { title: 'CPU us of next thread', digits: 1, of: ({ threadCpuUs }) => threadCpuUs[1] },
+  ...[4, 8, 16].map((cores) => ({
+    title: `computed limit/s, ${cores} cores`,
+    digits: 0,
+    of: ({ memberCpuUs, threadCpuUs }: WindowFigures) => {
+      const us = Math.max(threadCpuUs[0] ?? 0, ...memberCpuUs.map((each) => each / cores));
+      return us === 0 ? undefined : 1e6 / us;
+    },
+  })),
+];

@@ -5,7 +5,7 @@ import type { ControlClient } from '../load/control-client.ts';
 import { Latencies } from '../load/latencies.ts';
 import type { WorkloadSession } from '../workloads/workload.ts';
 import { leaderFirst } from './members.ts';
-import { cpuUs, residentBytesOf } from './process-metrics.ts';
+import { cpuUs, residentBytesOf, threadCpuUs } from './process-metrics.ts';
 
 export interface WindowOptions {
   /** Operations to measure. */
@@ -38,6 +38,8 @@ export interface WindowFigures {
   readonly serverCpuUs: number | undefined;
   /** The same for each member, the leader first. */
   readonly memberCpuUs: readonly number[];
+  /** The same for each thread of a server of ours, the busiest first. */
+  readonly threadCpuUs: readonly number[];
   readonly loadCpuUs: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -58,6 +60,8 @@ export async function measureWindow(
   const latencies = new Latencies(total);
 
   const cpuBefore = pids.map(cpuUs);
+  const threads = (): [string, number][] => pids.flatMap((pid) => [...threadCpuUs(pid)]);
+  const threadsBefore = new Map(threads());
   const loadBefore = process.cpuUsage();
   const startedAtMs = performance.now();
   const { operations, writes } = await session.run(total, latencies);
@@ -65,6 +69,7 @@ export async function measureWindow(
   const load = process.cpuUsage(loadBefore);
   await pause(settleMs);
   const cpuEach = pids.map((pid, at) => (cpuUs(pid) - (cpuBefore[at] ?? 0)) / operations);
+  const ofThreads = threads().map(([id, us]) => (us - (threadsBefore.get(id) ?? 0)) / operations);
 
   if (control !== undefined && revisionBefore !== undefined) {
     await checkRevision(control, revisionBefore + warmUpWrites + writes);
@@ -77,6 +82,7 @@ export async function measureWindow(
     perSecond: operations / seconds,
     serverCpuUs: pids.length === 0 ? undefined : cpuEach.reduce((one, other) => one + other),
     memberCpuUs: leaderFirst(cpuEach, leader),
+    threadCpuUs: ofThreads.sort((a, b) => b - a),
     loadCpuUs: (load.user + load.system) / operations,
     p50Ms,
     p99Ms,

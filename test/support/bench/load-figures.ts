@@ -7,6 +7,7 @@ export function loadFigures(given: Partial<LoadFigures>): LoadFigures {
     seconds: 1,
     perSecond: 100,
     serverCpuUs: 10,
+    threadCpuUs: [],
     memberCpuUs: [10],
     loadCpuUs: 3,
     p50Ms: 1,
