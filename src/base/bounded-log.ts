@@ -22,7 +22,7 @@ type RepeatedLevel = Exclude<keyof Logger, 'fatal'>;
 
 /** A line that is perhaps not written. */
 export interface RepeatedLine {
-  /** What the line is about, out of a fixed set: lines that are left out are counted by it. */
+  /** The subject of the line, out of a fixed set: lines that are left out are counted by it. */
   readonly kind?: string;
   /** The greater, the worse. Of equal ones the last is the worst. */
   readonly weight?: number;

@@ -24,7 +24,7 @@ export interface Call {
   readonly clientCommonName: string | undefined;
   /** Name of the user who calls, set by who finds it out; for records of the call only. */
   user: string | undefined;
-  /** What is read, set by a handler that only reads; for records of the call only. */
+  /** The kind of read, set by a handler that only reads; for records of the call only. */
   reads: 'range' | 'txn' | undefined;
   /**
    * Whether the call ended without the handler: client gone, cancelled, out of time, or aborted.

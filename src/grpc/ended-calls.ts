@@ -17,7 +17,7 @@ export interface EndedCall {
   readonly clientCommonName: string | undefined;
   /** Name of the user who called, if that was found out. */
   readonly user: string | undefined;
-  /** What the call has read, if it did nothing else; undefined, too, if it was refused before. */
+  /** The call's kind of read, if it did nothing else; undefined, too, if it was refused before. */
   readonly reads: 'range' | 'txn' | undefined;
   /** Monotonic time at which the turn began that the call came in. */
   readonly startMs: number;

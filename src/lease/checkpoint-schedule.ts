@@ -29,7 +29,7 @@ export class CheckpointSchedule<Lease extends Scheduled> {
   }
 
   /**
-   * What is left of the leases that are due, at most `leasesMax` of them; they are due again after
+   * The time left of the leases that are due, at most `leasesMax` of them; they are due again after
    * the interval. Leaves out those that have just been renewed, or are over.
    */
   take(nowMs: number, leasesMax: number): LeaseCheckpoint[] {

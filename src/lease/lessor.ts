@@ -38,7 +38,7 @@ export interface LessorOptions {
   readonly checkpoints?: CheckpointMode | undefined;
 }
 
-/** What is known of one lease. */
+/** The facts about one lease. */
 export interface LeaseInfo {
   readonly grantedTtlS: number;
   /** Whole seconds left, rounded towards zero; negative when it should be revoked by now. */

@@ -1,4 +1,4 @@
-/** What store, lessor and watch hub are to one another; the server plugs them together. */
+/** The ports between store, lessor and watch hub; the server plugs them together. */
 import type { LeaseId, Revision } from '../base/ids.ts';
 
 /** The lessor, as the store sees it. A key has at most one lease. */

@@ -39,7 +39,7 @@ export interface CompactionObserver {
   ended(compaction: FinishedCompaction): void;
 }
 
-/** What a slice of a compaction goes over: the index of keys, or the rows of history. */
+/** The data that a slice of a compaction goes over: the index of keys, or the rows of history. */
 export type CompactedPart = 'index' | 'rows';
 
 export interface FinishedCompaction {

@@ -1,5 +1,5 @@
 /**
- * What a leader sends to bring the logs of the others up to its own: appends, word of what is
+ * The messages of a leader that bring the logs of the others up to its own: appends, word of what is
  * committed, and snapshots for members that lack compacted entries (Raft §5.3, §7).
  */
 import type { LogIndex, MemberId } from '../base/ids.ts';

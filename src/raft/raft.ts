@@ -55,7 +55,7 @@ export interface RaftBoot {
   readonly applied: LogIndex;
 }
 
-/** What a leader knows of one member, itself included. */
+/** A leader's knowledge of one member, itself included. */
 export interface MemberProgress {
   /** Highest index known to be on its disk and equal to the leader's log there. */
   readonly match: LogIndex;

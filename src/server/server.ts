@@ -68,7 +68,7 @@ import { type OpenedStorage, openStorage } from './storage/open-storage.ts';
 
 /** How long running calls may go on when the server stops. */
 const SHUTDOWN_GRACE_MS = 2000;
-/** What large values may make of the log in memory before a snapshot cuts it. */
+/** Bytes of the log in memory at which a snapshot cuts it, however few its entries. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 
 export class Server {

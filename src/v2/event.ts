@@ -1,4 +1,4 @@
-/** What a write has done, as its answer and its watchers are told. */
+/** The event of a write, which its answer and all watchers get. */
 import type { ShownNode } from './node.ts';
 
 export type WriteAction =
@@ -13,7 +13,7 @@ export type WriteAction =
 export interface TreeEvent {
   readonly action: WriteAction;
   readonly node: ShownNode;
-  /** What was there before. */
+  /** The node before the write. */
   readonly prevNode: ShownNode | undefined;
   /** A new time to live, and nothing else: no watcher is told. */
   readonly isRefresh: boolean;

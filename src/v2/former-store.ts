@@ -6,7 +6,7 @@ import { latin1 } from '../base/bytes.ts';
 import { utf8Bytes } from '../base/utf8.ts';
 import type { V2Request } from '../pb/index.ts';
 import type { TreeEvent, WriteAction } from './event.ts';
-import { type ExpiryNs, type ShownNode, STAYS, type TreeNode } from './node.ts';
+import { type ExpiryNs, type ShownNode, STAYS, type V2Node } from './node.ts';
 import { childOf, isBelow, ROOT } from './paths.ts';
 import { Replica } from './replica.ts';
 import type { WriteRequest } from './requests.ts';
@@ -147,7 +147,7 @@ function writesOf(request: V2Request): WriteRequest[] {
 }
 
 /** Nodes of clients by path, directories before what they hold. */
-function* nodesOf(root: DocumentNode): Iterable<[string, TreeNode]> {
+function* nodesOf(root: DocumentNode): Iterable<[string, V2Node]> {
   const ahead: [string, DocumentNode][] = [[ROOT, root]];
   for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
     const [path, node] = next;
@@ -159,7 +159,7 @@ function* nodesOf(root: DocumentNode): Iterable<[string, TreeNode]> {
   }
 }
 
-function treeNode(node: DocumentNode): TreeNode {
+function treeNode(node: DocumentNode): V2Node {
   return {
     isDirectory: node.Children !== null,
     value: bytesOf(node.Value),

@@ -13,7 +13,7 @@ export interface Scope {
   readonly isRecursive: boolean;
 }
 
-export class History {
+export class EventHistory {
   /** By index modulo {@link HISTORY_EVENTS}. */
   readonly #events: (TreeEvent | undefined)[] = [];
 

@@ -6,7 +6,7 @@ export type ExpiryNs = bigint;
 export const STAYS: ExpiryNs = 0n;
 
 /** A file or a directory. Never changed: a write puts another one in its place. */
-export interface TreeNode {
+export interface V2Node {
   readonly isDirectory: boolean;
   /** One character a byte; empty for a directory. */
   readonly value: string;
@@ -16,7 +16,7 @@ export interface TreeNode {
 }
 
 /** A directory that nobody has made. */
-export const EMPTY_DIRECTORY: TreeNode = {
+export const EMPTY_DIRECTORY: V2Node = {
   isDirectory: true,
   value: '',
   createdIndex: 0,
@@ -35,7 +35,7 @@ export interface ShownNode {
   readonly expiresNs: ExpiryNs;
   /** Seconds that were left when it was looked at; 0 when it stays. */
   readonly ttlS: number;
-  /** What a directory holds; only in answers to reads. */
+  /** The nodes in a directory; only in answers to reads. */
   readonly nodes?: readonly ShownNode[] | undefined;
 }
 
@@ -49,7 +49,7 @@ export function secondsLeft(expiresNs: ExpiryNs, nowNs: bigint): number {
   return Number(left > 0n && left % NS_PER_S !== 0n ? whole + 1n : whole);
 }
 
-export function shown(path: string, node: TreeNode, nowNs: bigint): ShownNode {
+export function shown(path: string, node: V2Node, nowNs: bigint): ShownNode {
   const { isDirectory, value, createdIndex, modifiedIndex, expiresNs } = node;
   return {
     path,

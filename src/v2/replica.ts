@@ -6,8 +6,8 @@ import { assert } from '../base/assert.ts';
 import { TreeCounters } from './counters.ts';
 import { TreeError } from './errors.ts';
 import type { TreeEvent } from './event.ts';
-import { History, type Scope } from './history.ts';
-import { EMPTY_DIRECTORY, type ShownNode, type TreeNode } from './node.ts';
+import { EventHistory, type Scope } from './history.ts';
+import { EMPTY_DIRECTORY, type ShownNode, type V2Node } from './node.ts';
 import { parentOf, ROOT } from './paths.ts';
 import type { WriteRequest } from './requests.ts';
 import {
@@ -21,7 +21,7 @@ import {
   nodeRow,
   type Row,
 } from './rows.ts';
-import { type Listing, Tree } from './tree.ts';
+import { type Listing, V2Tree } from './tree.ts';
 import { type Watch, Watchers } from './watchers.ts';
 import { expire, type Moment, write } from './writes.ts';
 
@@ -33,8 +33,8 @@ export const TRIED_MAX = 500;
 
 type Outcome = TreeEvent | TreeError;
 
-/** What to change in the store so that tried writes become true. */
-export interface RowChanges {
+/** The changes of the store by which tried writes become true. */
+export interface TreeChanges {
   /** Keys that go, alone. */
   readonly removed: readonly string[];
   /** Key prefixes that go with all that begins so. */
@@ -46,11 +46,11 @@ export interface Tried {
   /** For each request, in order. */
   readonly outcomes: readonly Outcome[];
   /** Undefined when nothing changes. */
-  readonly changes: RowChanges | undefined;
+  readonly changes: TreeChanges | undefined;
 }
 
 /** A committed change of one row; without a value it is gone. */
-export interface RowChange {
+export interface CommittedRow {
   readonly key: string;
   readonly value: Uint8Array | undefined;
 }
@@ -58,8 +58,8 @@ export interface RowChange {
 export class Replica {
   readonly #isReadOnly: (path: string) => boolean;
   readonly counters: TreeCounters = new TreeCounters();
-  readonly #tree = new Tree();
-  readonly #history = new History();
+  readonly #tree = new V2Tree();
+  readonly #history = new EventHistory();
   readonly #watchers = new Watchers();
   #index = FIRST_INDEX;
 
@@ -78,7 +78,7 @@ export class Replica {
     return this.#watchers.count;
   }
 
-  find(path: string): TreeNode | undefined {
+  find(path: string): V2Node | undefined {
     return this.#tree.find(path);
   }
 
@@ -142,7 +142,7 @@ export class Replica {
   }
 
   /** Takes in what has been committed, and tells those who wait for it. */
-  apply(changes: readonly RowChange[]): void {
+  apply(changes: readonly CommittedRow[]): void {
     for (const event of this.load(changes)) {
       this.counters.happened(event);
       this.#watchers.tell(event);
@@ -150,7 +150,7 @@ export class Replica {
   }
 
   /** Takes in rows that were there before; returns the events among them, the oldest first. */
-  load(changes: readonly RowChange[]): TreeEvent[] {
+  load(changes: readonly CommittedRow[]): TreeEvent[] {
     const events: TreeEvent[] = [];
     for (const { key, value } of changes) {
       const meaning = meaningOf(key);
@@ -202,9 +202,9 @@ function attempted(step: () => TreeEvent): Outcome {
 }
 
 function changesOf(
-  touched: ReadonlyMap<string, TreeNode | undefined>,
+  touched: ReadonlyMap<string, V2Node | undefined>,
   rows: readonly Row[],
-): RowChanges {
+): TreeChanges {
   const put = [...rows];
   const gone = new Set<string>();
   for (const [path, node] of touched) {

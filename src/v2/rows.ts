@@ -10,7 +10,7 @@ import { fromLatin1, latin1 } from '../base/bytes.ts';
 import { StoredEvent, StoredNode } from '../pb/index.ts';
 import { indexOf, isRemoval, type TreeEvent, type WriteAction } from './event.ts';
 import { HISTORY_EVENTS } from './history.ts';
-import { type ShownNode, shown, type TreeNode } from './node.ts';
+import { type ShownNode, shown, type V2Node } from './node.ts';
 
 /** Keys that begin so belong to the tree. */
 export const ROW_PREFIX = '_etcd-ts/v2/';
@@ -24,7 +24,7 @@ export interface Row {
   readonly value: Uint8Array;
 }
 
-/** What a row says; undefined for a key that is none of the tree's. */
+/** The meaning of a row; undefined for a key that is none of the tree's. */
 export type Meaning =
   | { readonly kind: 'index' }
   | { readonly kind: 'node'; readonly path: string }
@@ -42,11 +42,11 @@ export function nodeKey(path: string): string {
   return NODE_PREFIX + path;
 }
 
-export function nodeRow(path: string, node: TreeNode): Row {
+export function nodeRow(path: string, node: V2Node): Row {
   return { key: nodeKey(path), value: StoredNode.encode(storedNode(node)) };
 }
 
-export function decodeNode(bytes: Uint8Array): TreeNode {
+export function decodeNode(bytes: Uint8Array): V2Node {
   return treeNode(StoredNode.decode(bytes));
 }
 
@@ -85,12 +85,12 @@ export function decodeEvent(bytes: Uint8Array): TreeEvent {
   return isRemoval(event) ? { ...event, node: { ...node, value: undefined } } : event;
 }
 
-function storedNode(node: TreeNode | ShownNode): StoredNode {
+function storedNode(node: V2Node | ShownNode): StoredNode {
   const { isDirectory: directory, createdIndex, modifiedIndex, expiresNs } = node;
   const value = fromLatin1(node.value ?? '');
   return { directory, value, createdIndex, modifiedIndex, expiresNs };
 }
 
-function treeNode({ directory, value, ...stored }: StoredNode): TreeNode {
+function treeNode({ directory, value, ...stored }: StoredNode): V2Node {
   return { isDirectory: directory, value: latin1(value), ...stored };
 }

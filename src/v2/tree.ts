@@ -10,7 +10,7 @@ import {
   type ShownNode,
   STAYS,
   shown,
-  type TreeNode,
+  type V2Node,
 } from './node.ts';
 import { childOf, isHidden, nameOf, parentOf, ROOT, stepsTo } from './paths.ts';
 
@@ -21,26 +21,26 @@ export interface Listing {
   readonly nowNs: bigint;
 }
 
-export class Tree {
-  readonly #nodes = new Map<string, TreeNode>([[ROOT, EMPTY_DIRECTORY]]);
+export class V2Tree {
+  readonly #nodes = new Map<string, V2Node>([[ROOT, EMPTY_DIRECTORY]]);
   /** Names in each directory that has any. */
   readonly #names = new Map<string, Set<string>>();
   /** Nodes that do not stay. */
   readonly #ending = new Map<string, ExpiryNs>();
   /** While something is tried: what each changed path had before, undefined for nothing. */
-  #former: Map<string, TreeNode | undefined> | undefined;
+  #former: Map<string, V2Node | undefined> | undefined;
 
   /** Nodes without the root. */
   get size(): number {
     return this.#nodes.size - 1;
   }
 
-  find(path: string): TreeNode | undefined {
+  find(path: string): V2Node | undefined {
     return this.#nodes.get(path);
   }
 
   /** Throws TreeError 100 or 104, which name the first part of the path that is missing or a file. */
-  get(path: string): TreeNode {
+  get(path: string): V2Node {
     const found = this.#nodes.get(path);
     if (found !== undefined) return found;
     for (const step of stepsTo(path)) {
@@ -76,7 +76,7 @@ export class Tree {
   }
 
   /** Puts a node in its place; its directory may follow later. */
-  put(path: string, node: TreeNode): void {
+  put(path: string, node: V2Node): void {
     this.#remember(path);
     this.#nodes.set(path, node);
     if (node.expiresNs === STAYS) this.#ending.delete(path);
@@ -119,9 +119,9 @@ export class Tree {
    * Runs `change`, takes back all that it did, and returns what it returned, with the paths that it
    * touched and what they had in the end; undefined for nothing.
    */
-  tried<T>(change: () => T): { result: T; touched: ReadonlyMap<string, TreeNode | undefined> } {
+  tried<T>(change: () => T): { result: T; touched: ReadonlyMap<string, V2Node | undefined> } {
     assert(this.#former === undefined, 'one change is tried at a time');
-    const former = new Map<string, TreeNode | undefined>();
+    const former = new Map<string, V2Node | undefined>();
     this.#former = former;
     try {
       const result = change();

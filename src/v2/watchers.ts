@@ -1,4 +1,4 @@
-/** Those who wait for events, each for a node or for all below a directory. */
+/** The watches that wait for events, each for a node or for all below a directory. */
 import { indexOf, type TreeEvent } from './event.ts';
 import { isIn, type Scope } from './history.ts';
 import { isBelow, isHiddenIn, parentOf, ROOT } from './paths.ts';
@@ -50,7 +50,7 @@ export class Watchers {
     }
   }
 
-  /** Those at the path of the event, above it, and below it. */
+  /** The watches at the path of the event, above it, and below it. */
   #concerned(event: TreeEvent): Watch[] {
     const { path, isDirectory } = event.node;
     const watches: Watch[] = [];

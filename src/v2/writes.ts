@@ -4,7 +4,7 @@
  */
 import { TreeError } from './errors.ts';
 import type { TreeEvent, WriteAction } from './event.ts';
-import { type ExpiryNs, STAYS, shown, type TreeNode } from './node.ts';
+import { type ExpiryNs, STAYS, shown, type V2Node } from './node.ts';
 import { childOf, parentOf, ROOT, stepsTo } from './paths.ts';
 import type {
   AddRequest,
@@ -13,14 +13,14 @@ import type {
   SetRequest,
   WriteRequest,
 } from './requests.ts';
-import type { Tree } from './tree.ts';
+import type { V2Tree } from './tree.ts';
 
 /** Digits of the name that an added node gets, so that names sort by age. */
 const NAME_DIGITS = 20;
 
 /** Where and when a write happens. */
 export interface Moment {
-  readonly tree: Tree;
+  readonly tree: V2Tree;
   /** The index that the event gets. */
   readonly index: number;
   readonly nowNs: bigint;
@@ -28,7 +28,7 @@ export interface Moment {
   readonly isReadOnly: (path: string) => boolean;
 }
 
-/** What a request does, by its conditions. */
+/** The action of a request, by its conditions. */
 export function actionOf(request: WriteRequest): Exclude<WriteAction, 'expire'> {
   if (request.kind === 'add') return 'create';
   if (request.kind === 'delete') return isConditional(request) ? 'compareAndDelete' : 'delete';
@@ -139,7 +139,7 @@ function made(
 function changed(
   action: WriteAction,
   request: { path: string; value: string; expiresNs: ExpiryNs; isRefresh: boolean },
-  former: TreeNode,
+  former: V2Node,
   { tree, index, nowNs }: Moment,
 ): TreeEvent {
   const { path, value, expiresNs, isRefresh } = request;
@@ -150,7 +150,7 @@ function changed(
   return { action, node: shown(path, node, nowNs), prevNode, isRefresh };
 }
 
-function removed(path: string, former: TreeNode, action: WriteAction, moment: Moment): TreeEvent {
+function removed(path: string, former: V2Node, action: WriteAction, moment: Moment): TreeEvent {
   const { tree, index, nowNs } = moment;
   for (const below of tree.below(path)) tree.remove(below);
   tree.remove(path);
@@ -160,7 +160,7 @@ function removed(path: string, former: TreeNode, action: WriteAction, moment: Mo
 }
 
 /** The node, if it is there. Throws TreeError 104 when there is a file on the way to it. */
-function found(path: string, tree: Tree): TreeNode | undefined {
+function found(path: string, tree: V2Tree): V2Node | undefined {
   try {
     return tree.get(path);
   } catch (error) {
@@ -177,7 +177,7 @@ function isConditional({ prevValue, prevIndex }: Conditions): boolean {
   return prevValue !== '' || prevIndex !== 0;
 }
 
-function checkConditions({ prevValue, prevIndex }: Conditions, node: TreeNode): void {
+function checkConditions({ prevValue, prevIndex }: Conditions, node: V2Node): void {
   const wrong: string[] = [];
   if (prevValue !== '' && prevValue !== node.value) wrong.push(`[${prevValue} != ${node.value}]`);
   if (prevIndex !== 0 && prevIndex !== node.modifiedIndex) {

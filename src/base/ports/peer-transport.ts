@@ -39,7 +39,7 @@ export interface PeerTransport<Message> {
   stop(): Promise<void>;
 }
 
-/** What a transport tells its member, each call in a turn of its own. */
+/** The news that a transport tells its member, each call in a turn of its own. */
 export interface PeerEvents<Message> {
   /**
    * Messages to this member, in the order of one connection; their bytes belong to the receiver.

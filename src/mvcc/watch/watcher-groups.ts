@@ -7,7 +7,7 @@ import { WatcherIndex } from './watcher-index.ts';
 /** Hears of the rounds in which watchers get events, such as those of one commit. */
 export interface DeliveryObserver {
   began(): void;
-  /** What was sent in the round: responses with events, and the events in them. */
+  /** The counts of a round: responses with events, and the events in them. */
   ended(responses: number, events: number): void;
 }
 

@@ -4,7 +4,7 @@ import { defined } from '../../base/assert.ts';
 import type { PackedBackend } from './rows/packed-backend.ts';
 
 /**
- * What the thread is told:
+ * The messages to the thread:
  *
  * - `taken`: the main thread has taken one of the messages that were sent ahead, and may give a
  *   buffer of it back

@@ -34,7 +34,7 @@ export const STOP_MS_MAX = 5_000;
 /** Time to close all files when the state for etcd is written, or has turned out to take too long. */
 const CLOSING_MS = 2_000;
 
-/** What runs, by the words that the log has for it when it ends, and how it starts. */
+/** A server to run: its name and fields for the last lines of the log, and how it starts. */
 export interface DaemonOptions {
   readonly what: string;
   readonly about: LogFields;

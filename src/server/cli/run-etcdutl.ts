@@ -12,7 +12,7 @@ import { errorText } from './etcdutl/file-errors.ts';
 import { checkFound, type FoundCommand, findCommand } from './etcdutl/find-command.ts';
 import { withLockTimeout } from './etcdutl/lock-timeout.ts';
 import { printerOf } from './etcdutl/printer.ts';
-import { Progress } from './etcdutl/progress.ts';
+import { ProgressLine } from './etcdutl/progress.ts';
 
 type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'>;
 
@@ -76,7 +76,7 @@ async function run(
   host: UtilityHost,
   { command, flags, ports }: { command: Command; flags: ParsedFlags; ports: OfflinePorts },
 ): Promise<Ending> {
-  const progress = host.hasTerminal ? new Progress(host.printError, ports.clock) : undefined;
+  const progress = host.hasTerminal ? new ProgressLine(host.printError, ports.clock) : undefined;
   const printError = progress?.print ?? host.printError;
   const logger = commandLogger(printError);
   const files = progress?.counting(ports.files) ?? ports.files;

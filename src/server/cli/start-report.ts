@@ -40,7 +40,7 @@ function defaultedFields(config: Config): LogFields {
   };
 }
 
-/** What etcd says of a member when it stops. */
+/** The log fields with which etcd names a member that stops. */
 export function closingFields(config: Config): LogFields {
   return {
     name: config.name,

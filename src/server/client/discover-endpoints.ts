@@ -10,7 +10,7 @@ import type { DialTls } from './peer-agents.ts';
 
 export interface ClientDiscovery {
   readonly domain: string;
-  /** What the service's name ends with, `x` for `_etcd-client-x._tcp`; may be empty. */
+  /** The end of the service's name, `x` for `_etcd-client-x._tcp`; may be empty. */
   readonly serviceName: string;
   /** Whether to take endpoints that have no trusted certificate for the domain. */
   readonly isInsecure: boolean;

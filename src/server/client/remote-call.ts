@@ -29,7 +29,7 @@ export interface CallFailure extends RpcFailure {
   readonly progress: 'unreached' | 'untaken' | 'taken';
 }
 
-/** What the user of a call is told. Nothing follows `onEnd`, nor a `cancel` of the user's own. */
+/** The events of a call. Nothing follows `onEnd`, nor a `cancel` of the user's own. */
 export interface CallEvents {
   /** A message has come: a view of all that was read with it, so copy it to keep it. */
   onMessage(message: Uint8Array): void;

@@ -22,7 +22,7 @@ export function hexId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
 }
 
-/** What a member has published, as Go prints it, and so as the lines of etcd's log have it. */
+/** A member's published attributes as Go prints them, for lines of the log. */
 export function attributesText({
   name,
   clientURLs,

@@ -20,7 +20,7 @@ const SECTIONS: ReadonlySet<string> = new Set(
   }),
 );
 
-/** What a configuration file says. */
+/** The content of a configuration file. */
 export interface FileFlags {
   readonly assignments: readonly Assignment[];
   /** A warning for each key that is not known. */

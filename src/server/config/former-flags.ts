@@ -8,7 +8,7 @@ import { type FlagName, knownFlag } from './flag-table.ts';
 import type { FormerFlagName } from './flags/former.ts';
 import { type Notice, warning } from './notice.ts';
 
-/** What flags say, and what the log should say of them. */
+/** Values of flags, and the log's notices about them. */
 export interface PresentTerms {
   readonly assignments: readonly Assignment[];
   readonly notices: readonly Notice[];

@@ -1,6 +1,6 @@
 /** Keeps passwords out of what is logged: arguments, variables, settings. */
 
-/** What stands in a log in place of a password. */
+/** The text that stands in a log in place of a password. */
 const HIDDEN = 'xxxxx';
 
 const PASSWORD_FLAG = 'discovery-password';

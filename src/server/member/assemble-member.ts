@@ -252,7 +252,7 @@ function applyEvents(
   };
 }
 
-/** What etcd's raft logs when a member knows another leader than before. */
+/** The line that etcd's raft logs when a member knows another leader than before. */
 function leaderLine({ id, leader, term }: MemberNode, former: MemberId): string {
   const [self, next, last] = [id, leader, former].map(hexId);
   const change =

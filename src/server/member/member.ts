@@ -33,7 +33,7 @@ import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
 import { startRounds } from './rounds.ts';
-import { CompactionReport } from './state/compaction-report.ts';
+import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentStarting } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
@@ -83,7 +83,7 @@ export class Member implements MemberView {
     const restore = stateRestorer(options, storage, {
       ...ports,
       hub,
-      compactions: new CompactionReport({ ...ports, meters: meters.compactions }),
+      compactions: new CompactionLog({ ...ports, meters: meters.compactions }),
       fatal: (error) => (started ?? ports).fatal(error),
     });
     try {

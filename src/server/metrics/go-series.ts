@@ -135,7 +135,7 @@ function heapSeries(heap: () => HeapInfo): Series[] {
   ];
 }
 
-/** Those of the process; whoever shows them has read the facts. */
+/** The `go_*` series of the process, from facts that the caller has read. */
 export function goProcessSeries(facts: () => Partial<ProcessFacts>): Series[] {
   return [
     gauge(

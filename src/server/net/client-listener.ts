@@ -10,7 +10,7 @@ import { assert, defined } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { ListenPoint, Traffic } from '../config/listen-points.ts';
 import { type ConnectionOrigin, remoteAddress, setOrigin } from './connection-origin.ts';
-import type { Callers } from './file-reserve.ts';
+import type { CallerKind } from './file-reserve.ts';
 import { type HttpVersion, httpVersion, isTlsHandshake, readFirst } from './first-bytes.ts';
 import { listenOn } from './listen-on.ts';
 import type { Hosts } from './tls/client-certificate.ts';
@@ -34,7 +34,7 @@ export interface ClientListenerOptions {
    * the moment the client connects.
    */
   readonly handshakeTimeoutMs: number;
-  readonly callers: Callers;
+  readonly callers: CallerKind;
   /** Whether others may listen on the ports, too. */
   readonly reusesPort?: boolean;
   /** Told of connections that the system could not accept, and of TLS files that cannot be used. */
@@ -58,7 +58,7 @@ interface Port {
   readonly tls: TlsAcceptor | undefined;
 }
 
-/** What is known of a connection when HTTP begins on it. */
+/** The facts about a connection when HTTP begins on it. */
 interface Arrival {
   readonly from: ConnectionOrigin;
   readonly serves: Traffic;

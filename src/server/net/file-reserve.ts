@@ -13,7 +13,7 @@ export const RESERVED_FILES_MAX = 512;
 const SHARE_OF_PEERS = 0.5;
 const LOG_PERIOD_MS = 1000;
 
-export type Callers = 'client' | 'peer';
+export type CallerKind = 'client' | 'peer';
 
 export interface FileReservePorts {
   readonly logger: Logger;
@@ -30,7 +30,7 @@ export class FileReserve {
   #suppressed = 0;
 
   /** `limit`: how many files the process may have open; undefined when that is not known. */
-  constructor(limit: number | undefined, callers: Callers, ports: FileReservePorts) {
+  constructor(limit: number | undefined, callers: CallerKind, ports: FileReservePorts) {
     this.#ports = ports;
     this.#limit = limit ?? Infinity;
     const reserved = Math.min(RESERVED_FILES_MAX, this.#limit / 2);

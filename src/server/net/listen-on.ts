@@ -8,7 +8,7 @@ import type { MemberUrl, UnixUrl } from '../config/member-url.ts';
 import { SOCKET_PATH_BYTES_MAX, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock } from '../platform/real-ports.ts';
-import { type Callers, FileReserve } from './file-reserve.ts';
+import { type CallerKind, FileReserve } from './file-reserve.ts';
 
 export type ListenErrorCode =
   | 'LISTEN_ADDRESS_IN_USE'
@@ -26,9 +26,9 @@ export class ListenError extends CodedError<ListenErrorCode> {
   }
 }
 
-/** Who may connect to an address, and who takes the connections. */
+/** The rules for connections to an address, and their handler. */
 export interface Acceptor {
-  readonly callers: Callers;
+  readonly callers: CallerKind;
   /** Whether others may listen on the port, too; without effect unless {@link canReusePorts}. */
   readonly reusesPort?: boolean;
   /** Told of connections that cannot be accepted. */

@@ -16,7 +16,7 @@ import type { ListenPoint } from '../config/listen-points.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { ClientListener } from './client-listener.ts';
-import type { Callers } from './file-reserve.ts';
+import type { CallerKind } from './file-reserve.ts';
 import { Http2Server } from './http2-server.ts';
 import { RequestRouter, type RequestTargets } from './request-router.ts';
 import { RejectionLog } from './tls/rejection-log.ts';
@@ -36,7 +36,7 @@ export type Http2Flags = Pick<
   'concurrentStreamsMax' | 'keepAliveMinTimeMs' | 'keepAliveIntervalMs' | 'keepAliveTimeoutMs'
 >;
 
-/** What holds for all ports alike. */
+/** Settings that hold for all ports alike. */
 export type PortFlags = Http2Flags & Partial<Pick<Config, 'socketReuse'>>;
 
 export interface PortOptions {
@@ -44,8 +44,8 @@ export interface PortOptions {
   readonly points: readonly ListenPoint[];
   /** Certificate and rules for the points that are secure; there if one is. */
   readonly tls: ServerTls | undefined;
-  /** Who connects, other members (`peer`) or anybody else. */
-  readonly callers?: Callers;
+  /** The kind of callers: other members (`peer`) or anybody else. */
+  readonly callers?: CallerKind;
 }
 
 export class ListeningPorts {
@@ -100,9 +100,9 @@ export class ListeningPorts {
 export class ListeningPort {
   readonly #listener: ClientListener;
   readonly #http2: Http2Server;
-  readonly #callers: Callers;
+  readonly #callers: CallerKind;
 
-  constructor(listener: ClientListener, http2: Http2Server, callers: Callers) {
+  constructor(listener: ClientListener, http2: Http2Server, callers: CallerKind) {
     this.#listener = listener;
     this.#http2 = http2;
     this.#callers = callers;

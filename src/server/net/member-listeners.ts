@@ -23,7 +23,7 @@ import { onCleanPaths } from './request-target.ts';
 import type { PeerTls } from './tls/peer-tls.ts';
 import { ServerTls } from './tls/server-tls.ts';
 
-/** What a member answers with, on each of its ports. */
+/** A member's handlers for each of its ports. */
 export interface PortHandlers {
   /**
    * gRPC on the client ports; on the peer ports too, as in etcd up to 3.5, unless that would be a

@@ -9,7 +9,7 @@ export interface RequestTarget {
   readonly search: string;
 }
 
-/** What a client that asks a proxy writes before the path. */
+/** Scheme and host, which a client of a proxy writes before the path. */
 const ORIGIN = /^https?:\/\/[^/?]*/i;
 const BAD_ESCAPE = /%(?![\da-f]{2})/i;
 

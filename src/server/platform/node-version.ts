@@ -5,7 +5,7 @@
  */
 import * as zlib from 'node:zlib';
 
-/** What `package.json` asks for. */
+/** The versions of Node that `package.json` asks for. */
 const NEEDED = '20.20';
 
 /** Says on stderr what is needed, and returns false, when this version of Node is too old. */

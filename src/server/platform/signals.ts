@@ -35,7 +35,7 @@ function ignore(): void {
   // A listener is what keeps Node from doing anything itself.
 }
 
-/** What the process is at, as far as it can tell: Go prints the stacks of its goroutines. */
+/** A report on the process for SIGQUIT, where Go prints the stacks of its goroutines. */
 function stateText(): string {
   const counts = new Map<string, number>();
   for (const name of process.getActiveResourcesInfo()) {
@@ -52,7 +52,7 @@ function stateText(): string {
   return `${JSON.stringify(facts, undefined, 2)}\n`;
 }
 
-/** What tells of `nohup`. */
+/** Traces by which a start under `nohup` is recognized. */
 export interface LaunchTraces {
   /** The variable `_`, in which bash, zsh and ksh put the program that they start. */
   readonly startedProgram: string;

@@ -46,7 +46,7 @@ export class FormerFiles {
     return `${this.#directory}/${DATABASE}`;
   }
 
-  /** What tells the database from others. Throws BboltError and SnapshotError. */
+  /** The fingerprint of the database. Throws BboltError and SnapshotError. */
   get print(): DatabasePrint {
     const snapshot = this.open();
     if (snapshot === undefined) return { index: 0, digest: '' };

@@ -15,9 +15,9 @@ import type { MembershipReplay } from './membership-replay.ts';
 const ROWS = 256;
 
 export interface Promotions {
-  /** Who was a member at the newest .snap. */
+  /** The members at the newest .snap. */
   readonly began: Membership;
-  /** Who is one at the last entry of the database. */
+  /** The members at the last entry of the database. */
   readonly membership: Membership;
   /** The learners that entries in between have promoted. */
   readonly promoted: readonly MemberId[];

@@ -121,7 +121,7 @@ function openedWithSnapshot(
 
 /** The voters and members at some entry. */
 interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
-  /** What clients had in the v2 store, if it is to be kept. */
+  /** The keys of clients in the v2 store, if they are to be kept. */
   readonly tree?: FormerStore | undefined;
 }
 

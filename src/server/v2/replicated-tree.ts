@@ -12,8 +12,8 @@ import type { TxnRequest } from '../../pb/index.ts';
 import {
   actionOf,
   type Replica,
-  type RowChanges,
   TRIED_MAX,
+  type TreeChanges,
   TreeError,
   type TreeEvent,
   type WriteRequest,
@@ -36,7 +36,7 @@ const BATCH_BYTES: number = 512 * 1024;
 /** The clock tells milliseconds; etcd's answers have nanoseconds. */
 const NS_PER_MS = 1_000_000n;
 
-/** What a write came to: an event, a refusal of the tree, or why the cluster did not take it. */
+/** The end of a write: an event, a refusal of the tree, or why the cluster did not take it. */
 export type WriteOutcome = TreeEvent | TreeError | CodedError<string>;
 
 interface WaitingWrite {
@@ -50,7 +50,7 @@ export interface ReplicatedTreePorts {
   readonly scheduler: Scheduler;
   /** Makes a copy of a tree that is empty. */
   readonly empty: () => Replica;
-  /** What has to be in the tree before anybody uses it. */
+  /** Keys of a former store, which have to be in the tree before anybody uses it. */
   readonly former?: TreeImport | undefined;
 }
 
@@ -202,12 +202,12 @@ export class ReplicatedTree {
     });
   }
 
-  get #newTicket(): Partial<RowChanges> {
+  get #newTicket(): Partial<TreeChanges> {
     return { put: [{ key: this.#turns.ticket, value: new Uint8Array(0) }] };
   }
 
   /** After a refusal of the cluster, the timer makes the next attempt. */
-  #changeTicket(changes: Partial<RowChanges>): void {
+  #changeTicket(changes: Partial<TreeChanges>): void {
     this.#isProposing = true;
     this.#propose(unguarded(changes), (result) => {
       this.#isProposing = false;
@@ -216,7 +216,7 @@ export class ReplicatedTree {
   }
 
   /** Makes the changes if nobody has written since they were tried, and else takes a ticket. */
-  #guarded(changes: RowChanges): TxnRequest {
+  #guarded(changes: TreeChanges): TxnRequest {
     const removed = [...changes.removed, ...this.#turns.used];
     return transaction({ ...changes, removed }, this.#follower.indexRevision, this.#newTicket);
   }

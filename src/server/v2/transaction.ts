@@ -10,7 +10,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../pb/index.ts';
-import { INDEX_KEY, type RowChanges } from '../../v2/index.ts';
+import { INDEX_KEY, type TreeChanges } from '../../v2/index.ts';
 import type { Outcome } from '../apply/requests.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
@@ -32,9 +32,9 @@ export function proposeAsRoot(
  * else `otherwise`.
  */
 export function transaction(
-  changes: Partial<RowChanges>,
+  changes: Partial<TreeChanges>,
   unchanged: Revision,
-  otherwise: Partial<RowChanges> = {},
+  otherwise: Partial<TreeChanges> = {},
 ): TxnRequest {
   const isUnchanged = Compare.create({
     result: CompareResult.EQUAL,
@@ -50,7 +50,7 @@ export function transaction(
 }
 
 /** Makes `changes` whatever the tree holds. */
-export function unguarded(changes: Partial<RowChanges>): TxnRequest {
+export function unguarded(changes: Partial<TreeChanges>): TxnRequest {
   return TxnRequest.create({ success: operations(changes) });
 }
 
@@ -58,7 +58,7 @@ function operations({
   removed = [],
   removedBelow = [],
   put = [],
-}: Partial<RowChanges>): RequestOp[] {
+}: Partial<TreeChanges>): RequestOp[] {
   const deletions = [
     ...removed.map((key) => ({ key: fromLatin1(key) })),
     ...removedBelow.map((prefix) => ({ key: fromLatin1(prefix), rangeEnd: endOf(prefix) })),

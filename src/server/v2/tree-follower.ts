@@ -15,7 +15,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../pb/index.ts';
-import { INDEX_KEY, type Replica, ROW_PREFIX, type RowChange } from '../../v2/index.ts';
+import { type CommittedRow, INDEX_KEY, type Replica, ROW_PREFIX } from '../../v2/index.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { Turns } from './turns.ts';
 
@@ -183,7 +183,7 @@ export class TreeFollower {
     this.#wake();
   }
 
-  #change(row: KeyValue): RowChange {
+  #change(row: KeyValue): CommittedRow {
     const key = latin1(row.key);
     if (key === INDEX_KEY) this.#indexRevision = row.modRevision;
     this.#ports.turns.note(key, row.createRevision);

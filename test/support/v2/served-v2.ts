@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Cluster } from '../../../src/server/cluster/cluster.ts';
 import { clusterId, memberId } from '../../../src/server/cluster/ids.ts';
 import { AuthHandler } from '../../../src/server/http/v2/auth-handler.ts';
-import { Callers } from '../../../src/server/http/v2/caller.ts';
+import { V2Callers } from '../../../src/server/http/v2/caller.ts';
 import { KeysHandler } from '../../../src/server/http/v2/keys-handler.ts';
 import { V2Api } from '../../../src/server/http/v2/v2-api.ts';
 import type { Passwords } from '../../../src/server/logins/passwords.ts';
@@ -31,7 +31,7 @@ export interface ServedV2 {
 export async function servedV2(): Promise<ServedV2> {
   const tree = new LocalTree();
   const auth = new TreeAuth({ tree, passwords: PLAIN });
-  const callers = new Callers(auth, { trustsCommonNames: false });
+  const callers = new V2Callers(auth, { trustsCommonNames: false });
   const unasked = (): never => assert.fail('a member answers that');
   const writer = { put: unasked, remove: unasked };
   const cluster = new Cluster({ cluster: CLUSTER, local: LOCAL }, writer);

@@ -16,13 +16,13 @@ const GONE_MAX = 1024;
 /** The address of a chunk that is gone. */
 const GONE: ChunkAddress = { file: 0, offset: 0, length: 0, crc: 0 };
 
-/** What the directory has for each chunk, each a number of 32 bits in an array of its own. */
+/** The directory's columns: for each chunk a number of 32 bits in an array of its own. */
 const COLUMNS = ['keyAt', 'keyBytes', 'file', 'offset', 'bytes', 'crc'] as const;
 type Column = (typeof COLUMNS)[number];
 type Columns = Record<Column, Uint32Array<ArrayBuffer>>;
 
 /** The keys in [from, to). One that is left out means the first key, or the last. */
-export interface KeySpan {
+export interface ChunkSpan {
   readonly from?: Uint8Array | undefined;
   readonly to?: Uint8Array | undefined;
 }
@@ -115,7 +115,7 @@ export class ChunkDirectory {
    * The numbers of chunks that lie in one of `files` and have keys of the span: as many as it takes
    * to have `bytesMax` bytes together.
    */
-  chunksIn(files: ReadonlySet<number>, bytesMax: number, { from, to }: KeySpan): number[] {
+  chunksIn(files: ReadonlySet<number>, bytesMax: number, { from, to }: ChunkSpan): number[] {
     const first = from === undefined ? 0 : Math.max(0, this.floor(from));
     const end = to === undefined ? this.#count : this.floor(to) + 1;
     const found: number[] = [];

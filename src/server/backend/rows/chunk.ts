@@ -57,7 +57,7 @@ export function firstKey(chunk: Uint8Array, at: number): Uint8Array {
   return bytesAt(chunk, at + HEAD_BYTES, chunk[at] as number);
 }
 
-/** Those of the rows, which ascend, whose keys are in [from, to). */
+/** Picks from ascending rows the ones whose keys are in [from, to). */
 export function rowsWithin(
   rows: readonly BackendRow[],
   from: Uint8Array | undefined,

@@ -17,7 +17,7 @@ import {
 import { BackendMeters } from '../../meters/disk-meters.ts';
 import type { Borrower, Lender } from '../borrowing-thread.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
-import type { DirectoryMark, KeySpan } from './chunk-directory.ts';
+import type { ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import type { OpenRead } from './open-reads.ts';
 import { PackedCursor } from './packed-cursor.ts';
 import { PackedRows, type PackedView } from './packed-rows.ts';
@@ -254,7 +254,7 @@ function openView(view: BackendView): OpenView {
 }
 
 /** The part of the span that lies in bucket `key`; undefined when there is none. */
-function packedPart({ from, to }: BackendSpan): KeySpan | undefined {
+function packedPart({ from, to }: BackendSpan): ChunkSpan | undefined {
   if (from !== undefined && from.bucket > PACKED) return undefined;
   if (to !== undefined && to.bucket < PACKED) return undefined;
   return {

@@ -10,7 +10,7 @@ import {
 } from '../../../base/ports/backend.ts';
 import { rowsOf, rowsWithin } from './chunk.ts';
 import { type ChunkAddress, readAddress } from './chunk-address.ts';
-import type { KeySpan } from './chunk-directory.ts';
+import type { ChunkSpan } from './chunk-directory.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** Calls that ask for fewer rows want no more than those; for others, chunks are read ahead. */
@@ -20,7 +20,7 @@ const CHUNKS_PER_READ = 64;
 /** How many bytes are read at once; the chunk that goes beyond this is the last one. */
 const READ_BYTES_MAX: number = 4 * 1024 * 1024;
 
-export interface PackedScan extends KeySpan {
+export interface PackedScan extends ChunkSpan {
   readonly bucket: Bucket;
   readonly reverse: boolean;
   /** The moment to scan, as a view of LevelDB; it must stay open until the cursor is closed. */

@@ -17,7 +17,7 @@ import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';
-import { ChunkDirectory, type DirectoryMark, type KeySpan } from './chunk-directory.ts';
+import { ChunkDirectory, type ChunkSpan, type DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
 import { floorEntry } from './packed-cursor.ts';
 import { RowChanges } from './row-changes.ts';
@@ -132,7 +132,7 @@ export class PackedRows {
   }
 
   /** Gives the space of removed rows with keys of the span back to the disk. */
-  async compact(span: KeySpan): Promise<void> {
+  async compact(span: ChunkSpan): Promise<void> {
     const { files, entries } = this.#ports;
     await this.#inLine(() => files.closeLast(GARBAGE_SHARE_ON_DEMAND));
     for (let isMore = true; isMore; ) {
@@ -210,7 +210,7 @@ export class PackedRows {
    * Moves some chunks out of files of which more than `share` is garbage. Returns false when there
    * was none to move in the span.
    */
-  async #moveGarbage(updates: ChunkUpdates, share: number, span: KeySpan = {}): Promise<boolean> {
+  async #moveGarbage(updates: ChunkUpdates, share: number, span: ChunkSpan = {}): Promise<boolean> {
     const { files } = this.#ports;
     const emptied = files.mostlyGarbage(share);
     if (emptied.size === 0) return false;

@@ -19,7 +19,7 @@ const SHELLS: Readonly<Record<string, (program: string, choices: Choices) => str
 /** The shells that there are scripts for. */
 export const SHELL_NAMES: readonly string[] = Object.keys(SHELLS);
 
-/** What a command that prints such a script takes, for its usage. */
+/** The arguments of a command that prints such a script, for its usage. */
 export const TAKES_SHELL: string = ` [${SHELL_NAMES.join('|')}]`;
 
 /** Why the arguments of such a command are refused, in cobra's words; undefined if they are fine. */

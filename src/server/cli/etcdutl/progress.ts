@@ -7,7 +7,7 @@ import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts'
 const UPDATE_MS = 500;
 const ERASE_LINE = '\r\x1b[K';
 
-export class Progress {
+export class ProgressLine {
   readonly #print: (text: string) => void;
   readonly #clock: Clock;
   #readBytes = 0;

@@ -10,13 +10,13 @@ import { sendText } from '../answers.ts';
 import { parseJson, parseRole, parseUser, type UserRequest, userJson } from './auth-body.ts';
 import { changedRole, changedUser } from './auth-changes.ts';
 import { readBody } from './body.ts';
-import type { Callers } from './caller.ts';
+import type { V2Callers } from './caller.ts';
 import { answerJson, answerMessage } from './v2-answers.ts';
 
 export interface AuthPorts {
   readonly clusterId: ClusterId;
   readonly auth: TreeAuth;
-  readonly callers: Callers;
+  readonly callers: V2Callers;
 }
 
 interface Answer {

@@ -1,4 +1,4 @@
-/** Who sends a request to the first API, and what that user may do. */
+/** Finds the user of a request to the first API, and checks that user's rights. */
 import type { IncomingMessage } from 'node:http';
 import { originOf } from '../../net/connection-origin.ts';
 import { GUEST_NAME, permits, ROOT_NAME } from '../../v2/auth-records.ts';
@@ -14,7 +14,7 @@ export interface Access {
   readonly isRecursive: boolean;
 }
 
-export class Callers {
+export class V2Callers {
   readonly #auth: TreeAuth;
   readonly #trustsCommonNames: boolean;
 

@@ -39,7 +39,7 @@ export function keysError(number: KeysErrorNumber, cause: string): KeysError {
   return { number, cause };
 }
 
-/** What clients are told of a refusal of the tree: paths as they know them. */
+/** A refusal of the tree as clients get it, with paths as they know them. */
 export function refusal(error: TreeError): KeysError {
   return { number: error.number, cause: keyOf(error.reason) };
 }

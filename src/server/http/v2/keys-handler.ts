@@ -7,7 +7,7 @@ import type { MemberView } from '../../member/member-view.ts';
 import type { SharedTree, WriteOutcome } from '../../v2/replicated-tree.ts';
 import { sendText } from '../answers.ts';
 import { hasForm, readBody } from './body.ts';
-import type { Callers } from './caller.ts';
+import type { V2Callers } from './caller.ts';
 import { parseForm } from './form.ts';
 import { answerError, keysError, refusal } from './keys-error.ts';
 import { eventJson, KEYS_DIRECTORY, readJson } from './keys-json.ts';
@@ -26,7 +26,7 @@ export interface KeysPorts {
   /** The text that clients get for a failure of the cluster. */
   readonly failureText: (error: CodedError<string>) => string;
   readonly auth: { readonly isEnabled: boolean };
-  readonly callers: Pick<Callers, 'mayUse'>;
+  readonly callers: Pick<V2Callers, 'mayUse'>;
 }
 
 /** A request to be answered, with its key: `/foo`, or `/` for all. */

@@ -1,4 +1,4 @@
-/** What a request to `/v2/keys` asks for, from its parameters. */
+/** Reads the parameters of a request to `/v2/keys`. */
 import { type ExpiryNs, STAYS, type WriteRequest } from '../../../v2/index.ts';
 import type { Form } from './form.ts';
 import { type KeysError, type KeysErrorNumber, keysError } from './keys-error.ts';

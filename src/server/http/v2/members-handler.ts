@@ -9,7 +9,7 @@ import type { MemberView } from '../../member/member-view.ts';
 import type { ReconfigurationDone } from '../../member/peers/reconfiguration.ts';
 import { sendText } from '../answers.ts';
 import { readBody } from './body.ts';
-import type { Callers } from './caller.ts';
+import type { V2Callers } from './caller.ts';
 import { peerUrlsOf } from './members-body.ts';
 import { answerEmpty, answerJson, answerMessage } from './v2-answers.ts';
 
@@ -18,17 +18,17 @@ export const MEMBERS_PATH = '/v2/members';
 export interface MembersExchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** What follows {@link MEMBERS_PATH}, without slashes around it. */
+  /** The path behind {@link MEMBERS_PATH}, without slashes around it. */
   readonly name: string;
 }
 
 export class MembersHandler {
   readonly #member: Pick<MemberView, 'cluster' | 'raft' | 'reconfiguration'>;
-  readonly #callers: Pick<Callers, 'isRoot'>;
+  readonly #callers: Pick<V2Callers, 'isRoot'>;
 
   constructor(
     member: Pick<MemberView, 'cluster' | 'raft' | 'reconfiguration'>,
-    callers: Pick<Callers, 'isRoot'>,
+    callers: Pick<V2Callers, 'isRoot'>,
   ) {
     this.#member = member;
     this.#callers = callers;

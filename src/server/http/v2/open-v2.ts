@@ -12,7 +12,7 @@ import { ReplicatedTree } from '../../v2/replicated-tree.ts';
 import { TreeAuth } from '../../v2/tree-auth.ts';
 import { TreeImport } from '../../v2/tree-import.ts';
 import { AuthHandler } from './auth-handler.ts';
-import { Callers } from './caller.ts';
+import { V2Callers } from './caller.ts';
 import { KeysHandler } from './keys-handler.ts';
 import { KEYS_DIRECTORY } from './keys-json.ts';
 import { MembersHandler } from './members-handler.ts';
@@ -54,7 +54,7 @@ export function openV2(options: V2Options): OpenedV2 {
   tree.start();
   const failureText = (error: Error): string => rpcFailure(error).message;
   const auth = new TreeAuth({ tree, passwords });
-  const callers = new Callers(auth, options);
+  const callers = new V2Callers(auth, options);
   const stats = new StatsHandler({ member, peers, tree, clock, scheduler });
   const api = new V2Api({
     keys: new KeysHandler({ tree, member, failureText, auth, callers }),

@@ -55,7 +55,7 @@ export class V2Api {
   }
 }
 
-/** What follows `start` in a path, without slashes around it; undefined for a path elsewhere. */
+/** The path behind `start`, without slashes around it; undefined for a path elsewhere. */
 function pathBelow(start: string, path: string): string | undefined {
   if (path !== start && !path.startsWith(`${start}/`)) return undefined;
   return path.slice(start.length).replace(/^\/|\/$/g, '');

@@ -53,7 +53,7 @@ export interface LeaderQuestion<T> {
    */
   readonly here?: () => T;
   /**
-   * What has to be done before `here`, as the leader. It calls `done` once; after an error the question
+   * The step before `here`, as the leader. It calls `done` once; after an error the question
    * is asked again.
    */
   readonly before?: (done: (error?: Error) => void) => void;

@@ -11,7 +11,7 @@ export interface CompactionReportPorts {
   readonly logger: Logger;
 }
 
-export class CompactionReport {
+export class CompactionLog {
   readonly #ports: CompactionReportPorts;
   #startMs = 0;
 

@@ -26,7 +26,7 @@ import { checkServerVersion, checkStorageVersion } from '../../cluster/check-ver
 import { Cluster, type ClusterOptions } from '../../cluster/cluster.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { allRows } from '../../cluster/stored-membership.ts';
-import type { CompactionReport } from './compaction-report.ts';
+import type { CompactionLog } from './compaction-report.ts';
 import { StateSize } from './state-size.ts';
 
 /**
@@ -60,7 +60,7 @@ export interface MemberStatePorts {
   readonly former?: MemberState | undefined;
   readonly yieldTurn: () => Promise<void>;
   readonly compactionPause: () => Promise<void>;
-  readonly compactions: Pick<CompactionReport, 'began' | 'slice' | 'ended'>;
+  readonly compactions: Pick<CompactionLog, 'began' | 'slice' | 'ended'>;
   readonly fatal: (error: unknown) => void;
 }
 

@@ -64,7 +64,7 @@ function checkRevocation(shown: readonly X509Certificate[], revoked: ReadonlySet
   throw new RefusedCertificate(`transport: certificate serial ${serial} revoked`, ALERTS.revoked);
 }
 
-/** What name servers know of hosts. Both methods reject when there is no answer. */
+/** Look-ups of hosts at name servers. Both methods reject when there is no answer. */
 export interface Hosts {
   /** The names of an address, without the dot at their end. */
   namesOf(address: string): Promise<readonly string[]>;

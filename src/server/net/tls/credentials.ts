@@ -12,7 +12,7 @@ import { parseCertificate } from './parsed-certificate.ts';
 import { pemBlocks } from './pem.ts';
 import { TlsError } from './tls-error.ts';
 
-/** What one side of TLS shows, and whom it trusts. */
+/** The certificate that one side of TLS shows, and the authorities that it trusts. */
 export interface Credentials {
   /** Our certificate, then those of the authorities between it and a root, as PEM. */
   readonly cert: string;

@@ -24,7 +24,7 @@ const ALERT = 21;
 const APPLICATION_DATA = 23;
 const FATAL = 2;
 const TAG_BYTES = 16;
-/** What a record holds beside the tag: an alert of two bytes, and its type. */
+/** The content of a record beside the tag: an alert of two bytes, and its type. */
 const SEALED_BYTES = 3 + TAG_BYTES;
 
 export class HandshakeAlerts {

@@ -1,7 +1,7 @@
 /** Reads PEM files (RFC 7468): blocks of base64 with a label, and any text between them. */
 
 export interface PemBlock {
-  /** What the block holds, such as `CERTIFICATE`. */
+  /** The kind of the block, such as `CERTIFICATE`. */
   readonly label: string;
   /** The whole block, from `-----BEGIN` to the end of its last line. */
   readonly text: string;

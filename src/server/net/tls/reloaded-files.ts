@@ -9,7 +9,7 @@ import { TlsError } from './tls-error.ts';
 /** The largest file that is read; a larger one is refused with TLS_FILE. */
 export const TLS_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** What was built of the files, or why it could not be. */
+/** The value that was built of the files, or the reason why there is none. */
 type ReloadOutcome<T> = { readonly value: T } | { readonly error: unknown };
 
 export class ReloadedFiles<T> {

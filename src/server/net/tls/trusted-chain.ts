@@ -137,7 +137,7 @@ class Judgement {
     for (const issuer of this.#others.issuersOf(certificate)) yield ['between', issuer];
   }
 
-  /** What is wrong with a certificate that is to stand behind `chain`. */
+  /** The fault, if any, of a certificate that is to stand behind `chain`. */
   #invalidity(
     { notBeforeMs, notAfterMs, extensions }: ParsedCertificate,
     chain: Chain,

@@ -123,7 +123,7 @@ async function clusterAbove(
   return { version, members: (await textRows(source, 'members')).size, index };
 }
 
-/** What has to change for a version that the cluster has, or may go up to. */
+/** The edits for a version that the cluster has, or may go up to. */
 function changeAbove({ entries }: StoppedLog, target: Version): 'schema' | 'all' {
   return hasUnreadable(entries, target) ? 'all' : 'schema';
 }
@@ -132,7 +132,7 @@ function changeAbove({ entries }: StoppedLog, target: Version): 'schema' | 'all'
 const TERM_RESTORED = 1;
 
 /**
- * What has to change for the cluster to go below its version. After a restore that are two `rows`: no
+ * The edits that take the cluster below its version. After a restore these are two `rows`: no
  * member has told anybody of the version. For a member that is alone it is `all`, since the log and
  * the snapshot tell of it as well. One of several cannot go alone: `none`.
  */

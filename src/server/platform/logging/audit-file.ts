@@ -72,7 +72,7 @@ export class AuditFile {
     this.#put(this.#file.descriptorFor(bytes.length), bytes);
   }
 
-  /** What goes before further lines: the end of one that was cut, and the count of lost ones. */
+  /** Text before further lines: the end of one that was cut, and the count of lost ones. */
   #opening(): string {
     const end = this.#isCut ? '\n' : '';
     this.#toldLines = this.#lostLines;

@@ -26,7 +26,7 @@ const PRIORITY_DEFAULT = 6;
 /** The level in a line, which is JSON or has its columns separated by tabs. */
 const LEVEL = /^(?:\{"level":"|[^\t]*\t)(\w+)/;
 
-/** What the journal calls us: the name that this program was started by. */
+/** Our name in the journal: the one that this program was started by. */
 const identifier = basename(process.argv[1] ?? 'etcd-ts', '.js');
 
 /**

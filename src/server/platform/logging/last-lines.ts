@@ -1,5 +1,5 @@
 /**
- * What the log writes later, and at the latest when the process ends: how many lines were left out,
+ * Lines that the log writes later, at the latest when the process ends: how many lines were left out,
  * and lines that a full pipe has not taken yet.
  */
 import type { Timer } from '../../../base/ports/scheduler.ts';

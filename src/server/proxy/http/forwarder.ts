@@ -33,7 +33,7 @@ export interface ForwarderPorts {
 }
 
 /**
- * What became of a request at one member. `unreached`: the next one may have it. `lost`: there is no
+ * The fate of a request at one member. `unreached`: the next one may have it. `lost`: there is no
  * answer, though the member may have done what was asked.
  */
 type Outcome = 'answered' | 'unreached' | 'lost';

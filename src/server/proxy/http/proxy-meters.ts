@@ -1,4 +1,4 @@
-/** What a proxy counts, and its metrics under the names of etcd's proxy. */
+/** The counters of a proxy, and its metrics under the names of etcd's proxy. */
 
 import { exponentialBounds, Histogram } from '../../../base/histogram.ts';
 import type { Clock } from '../../../base/ports/clock.ts';

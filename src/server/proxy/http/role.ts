@@ -1,4 +1,4 @@
-/** What the data directory makes of a process: a member, or a proxy. */
+/** Decides by the data directory whether a process is a member or a proxy. */
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { walExists } from '../../../wal/index.ts';
@@ -15,7 +15,7 @@ export function proxyFolder(dataDir: string): string {
 }
 
 /**
- * What the process was when it ran before; undefined when it did not. Throws V2_PROXY_DATA_DIR when
+ * The role of the process when it ran before; undefined when it did not. Throws V2_PROXY_DATA_DIR when
  * it was both.
  */
 export function formerRole(

@@ -53,7 +53,7 @@ export function isOwned({ responses }: TxnResponse, lease: LeaseId): boolean {
 }
 
 /** Carries out `write` if no claim in `ranges` is newer than `checked`; else reads the claims. */
-export function guarded(
+export function guardedWrite(
   write: RequestOp,
   ranges: readonly ProxyKeyRange[],
   checked: Revision,
@@ -75,7 +75,7 @@ export function claimsIn(responses: readonly ResponseOp[]): KeyValue[] {
 }
 
 /** Asks the owner of a claim to give it up. */
-export function revocation(claim: KeyValue): TxnRequest {
+export function claimRevocation(claim: KeyValue): TxnRequest {
   const requestPut = PutRequest.create({ key: claim.key, value: REVOKE, ignoreLease: true });
   return whileItStands(claim, { requestPut });
 }

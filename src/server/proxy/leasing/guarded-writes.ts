@@ -10,7 +10,7 @@ import { KeySpace, type ProxyKeyRange } from '../key-space.ts';
 import { type CachedKeys, keysOf, overlap } from '../range-cache.ts';
 import type { SessionPorts } from '../session.ts';
 import { ask, type UpstreamOptions } from '../upstream.ts';
-import { CLAIM_TTL_S, claimsIn, guarded, isRevoked, revocation } from './claims.ts';
+import { CLAIM_TTL_S, claimRevocation, claimsIn, guardedWrite, isRevoked } from './claims.ts';
 
 /** Guards count among a transaction's operations. More ranges than these share a single one. */
 const GUARDS_MAX = 4;
@@ -40,12 +40,14 @@ export class GuardedWrites {
     const untilMs = clock.monotonicMs() + (options.timeoutMs ?? WAIT_MS_MAX);
     let checked: Revision = 0;
     for (let pauseMs = 2; clock.monotonicMs() < untilMs; ) {
-      const response = await ask(upstream, Txn, guarded(write, guards, checked), options);
+      const response = await ask(upstream, Txn, guardedWrite(write, guards, checked), options);
       if (response.succeeded) return response;
       const inTheWay = claimsIn(response.responses).filter((claim) => this.#isOn(claim, written));
       if (inTheWay.length === 0) checked = response.header?.revision ?? 0;
       const unasked = inTheWay.filter((claim) => !isRevoked(claim)).slice(0, REVOCATIONS_MAX);
-      await Promise.all(unasked.map((claim) => ask(upstream, Txn, revocation(claim), options)));
+      await Promise.all(
+        unasked.map((claim) => ask(upstream, Txn, claimRevocation(claim), options)),
+      );
       if (unasked.length === 0) pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
       await new Promise<void>((resume) => scheduler.after(pauseMs, resume));
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import {
-  type Callers,
+  type CallerKind,
   FileReserve,
   RESERVED_FILES_MAX,
 } from '../../../../src/server/net/file-reserve.ts';
@@ -18,7 +18,7 @@ function socketOf(fd: number): Socket & { destroyed: boolean } {
 
 describe('FileReserve', () => {
   it('the first descriptor that no connection gets: half of few, RESERVED_FILES_MAX of many', () => {
-    const rows: [number | undefined, Callers, number][] = [
+    const rows: [number | undefined, CallerKind, number][] = [
       [256, 'client', 128],
       [256, 'peer', 192],
       [4096, 'client', 4096 - RESERVED_FILES_MAX],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Progress } from '../../../../../src/server/cli/etcdutl/progress.ts';
+import { ProgressLine } from '../../../../../src/server/cli/etcdutl/progress.ts';
 import { MemoryFileSystem } from '../../../../sim/memory-file-system.ts';
 import { writtenInPlace } from '../../../../support/bbolt/bbolt-files.ts';
 import { run } from '../../../../support/server/etcdutl.ts';
@@ -9,7 +9,7 @@ describe('progress', () => {
   it('one line, rewritten twice a second; other lines take its place', () => {
     let nowMs = 0;
     let shown = '';
-    const progress = new Progress((text) => void (shown += text), {
+    const progress = new ProgressLine((text) => void (shown += text), {
       monotonicMs: () => nowMs,
       wallMs: () => 0,
     });

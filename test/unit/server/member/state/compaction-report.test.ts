@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { FinishedCompaction } from '../../../../../src/mvcc/index.ts';
-import { CompactionReport } from '../../../../../src/server/member/state/compaction-report.ts';
+import { CompactionLog } from '../../../../../src/server/member/state/compaction-report.ts';
 import type { StateSize } from '../../../../../src/server/member/state/state-size.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
@@ -19,7 +19,7 @@ describe('report of compactions', () => {
       },
       ended: (compaction: FinishedCompaction) => heard.push(compaction),
     };
-    const report = new CompactionReport({ meters, clock, logger });
+    const report = new CompactionLog({ meters, clock, logger });
     report.began();
     report.slice('rows', () => clock.advance(1500));
     const compaction = { revision: 4, removedRows: 3, hash: 0xd6353c8d };
