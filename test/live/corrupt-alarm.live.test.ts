@@ -51,7 +51,8 @@ const STEPS: readonly Step[] = [
 /** What can be compared of an answer. */
 function shown(path: string, answer: Fields): string {
   if (path === 'Maintenance/Alarm') return JSON.stringify(answer['alarms']);
-  if (path === 'Maintenance/Status') return JSON.stringify(answer['errors']);
+  // Before 3.7 each error ended with a space.
+  if (path === 'Maintenance/Status') return String(answer['errors']).trimEnd();
   if (path.startsWith('KV/')) return `ok ${String((answer['header'] as Fields)['revision'])}`;
   return 'ok';
 }

@@ -3,7 +3,8 @@
  * 3.5, and where it answers otherwise than any etcdutl. Any other difference fails.
  *
  * Rewritten before comparing: our name, and of each log line its time and the place in the source; of
- * etcdutl alone the lines in which bbolt tells of opening its file.
+ * etcdutl alone the lines in which bbolt tells of opening its file; in help texts `--timeout`, which is
+ * new in 3.7.
  */
 
 /** A command as it ended: code, standard output and standard error. */
@@ -133,6 +134,7 @@ export function comparable({ code, stdout, stderr }: Outcome): Outcome {
 function rewritten(text: string): string {
   return text
     .replaceAll('etcdutl-ts', 'etcdutl')
+    .replace(/^ +--timeout duration .*\n/m, '')
     .replace(LOG_LINE, '$1\t')
     .replace(/^info\tOpening (db file|bbolt db) .*\n/gm, '')
     .replace(/"took": "[^"]*"/g, '"took": "…"');

@@ -9,9 +9,14 @@
  *
  * Rewritten for raw gRPC calls: lease ids that the member chose, remaining seconds, order of the keys
  * of a lease (`grpc-calls/lease.ts`); sizes of the backend, and the raft index once alarms were looked
- * at (`grpc-calls/member.ts`); the reason why bytes are no message, and the order in which watchers of
+ * at and double spaces in `Status.errors`, which some builds of 3.7 print (`grpc-calls/member.ts`);
+ * the reason why bytes are no message, and the order in which watchers of
  * one stream get the events of one revision (`run-grpc-script.ts`). Steps that 3.5 must not get, since
  * it dies or goes another way, say so where they are (`only36`).
+ *
+ * Beside 3.5 and 3.6 random scripts leave out two changes of 3.7: `keys_only` tells no lease, and a put
+ * that keeps its value misses its lease before its key (`random-script.ts`). AuthStatus, which 3.7 tells
+ * everybody, is compared for root alone there (`auth-differential.live.test.ts`).
  *
  * Ranges that are sorted have at most 12 rows: etcd's sort is stable only up to there.
  */
@@ -74,6 +79,27 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
     etcd,
     ours,
   })),
+  ...(
+    [
+      ['code', /^(undefined|3)$/, 13],
+      ['text', /key is not provided/, /error unmarshalling request/],
+    ] as const
+  ).map(([at, etcd, ours]) => ({
+    why: 'a field of the wrong wire type: 3.7 leaves it out, we refuse the request as 3.5 and 3.6 do',
+    lines: ['3.7'] as const,
+    step: /^KV\/(Range|Txn) \d+ bytes /,
+    at,
+    etcd,
+    ours,
+  })),
+  {
+    why: 'errors end without a space since 3.7',
+    lines: BEFORE_37,
+    step: /^Maintenance\/Status /,
+    at: 'errors',
+    etcd: /alarm:[A-Z]+ $/,
+    ours: /alarm:[A-Z]+$/,
+  },
   {
     why: 'who it is',
     lines: BEFORE_37,
@@ -163,6 +189,13 @@ export const KNOWN_HTTP: readonly KnownHttpDifference[] = [
     lines: ['3.5'],
     step: /downgrade {"action":"CANCEL"}/,
     etcd: /^400 .*no inflight downgrade job/,
+    ours: /^200 .*"version":"3\.7"/,
+  },
+  {
+    why: 'who it is',
+    lines: ['3.6'],
+    step: /downgrade {"action":"CANCEL"}/,
+    etcd: /^200 .*"version":"3\.6"/,
     ours: /^200 .*"version":"3\.7"/,
   },
   {

@@ -21,8 +21,8 @@ const seeds =
     : [Number(process.env['SEED'])];
 
 /** What is done in each life of the member; between two it is killed. */
-function lives(seed: number): GrpcStep[][] {
-  const script = new RandomScript(seed);
+function lives(seed: number, line: OracleLine): GrpcStep[][] {
+  const script = new RandomScript(seed, line === '3.7');
   const compaction = call('KV/Compact', (now) => ({ revision: now - 50, physical: true }));
   return [
     [...script.steps(STEPS), ...script.dump(), compaction, ...script.dump()],
@@ -33,11 +33,11 @@ function lives(seed: number): GrpcStep[][] {
 
 async function resultsOf(
   member: MemberProcess,
-  seed: number,
+  script: readonly GrpcStep[][],
   is35: boolean,
 ): Promise<StepResult[]> {
   const results: StepResult[] = [];
-  for (const [life, steps] of lives(seed).entries()) {
+  for (const [life, steps] of script.entries()) {
     if (life > 0) {
       await member.kill();
       await member.restart();
@@ -61,7 +61,7 @@ async function bothResults(
   const run = async (kind: 'etcd' | 'etcd-ts'): Promise<StepResult[]> => {
     const member = await MemberProcess.start({ kind, ...ports });
     try {
-      return await resultsOf(member, seed, kind === 'etcd' && line === '3.5');
+      return await resultsOf(member, lives(seed, line), kind === 'etcd' && line === '3.5');
     } finally {
       await member.dispose();
     }

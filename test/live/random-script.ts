@@ -12,14 +12,23 @@ const TTL_S = 100_000;
 const NESTING_MAX = 2;
 
 export class RandomScript {
+  readonly #isFor37: boolean;
   readonly #random: SeededRandom;
 
-  constructor(seed: number) {
+  /** `isFor37`: also compares what etcd 3.7 has changed, see `known-differences.ts`. */
+  constructor(seed: number, isFor37 = false) {
+    this.#isFor37 = isFor37;
     this.#random = new SeededRandom(seed);
   }
 
   steps(count: number): GrpcStep[] {
-    return Array.from({ length: count }, () => this.#step());
+    return Array.from({ length: count }, () => this.#compared(this.#step()));
+  }
+
+  #compared(step: CallStep): CallStep {
+    const request = typeof step.request === 'function' ? step.request(0) : step.request;
+    const isChanged = !this.#isFor37 && JSON.stringify(request).includes('keysOnly');
+    return isChanged ? { ...step, rewrite: forgetLeases } : step;
   }
 
   /** All that a member tells about its state: hashes, keys, some older revisions, the history. */
@@ -54,7 +63,7 @@ export class RandomScript {
   #put(): Fields {
     const ignoreValue = this.#oneIn(10);
     const ignoreLease = this.#oneIn(10);
-    const hasLease = this.#oneIn(ignoreLease ? 20 : 4);
+    const hasLease = this.#oneIn(ignoreLease ? 20 : 4) && (this.#isFor37 || !ignoreValue);
     return {
       key: this.#key(),
       ...(ignoreValue && !this.#oneIn(10) ? {} : { value: this.#value() }),
@@ -184,4 +193,11 @@ function history(from: (now: number) => number): GrpcStep {
       { settle: 2 },
     ],
   };
+}
+
+/** Takes the lease from every key without a value, at any depth of an answer. */
+function forgetLeases(part: unknown): void {
+  if (typeof part !== 'object' || part === null || Buffer.isBuffer(part)) return;
+  if ('lease' in part && 'value' in part && String(part.value) === '') part.lease = '0';
+  for (const inner of Object.values(part)) forgetLeases(inner);
 }

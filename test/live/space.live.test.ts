@@ -63,7 +63,8 @@ async function walkThrough(
     await ctl('del', 'small');
     await ctl('endpoint', 'health');
     const status = await call(client, '/etcdserverpb.Maintenance/Status', {});
-    said.push(String(status['errors']));
+    // Before 3.7 each error ended with a space.
+    said.push(String(status['errors']).trimEnd());
     await ctl('alarm', 'disarm');
     // Still full: the next large put raises it again.
     assert.equal(await fill(client), 0);

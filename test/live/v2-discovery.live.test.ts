@@ -56,7 +56,8 @@ describe('discovery by --enable-v2', { skip }, () => {
     const url = await tokenFor('3');
     const discovery = `--discovery=${url}`;
     const members = await Promise.all([
-      launch('etcd', 'a', discovery),
+      // Else it adds no member before all have been connected for 5 s.
+      launch('etcd', 'a', discovery, '--strict-reconfig-check=false'),
       launch('etcd-ts', 'b', discovery),
       launch('etcd', 'c', discovery),
     ]);

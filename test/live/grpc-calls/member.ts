@@ -14,6 +14,7 @@ const statusAfterAlarms = (): CallStep => ({
   ...status(),
   rewrite: (answer) => {
     withoutSizes(answer);
+    answer['errors'] = (answer['errors'] as string[]).map((text) => text.replace('  ', ' '));
     answer['raftIndex'] = 'INDEX';
     answer['raftAppliedIndex'] = 'INDEX';
   },
