@@ -12,7 +12,7 @@ import {
 } from '../../../../src/pb/index.ts';
 import { serveStore } from '../../../support/bench/small-store.ts';
 
-const TTL_MS = 60;
+const TTL_MS = 300;
 
 /** Keeps ten leases, counted from 0, for three TTLs. `answer` is called for each request. */
 async function keep(answer: (call: BidiCall, id: number) => void): Promise<KeptFigures> {

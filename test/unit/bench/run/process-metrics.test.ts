@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { BenchError } from '../../../../bench/bench-error.ts';
 import {
@@ -49,11 +50,18 @@ describe('process metrics', () => {
     assert.ok(ratio > 0.8 && ratio < 1.25, `ratio ${ratio}`);
   });
 
-  it('the peak of the memory -> what was held since it was forgotten', () => {
-    resetPeakResidentBytes(process.pid);
-    const before = peakResidentBytes(process.pid);
+  it('the peak of the memory -> what was held since it was forgotten', async (t) => {
+    // In a process of its own: this one may free what other tests have left at any moment.
     const bytes = 64 << 20;
-    Buffer.alloc(bytes, 1);
-    assert.ok(peakResidentBytes(process.pid) >= before + bytes / 2);
+    const script = `process.stdin.on('data', () => console.log(Buffer.alloc(${bytes}, 1)[0])); console.log(0)`;
+    const child = spawn(process.execPath, ['-e', script]);
+    t.after(() => child.kill());
+    const pid = child.pid ?? assert.fail();
+    await once(child.stdout, 'data');
+    resetPeakResidentBytes(pid);
+    const before = peakResidentBytes(pid);
+    child.stdin.write('go');
+    await once(child.stdout, 'data');
+    assert.ok(peakResidentBytes(pid) >= before + bytes / 2);
   });
 });

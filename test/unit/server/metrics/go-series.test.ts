@@ -27,10 +27,18 @@ describe('go series', () => {
     const before = await valuesOf(page);
     assert.equal(before.get('go_gc_duration_seconds_count'), 0);
     assert.equal(before.get('go_memstats_last_gc_time_seconds'), 0);
-    const startS = Date.now() / 1000;
+    const startS = (performance.timeOrigin + performance.now()) / 1000;
     collect();
-    await new Promise((resolve) => setTimeout(resolve, 20));
-    const after = await valuesOf(page);
+    // Node tells of it some turns later.
+    let after = before;
+    for (
+      let turns = 0;
+      turns < 500 && (after.get('go_memstats_last_gc_time_seconds') ?? 0) < startS;
+      turns++
+    ) {
+      await new Promise(setImmediate);
+      after = await valuesOf(page);
+    }
     const value = (name: string): number => after.get(name) ?? Number.NaN;
     assert.ok(value('go_gc_duration_seconds_count') >= 1);
     assert.ok(value('go_gc_duration_seconds1') > 0);

@@ -184,12 +184,14 @@ describe('forwarder: what passes', () => {
   });
 
   it('HTTPPROXY-I3: an answer that breaks off does so for the client', async () => {
+    let breakOff = (): unknown => assert.fail();
     const member = await serving((_, response) => {
       response.write('half');
-      setTimeout(() => response.destroy(), 20);
+      breakOff = () => response.destroy();
     });
     const proxy = await proxyFor({ members: [member] });
     const answer = await fetch(proxy);
+    breakOff();
     await assert.rejects(answer.text());
   });
 });
