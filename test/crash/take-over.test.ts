@@ -135,6 +135,6 @@ describe('crash: a data directory of etcd is taken over', () => {
     const before = disks.files.readFile(DATABASE);
     await assert.rejects(new SimMember(SEED, {}, disks).start());
     assert.deepEqual(disks.files.readFile(DATABASE), before);
-    assert.deepEqual(disks.files.list(KV), ['1', 'current']);
+    assert.equal(disks.files.stat(KV), undefined);
   });
 });

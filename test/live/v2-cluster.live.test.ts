@@ -1,5 +1,6 @@
 /** etcd's first API in a cluster whose members all take writes, and die. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields } from '../support/grpc-client.ts';
@@ -152,6 +153,11 @@ describe("keys of a real etcd's own store", { skip: liveSkipReason('etcd') }, ()
       const before = await all(real);
       const last = (await keys(real, '/_last', 'PUT')).node.modifiedIndex;
       await real.kill();
+      const files = () => readdirSync(real.dataDir, { recursive: true, encoding: 'utf8' }).sort();
+      const left = files();
+      const refused = await MemberProcess.launch({ kind: 'etcd-ts', folder: real.folder });
+      assert.equal(await refused.exited, 1);
+      assert.deepEqual(files(), left, 'a start without the flag leaves the directory as it was');
       const ours = await MemberProcess.start({ kind: 'etcd-ts', flags, folder: real.folder });
       t.after(() => ours.dispose());
       assert.equal(await all(ours), before);

@@ -118,8 +118,10 @@ export async function openStorage(
   }
   const kvDirectory = `${memberDir}/kv`;
   let backend = await ports.openBackend(kvDirectory);
+  let isEtcdsAlone = false;
   try {
     const found = await loadMeta(backend);
+    isEtcdsAlone = former !== undefined && found.consistentIndex === 0;
     const segments =
       options.segmentBytes === undefined ? {} : { segmentBytes: options.segmentBytes };
     if (!walExists(files, walDirectory)) {
@@ -159,8 +161,29 @@ export async function openStorage(
       waitingTree: await waitingRows(backend),
     };
   } catch (error) {
-    await backend.close();
+    if (isEtcdsAlone) await withdraw(backend, kvDirectory, ports);
+    else await backend.close();
     throw error;
+  }
+}
+
+/**
+ * Closes and removes a state that has nothing but what etcd's database has, so that a refused start
+ * leaves the directory as it was. It is renamed under its lock: no start finds half of it.
+ */
+async function withdraw(backend: Backend, folder: string, ports: StoragePorts): Promise<void> {
+  const { files, logger } = ports;
+  const aside = `${folder}.refused`;
+  try {
+    try {
+      files.rename(folder, aside);
+      files.syncDirectory(dirname(folder));
+    } finally {
+      await backend.close();
+    }
+    files.removeTree(aside);
+  } catch (error) {
+    logger.warn('could not remove the state of a start that has failed', { folder, error });
   }
 }
 
