@@ -178,8 +178,11 @@ describe('hostile clients', () => {
         const stream = openStream(slow, WATCH);
         stream.on('error', () => undefined);
         stream.pause();
+        // The first puts may reach the member before the watches, which have another connection.
+        const startRevision = await KV.put(client, Buffer.from('before'), Buffer.from('v'));
+        const createRequest = { key: 'flood', startRevision };
         for (let at = 0; at < FLOOD_WATCHERS; at++) {
-          stream.write(encode('etcdserverpb.WatchRequest', { createRequest: { key: 'flood' } }));
+          stream.write(encode('etcdserverpb.WatchRequest', { createRequest }));
         }
         const value = randomBytes(MIB);
         const puts = FLOOD_MIB / FLOOD_WATCHERS;
