@@ -56,6 +56,7 @@ const SERVER_ROOMS: readonly string[] = [
   'peer',
   'metrics',
   'records',
+  'threads',
   'discovery',
   'proxy',
   'cli',
@@ -155,7 +156,7 @@ function machineImports(files: readonly SourceFile[]): string[] {
 }
 
 /** The files of the edge that belong to no room: they wire one process. */
-const WIRING = ['src/server/server.ts'];
+const WIRING = ['src/server/server.ts', 'src/server/serving.ts'];
 
 function looseFiles(files: readonly SourceFile[]): string[] {
   return files

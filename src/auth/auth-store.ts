@@ -322,6 +322,14 @@ export class AuthStore {
     return access;
   }
 
+  /** The permissions behind {@link keyAccess}; none for an identity that it refuses altogether. */
+  permissionsHeld(identity: Identity): Permission[] {
+    if (this.keyAccess(identity) === FULL_ACCESS) return [{ ...EVERYTHING, key: Uint8Array.of(0) }];
+    const user = this.#users.get(identity.username);
+    if (user === undefined || this.staleness(identity) !== undefined) return [];
+    return this.#rolesHeld(user).flatMap((role) => role.keyPermission);
+  }
+
   #rolesHeld(user: User): Role[] {
     return user.roles.flatMap((name) => this.#roles.get(name) ?? []);
   }

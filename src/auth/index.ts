@@ -1,8 +1,8 @@
 export type { AuthBuckets } from './auth-rows.ts';
 export { AuthStore, type Identity, NOBODY, ROOT } from './auth-store.ts';
 export { AuthError, type AuthErrorCode } from './errors.ts';
-export type { KeyAccess } from './key-access.ts';
-export type { KeyRange } from './key-ranges.ts';
+export { type KeyAccess, readableBy } from './key-access.ts';
+export type { KeyRange, KeyRanges } from './key-ranges.ts';
 export {
   indexOfToken,
   NO_TOKENS,

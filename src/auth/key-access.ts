@@ -25,12 +25,16 @@ export function noAccess(refusal: AuthError): KeyAccess {
  */
 export function accessOfRoles(roles: readonly Role[], refuse: () => AuthError): KeyAccess {
   const permissions = roles.flatMap((role) => role.keyPermission);
-  const readable = new KeyRanges(permissions.filter(reads));
+  const readable = readableBy(permissions);
   const writable = new KeyRanges(permissions.filter(writes));
   return {
     refusalToRead: (range) => (readable.covers(range) ? undefined : refuse()),
     refusalToWrite: (range) => (writable.covers(range) ? undefined : refuse()),
   };
+}
+
+export function readableBy(permissions: readonly Permission[]): KeyRanges {
+  return new KeyRanges(permissions.filter(reads));
 }
 
 function reads({ permType }: Permission): boolean {

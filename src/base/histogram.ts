@@ -44,6 +44,18 @@ export class Histogram {
     cells[bounds.length + 1] = (cells[bounds.length + 1] as number) + value * times;
   }
 
+  /** Empties the histogram, and returns what it had for the {@link add} of one with the same bounds. */
+  take(): Float64Array {
+    const cells = this.#cells.slice();
+    this.#cells.fill(0);
+    return cells;
+  }
+
+  add(cells: Float64Array): void {
+    for (const [at, value] of cells.entries())
+      this.#cells[at] = (this.#cells[at] as number) + value;
+  }
+
   /** For each bound the number of observations at or below it, then the number of all. */
   cumulativeCounts(): number[] {
     let total = 0;

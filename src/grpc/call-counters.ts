@@ -18,6 +18,34 @@ export class MethodCounters {
   constructor(isTimed: boolean) {
     this.handling = isTimed ? new Histogram(HANDLING_BOUNDS_S) : undefined;
   }
+
+  take(): MethodCounts {
+    const { started, receivedMessages, sentMessages } = this;
+    const ended = [...this.ended];
+    this.started = this.receivedMessages = this.sentMessages = 0;
+    this.ended.fill(0);
+    return { started, receivedMessages, sentMessages, ended, handling: this.handling?.take() };
+  }
+
+  add(counts: MethodCounts): void {
+    this.started += counts.started;
+    this.receivedMessages += counts.receivedMessages;
+    this.sentMessages += counts.sentMessages;
+    for (const [at, calls] of counts.ended.entries())
+      this.ended[at] = (this.ended[at] ?? 0) + calls;
+    if (counts.handling !== undefined) this.handling?.add(counts.handling);
+  }
+}
+
+interface MethodCounts extends Omit<MethodCounters, 'handling' | 'take' | 'add'> {
+  readonly handling: Float64Array | undefined;
+}
+
+/** Counts on their way from the counters of one thread to those of another. */
+export interface CallCounts {
+  readonly receivedBytes: number;
+  readonly sentBytes: number;
+  readonly methods: readonly (readonly [path: string, counts: MethodCounts])[];
 }
 
 /** Counts the calls of all methods together, and of each. */
@@ -30,6 +58,20 @@ export class CallCounters {
 
   constructor(options: { readonly isTimed: boolean }) {
     this.#isTimed = options.isTimed;
+  }
+
+  /** Sets all counters to 0, and returns what they had. */
+  take(): CallCounts {
+    const { receivedBytes, sentBytes } = this;
+    this.receivedBytes = this.sentBytes = 0;
+    const methods = [...this.#methods].map(([path, method]) => [path, method.take()] as const);
+    return { receivedBytes, sentBytes, methods };
+  }
+
+  add({ receivedBytes, sentBytes, methods }: CallCounts): void {
+    this.receivedBytes += receivedBytes;
+    this.sentBytes += sentBytes;
+    for (const [path, counts] of methods) this.of(path).add(counts);
   }
 
   /** The counters of a method, by its path. */

@@ -7,7 +7,7 @@ export {
   type ServiceTable,
   type UnaryCall,
 } from './call.ts';
-export { CallCounters, type MethodCounters } from './call-counters.ts';
+export { CallCounters, type CallCounts, type MethodCounters } from './call-counters.ts';
 export { Deadlines, type Expiring } from './deadlines.ts';
 export type { CallRecorder, EndedCall } from './ended-calls.ts';
 export { quotedText } from './go-text.ts';
@@ -21,6 +21,8 @@ export { type GzipCodec, GzipError } from './gzip-codec.ts';
 export { type CallClient, type CallTarget, InProcessCall } from './in-process-call.ts';
 export { framedMessage } from './message-prefix.ts';
 export { MessageReader } from './message-reader.ts';
+export { CallForwarder, type RelayPlan } from './relay/call-forwarder.ts';
+export { RelayServer } from './relay/relay-server.ts';
 export type { GrpcStream } from './served-call.ts';
 export type { CallOrigin } from './server-scope.ts';
 export { RpcError, type RpcFailure, StatusCode, type StatusCodeName } from './status.ts';

@@ -8,7 +8,7 @@ import type { Expiring } from './deadlines.ts';
 import type { EndedCall } from './ended-calls.ts';
 import { framedMessage, messagePrefix } from './message-prefix.ts';
 import type { CallOrigin, MethodScope } from './server-scope.ts';
-import { type RpcFailure, StatusCode } from './status.ts';
+import { INTERNAL_FAILURE, type RpcFailure, StatusCode } from './status.ts';
 
 /** The part of an HTTP/2 stream that calls use. */
 export type GrpcStream = Pick<
@@ -33,7 +33,6 @@ export interface CallRequest {
   readonly timeoutMs: number | undefined;
 }
 
-const INTERNAL: RpcFailure = { code: 'Internal', message: 'internal server error' };
 const TIMED_OUT: RpcFailure = { code: 'DeadlineExceeded', message: 'context deadline exceeded' };
 const LOST: RpcFailure = { code: 'Canceled', message: 'context canceled' };
 
@@ -156,7 +155,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   /** To be called when an exception escaped the handler or one of its listeners. */
   caught(error: unknown): void {
-    this.fail(INTERNAL);
+    this.fail(INTERNAL_FAILURE);
     this.scope.server.onHandlerError(error, this.scope.path);
   }
 

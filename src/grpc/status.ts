@@ -38,3 +38,6 @@ export class RpcError extends CodedError<RpcFailure['code']> implements RpcFailu
     super(code, message, { cause });
   }
 }
+
+/** Ends a call whose handler threw; the exception's text is not for clients. */
+export const INTERNAL_FAILURE: RpcFailure = { code: 'Internal', message: 'internal server error' };

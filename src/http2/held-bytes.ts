@@ -14,9 +14,33 @@ export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
 /** Bytes that a connection may always make the server hold, whatever others do. */
 export const HELD_BYTES_SHARE = 1_048_576;
 
-/** Bytes held for all connections of a server. */
+/** Threads that can count in one total, and numbers between theirs: each has a cache line of its own. */
+const THREADS = 33;
+const STRIDE = 8;
+
+/** Bytes held for all connections of a server, in all of its threads. */
 export class HeldTotal {
-  bytes = 0;
+  readonly memory: SharedArrayBuffer;
+  readonly #cells: Float64Array;
+  readonly #own: number;
+
+  /** Further threads give the `memory` of the first one, and their numbers from 1 on. */
+  constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(THREADS * STRIDE * 8), thread = 0) {
+    assert(thread < THREADS, 'held bytes: a cell for each thread');
+    this.memory = memory;
+    this.#cells = new Float64Array(memory);
+    this.#own = thread * STRIDE;
+  }
+
+  get bytes(): number {
+    let bytes = 0;
+    for (let at = 0; at < THREADS * STRIDE; at += STRIDE) bytes += this.#cells[at] as number;
+    return bytes;
+  }
+
+  add(bytes: number): void {
+    this.#cells[this.#own] = (this.#cells[this.#own] as number) + bytes;
+  }
 }
 
 /** Bytes held for one connection. */
@@ -38,17 +62,17 @@ export class HeldBytes {
    */
   hasRoom(bytes: number): boolean {
     if (this.#bytes >= HELD_BYTES_MAX) return false;
-    return this.#total.bytes < HELD_BYTES_TOTAL_MAX || this.#bytes + bytes <= HELD_BYTES_SHARE;
+    return this.#bytes + bytes <= HELD_BYTES_SHARE || this.#total.bytes < HELD_BYTES_TOTAL_MAX;
   }
 
   add(bytes: number): void {
     this.#bytes += bytes;
-    this.#total.bytes += bytes;
+    this.#total.add(bytes);
   }
 
   release(bytes: number): void {
     this.#bytes -= bytes;
-    this.#total.bytes -= bytes;
+    this.#total.add(-bytes);
   }
 
   checkInvariants(): void {

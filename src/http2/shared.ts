@@ -23,7 +23,7 @@ export class Http2Shared {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, 'defer'>;
   readonly flusher: TurnFlusher;
-  readonly held: HeldTotal = new HeldTotal();
+  readonly held: HeldTotal;
   readonly slab: OutputSlab = new OutputSlab();
   readonly streamsMax: number;
   /** Payload of our SETTINGS. */
@@ -32,7 +32,9 @@ export class Http2Shared {
   constructor(
     options: Http2Options,
     ports: { readonly clock: Clock; readonly scheduler: Pick<Scheduler, 'defer'> },
+    held: HeldTotal = new HeldTotal(),
   ) {
+    this.held = held;
     this.options = options;
     this.clock = ports.clock;
     this.scheduler = ports.scheduler;

@@ -27,6 +27,13 @@ export function checkRangeRequest(request: RangeRequest): MvccError | undefined 
   return undefined;
 }
 
+/** Whether a request is good, and asks for no more and no less than the newest row of one key. */
+export function isPlainGet(request: RangeRequest): boolean {
+  const { rangeEnd, revision, keysOnly, countOnly } = request;
+  if (rangeEnd.length > 0 || revision > 0 || keysOnly || countOnly) return false;
+  return !hasRevisionFilter(request) && checkRangeRequest(request) === undefined;
+}
+
 /**
  * Checks a range that is to be answered as a stream. Its rows are sent as they are read, in key
  * order and all of them, so a request that sorts or filters them is refused.

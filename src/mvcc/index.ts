@@ -6,6 +6,7 @@ export {
   checkRangeRequest,
   checkRangeStreamRequest,
   checkTxnRequest,
+  isPlainGet,
 } from './check-request.ts';
 export { MvccError, type MvccErrorCode, type OrMvccError } from './errors.ts';
 export type { RevisionHash, StoreHash } from './hash/hashes.ts';
@@ -15,6 +16,7 @@ export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { ChangeSink } from './ports.ts';
 export type { RangeAnswer } from './range/range-answer.ts';
 export type { RangePart } from './range/range-scan.ts';
+export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';
 export { Store } from './store.ts';
 export type { StoreCounters } from './store-counters.ts';
 export {

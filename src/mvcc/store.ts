@@ -6,6 +6,7 @@
  * failing disk (BackendError) or a bug: either stops the member.
  */
 import { assert } from '../base/assert.ts';
+import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
 import {
@@ -47,6 +48,7 @@ import {
   type RevisionState,
   unreadable,
 } from './revision-state.ts';
+import type { SharedRowsWriter } from './shared-rows.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
@@ -76,6 +78,7 @@ export class Store implements History {
   /** Walks along the key sizes that are under way. */
   readonly #walks = new Set<Promise<boolean>>();
   readonly #restoredBytes: number;
+  #shared: SharedRowsWriter | undefined;
   #isClosed = false;
 
   private constructor(options: StoreOptions, ports: StorePorts, restored: RestoredState) {
@@ -195,6 +198,22 @@ export class Store implements History {
       : Promise.all(parts.map(async (part) => part)).then(respond);
   }
 
+  /** Keeps `rows` true to this store from now on, for other threads to read. */
+  shareRows(rows: SharedRowsWriter): void {
+    this.#shared = rows;
+    rows.reset(this.#revisions.current);
+  }
+
+  /** Adds a key to the shared rows, unless its value would have to be read from the disk. */
+  shareRow(key: Uint8Array): void {
+    const { index } = this.#ports;
+    const slot = index.find(key);
+    const row = slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
+    if (row === undefined) return;
+    this.#shared?.set(key, row);
+    this.#shared?.commit(this.#revisions.current);
+  }
+
   /** Applies a checked put. header.revision is the new revision. */
   put(request: PutRequest): OrMvccError<PutResponse> {
     const mistake = this.#executor.checkPut(request);
@@ -252,7 +271,7 @@ export class Store implements History {
   #begin(): WriteTxn {
     assert(!this.#isClosed, 'nothing is applied to a closed store');
     this.counters.begin();
-    return new WriteTxn(this.#ports, this.#values, this.#revisions);
+    return new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
   }
 
   #commit(txn: WriteTxn): Revision {

@@ -1,17 +1,12 @@
 /**
- * One member as a process runs it: the only place that ties the modules to each other and to
- * Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
+ * One member as a process runs it: this file and `serving.ts` alone tie the modules to each other and
+ * to Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
  */
 
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { defined, InvariantError } from '../base/assert.ts';
-import { CallCounters, type ServiceTable } from '../grpc/index.ts';
-import type { Row } from '../v2/index.ts';
+import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
-import { ClientRequests } from './api/client-requests.ts';
-import { LeaderWatch, OpenCalls } from './api/open-calls.ts';
-import { type ServicePorts, serviceTable } from './api/service-table.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { ThreadSnapshot } from './backend/snapshot-thread.ts';
@@ -22,16 +17,6 @@ import { type Config, requestTimeoutMs } from './config/config.ts';
 import { urlTexts } from './config/member-url.ts';
 import type { NameResolver } from './config/name-resolver.ts';
 import { discover } from './discovery/discover.ts';
-import type { VersionView } from './http/answers.ts';
-import { memberHealth } from './http/health.ts';
-import { HttpAccess } from './http/http-access.ts';
-import { clientHttpServer } from './http/http-server.ts';
-import { JsonGateway } from './http/json/json-gateway.ts';
-import { monitoringHandler } from './http/monitoring-routes.ts';
-import { type OpenedV2, openV2, type V2Options } from './http/v2/open-v2.ts';
-import { V2Refusal } from './http/v2/v2-refusal.ts';
-import { KnownPasswords } from './logins/passwords.ts';
-import type { SignedTokens } from './logins/signed-tokens.ts';
 import { openSignedTokens } from './logins/web-tokens.ts';
 import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
@@ -41,25 +26,21 @@ import type { MemberOptions, PeerEnds } from './member/member-options.ts';
 import type { MemberState } from './member/state/member-state.ts';
 import { BackendMeters, WalMeters } from './meters/disk-meters.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
-import { memberMetrics } from './metrics/member-metrics.ts';
-import { MemberListeners, type PortHandlers } from './net/member-listeners.ts';
+import { MemberListeners } from './net/member-listeners.ts';
 import { PeerTls } from './net/tls/peer-tls.ts';
 import { HttpPeerTransport } from './peer/http-peer-transport.ts';
 import { HttpLeaderRequests } from './peer/questions/http-leader-requests.ts';
 import { HttpRemoteCluster } from './peer/questions/http-remote-cluster.ts';
 import { HttpRemoteHashes } from './peer/questions/http-remote-hashes.ts';
-import { peerHttpHandler } from './peer/serve/peer-http-handler.ts';
-import { memberServices } from './peer/serve/peer-services.ts';
 import { dnsResolver } from './platform/dns-resolver.ts';
 import { growingFiles } from './platform/growing-file.ts';
 import { linuxFileLocks } from './platform/linux-file-locks.ts';
 import type { NamedLogger } from './platform/logging/logger.ts';
 import { NodeFileSystem } from './platform/node-file-system.ts';
-import { PasswordThreads } from './platform/password-threads.ts';
 import { MainThreadProfiler } from './platform/profiler.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
-import { type CallRecords, openCallRecords } from './records/call-records.ts';
+import { Serving } from './serving.ts';
 import { bootstrap } from './storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from './storage/bootstrap-plan.ts';
 import { DatabaseFile } from './storage/database-file.ts';
@@ -77,23 +58,18 @@ export class Server {
   readonly #logger: NamedLogger;
   readonly #names: NameResolver;
   readonly #fail: (error: unknown) => void;
-  readonly #calls = new OpenCalls();
   readonly #disk: DiskMeters = { wal: new WalMeters(), backend: new BackendMeters() };
   #peerTls: PeerTls | undefined;
   readonly #dialTls: DialTls = (to) =>
     defined(this.#peerTls, 'it is read at the start').connect(to);
   readonly #remote = new HttpRemoteCluster(this.#dialTls);
-  #leaderWatch: LeaderWatch | undefined;
-  #passwords: PasswordThreads | undefined;
   #profiler: MainThreadProfiler | undefined;
-  #signedTokens: SignedTokens | undefined;
   #leaderRequests: HttpLeaderRequests | undefined;
   #remoteHashes: HttpRemoteHashes | undefined;
   #transport: HttpPeerTransport | undefined;
   #member: Member | undefined;
   #ports: MemberListeners | undefined;
-  #records: CallRecords | undefined;
-  #v2: OpenedV2 | undefined;
+  #serving: Serving | undefined;
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
   #databaseStopMsMax = 0;
 
@@ -130,14 +106,11 @@ export class Server {
     const sinceMs = realClock.monotonicMs();
     await this.#member?.handOver();
     this.#ports?.stopAccepting();
-    this.#leaderWatch?.stop();
-    this.#v2?.stop();
-    this.#calls.endAll();
+    this.#serving?.endCalls();
     await this.#ports?.close(SHUTDOWN_GRACE_MS);
-    await this.#records?.close();
+    await this.#serving?.close();
     this.#leaderRequests?.close();
     this.#remoteHashes?.close();
-    await this.#passwords?.close();
     this.#profiler?.close();
     await this.#transport?.stop();
     const leftMs = this.#databaseStopMsMax - (realClock.monotonicMs() - sinceMs);
@@ -149,7 +122,7 @@ export class Server {
   async #start(config: Config): Promise<void> {
     this.#databaseStopMsMax = config.databaseStopMsMax;
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
-    this.#signedTokens = await openSignedTokens(config.tokens, {
+    const signedTokens = await openSignedTokens(config.tokens, {
       clock: realClock,
       logger: this.#logger.named('auth'),
       readFile,
@@ -159,11 +132,20 @@ export class Server {
     const storage = await this.#openStorage(config);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
-    const handlers = this.#handlers(config, this.#member, transport, storage.waitingTree);
+    this.#serving = new Serving(config, {
+      member: this.#member,
+      transport,
+      signedTokens,
+      disk: this.#disk,
+      profiler: this.#profiler,
+      waitingTree: storage.waitingTree,
+      logger: this.#logger,
+    });
+    const { handlers } = this.#serving;
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     await this.#member.published;
-    this.#ports.serveClients(handlers);
+    await this.#ports.serveClients(handlers);
   }
 
   async #openStorage(config: Config): Promise<OpenedStorage> {
@@ -304,115 +286,6 @@ export class Server {
     );
     return this.#transport;
   }
-
-  #handlers(
-    config: Config,
-    member: Member,
-    transport: HttpPeerTransport,
-    waitingTree: readonly Row[],
-  ): PortHandlers {
-    const requests = new ClientRequests();
-    const logger = this.#logger.named('rpc');
-    const records = openCallRecords(config, { logger, meters: member.meters });
-    this.#records = records;
-    this.#passwords = new PasswordThreads({ cost: config.bcryptCost });
-    const passwords = new KnownPasswords(this.#passwords);
-    const counted = { requests, streams: records.streams };
-    const table = this.#services(config, member, { ...counted, passwords });
-    this.#leaderWatch = new LeaderWatch(
-      { electionTimeoutMs: config.electionTicks * config.heartbeatIntervalMs },
-      { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
-    );
-    const counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
-    const version = versionView(member);
-    const { meters: peers } = transport;
-    if (config.hasV2) this.#openV2(config, { member, peers, passwords, waitingTree });
-    const monitoring = {
-      health: memberHealth(member, this.#logger.named('health')),
-      metrics: memberMetrics({
-        member,
-        table,
-        calls: counters,
-        requests,
-        peers,
-        disk: this.#disk,
-        features: config.gatedFeatures,
-      }),
-    };
-    return {
-      table,
-      http: (grpc) =>
-        clientHttpServer({
-          access: new HttpAccess(config, () => member.auth),
-          v2: this.#v2?.api ?? new V2Refusal(this.#logger.named('http')),
-          gateway: config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined,
-          ...monitoring,
-          version,
-          debug: {
-            raft: member.raft.status,
-            profiler: this.#profiler,
-            calls: config.logLevel === 'debug' ? { table, counters } : undefined,
-          },
-        }),
-      metricsHttp: monitoringHandler(monitoring),
-      peerHttp: peerHttpHandler({
-        transport,
-        snapshots: member.snapshots,
-        services: memberServices(member, version),
-        clock: realClock,
-        scheduler: realScheduler,
-        logger: this.#logger.named('peers'),
-        onHandlerError: (error, path) => this.#handlerFailed(error, path),
-      }),
-      counters,
-      record: records.record,
-      onHandlerError: (error, path) => this.#handlerFailed(error, path),
-    };
-  }
-
-  #openV2(
-    config: Config,
-    parts: Pick<V2Options, 'member' | 'peers' | 'passwords' | 'waitingTree'>,
-  ): void {
-    const logger = this.#logger.named('v2');
-    if (config.compactionRetention === undefined) {
-      logger.warn('writes of the v2 API fill the quota with history unless it is compacted', {
-        hint: 'set --auto-compaction-retention=1h',
-      });
-    }
-    const trustsCommonNames = config.clientTls?.clientCertAuth ?? false;
-    const time = { clock: realClock, scheduler: realScheduler };
-    this.#v2 = openV2({ ...parts, ...time, trustsCommonNames, logger });
-  }
-
-  #services(
-    config: Config,
-    member: Member,
-    shared: Pick<ServicePorts, 'requests' | 'streams' | 'passwords'>,
-  ): ServiceTable {
-    const options = {
-      trustsCommonNames: config.clientTls?.clientCertAuth ?? false,
-      signedTokens: this.#signedTokens,
-      txnOpsMax: config.txnOperationsMax,
-      hasV2: config.hasV2,
-      requestBytesMax: config.requestBytesMax,
-      fastLeaseKeepAlive: config.fastLeaseKeepAlive,
-      progressIntervalMs: config.watchProgressNotifyIntervalMs,
-    };
-    return serviceTable(options, {
-      member,
-      scheduler: realScheduler,
-      random: realRandom,
-      calls: this.#calls,
-      ...shared,
-    });
-  }
-
-  /** An invariant of ours that broke stops the member; anything else ends the one call only. */
-  #handlerFailed(error: unknown, path: string): void {
-    this.#logger.error('a request handler failed', { path, error });
-    if (error instanceof InvariantError) this.#member?.fatal(error);
-  }
 }
 
 function memberOptions(config: Config): MemberOptions {
@@ -450,16 +323,5 @@ function memberOptions(config: Config): MemberOptions {
       snapshotsMax: config.snapshotFilesMax,
     },
     databaseIntervalMs: config.databaseIntervalMs,
-  };
-}
-
-function versionView(member: Member): VersionView {
-  return {
-    get clusterVersion() {
-      return member.cluster.version;
-    },
-    get storageVersion() {
-      return member.cluster.storageVersion;
-    },
   };
 }

@@ -4,12 +4,13 @@
  * moves at the end, all in one turn, so that nobody else ever sees half of it.
  */
 import { assert } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
+import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId, Revision } from '../../base/ids.ts';
 import { KeyValue, Writer } from '../../pb/index.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import type { Change } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
+import type { SharedRowsWriter } from '../shared-rows.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
 
@@ -33,11 +34,18 @@ export class WriteTxn {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
+  readonly #shared: SharedRowsWriter | undefined;
   readonly #main: Revision;
   readonly #changes: Change[] = [];
   #nextSub = 0;
 
-  constructor(ports: StorePorts, values: StoredValues, revisions: RevisionState) {
+  constructor(
+    ports: StorePorts,
+    values: StoredValues,
+    revisions: RevisionState,
+    shared?: SharedRowsWriter,
+  ) {
+    this.#shared = shared;
     this.#ports = ports;
     this.#values = values;
     this.#revisions = revisions;
@@ -73,6 +81,7 @@ export class WriteTxn {
     buffer.putRevision(row, lasting !== undefined);
     if (lease !== 0n && leases.exists(lease)) leases.attach(lease, key);
     else if (existed) leases.detach(key);
+    this.#shared?.set(key, kv);
     if (interest !== 'none') {
       const prevKv = createRevision < this.#main ? before : undefined;
       this.#changes.push({ type: 'put', key: copyBytes(key), kv: copyBytes(kv), prevKv });
@@ -89,6 +98,7 @@ export class WriteTxn {
     const sub = this.#nextSub++;
     index.tombstone(slot, this.#main, sub);
     values.remove(slot);
+    this.#shared?.set(key, EMPTY_BYTES);
     const kv = encodedHere(KeyValue.create({ key }));
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
     leases.detach(key);
@@ -119,6 +129,7 @@ export class WriteTxn {
     if (this.#nextSub === 0) return this.#revisions.current;
     assert(this.#revisions.current === this.#main - 1, 'one write txn at a time');
     this.#revisions.current = this.#main;
+    this.#shared?.commit(this.#main);
     this.#ports.sink.committed(this.#main, this.#changes);
     return this.#main;
   }

@@ -118,11 +118,15 @@ export class Callers {
   }
 
   #certified(call: Call): Identity {
-    const username = this.#options.trustsCommonNames ? call.clientCommonName : undefined;
-    // A JSON gateway in front of this member calls with its own certificate, not with its client's.
-    if (username === undefined || call.metadata('grpcgateway-accept') !== undefined) return NOBODY;
+    const username = this.#options.trustsCommonNames ? certifiedName(call) : undefined;
+    if (username === undefined) return NOBODY;
     return { username, revision: this.#member.auth.revision };
   }
+}
+
+/** The name in the caller's certificate. A JSON gateway shows its own, not that of its client. */
+export function certifiedName(call: Call): string | undefined {
+  return call.metadata('grpcgateway-accept') === undefined ? call.clientCommonName : undefined;
 }
 
 /** The refusal for a caller without an identity, while auth is on. */
@@ -138,7 +142,7 @@ export function anonymousRefusal(
  * The token in a call's metadata, as clients of etcd send it or, behind `Bearer`, as web
  * applications do.
  */
-function tokenOf(call: Call): string | undefined {
+export function tokenOf(call: Call): string | undefined {
   const token = call.metadata('token') ?? call.metadata('authorization');
   return token?.startsWith(BEARER) === true ? token.slice(BEARER.length) : token;
 }

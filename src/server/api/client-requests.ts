@@ -23,11 +23,15 @@ export class ClientRequests {
   count(kind: CallKind, header: string | undefined): boolean {
     const version = header === undefined ? UNKNOWN : textOf(header);
     if (version === undefined) return false;
+    this.add(kind, version, 1);
+    return true;
+  }
+
+  add(kind: CallKind, version: string, calls: number): void {
     const counts = this.counts[kind];
     const isNew = !counts.has(version);
     const label = isNew && counts.size >= CLIENT_VERSIONS_MAX ? OTHER : version;
-    counts.set(label, (counts.get(label) ?? 0) + 1);
-    return true;
+    counts.set(label, (counts.get(label) ?? 0) + calls);
   }
 }
 

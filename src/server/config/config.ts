@@ -46,15 +46,13 @@ export interface Config {
   readonly listenMetricsUrls: readonly MemberUrl[];
   readonly advertiseClientUrls: readonly MemberUrl[];
   readonly initialAdvertisePeerUrls: readonly MemberUrl[];
-  /**
-   * TLS of the ports for clients and metrics; defined if one of their URLs is `https` or `unixs`.
-   */
   readonly socketReuse: {
     /** Whether addresses in state TIME_WAIT may be bound: so they may, whatever this says. */
     readonly address: boolean;
     /** Whether other processes that want it, too, may listen on the same ports. */
     readonly port: boolean;
   };
+  /** TLS of the ports for clients and metrics; defined if one of their URLs is `https` or `unixs`. */
   readonly clientTls: TlsConfig | undefined;
   readonly peerTls: PeerTlsConfig;
 
@@ -134,6 +132,8 @@ export interface Config {
   /** Whether the time that is left of long leases outlives their leader; undefined: it does not. */
   readonly leaseCheckpoints: CheckpointMode | undefined;
   readonly concurrentStreamsMax: number;
+  /** Threads that serve all connections of clients; `auto`: by the cores, and only for many clients. */
+  readonly connectionThreads: number | 'auto';
   readonly bcryptCost: number;
   readonly tokens: TokenOptions;
   /** How long a simple token is good after its last use. */
@@ -308,6 +308,7 @@ function limits(values: FlagValues) {
     priorityRequest: gateEnabled(values['feature-gates'], 'PriorityRequest'),
     leaseCheckpoints: leaseCheckpoints(values['feature-gates']),
     concurrentStreamsMax: values['max-concurrent-streams'],
+    connectionThreads: values['connection-threads'],
     bcryptCost: values['bcrypt-cost'],
     tokens: tokenOptions(values['auth-token']),
     authTokenTtlMs: (values['auth-token-ttl'] || FLAGS['auth-token-ttl'].defaultValue) * 1000,

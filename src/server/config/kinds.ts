@@ -98,6 +98,17 @@ function integerKind(
   };
 }
 
+/** `auto`, or a number from 0 to `max`. */
+export function autoOrCount(max: number): Kind<number | 'auto'> {
+  const parse = (given: string): number | 'auto' => {
+    if (given === 'auto') return given;
+    const isCount = /^\d+$/.test(given) && Number(given) <= max;
+    return isCount ? Number(given) : fail(`must be auto, or a number from 0 to ${max}`);
+  };
+  const fromYaml = (value: unknown) => parse(String(yamlInteger(value) ?? yamlString(value)));
+  return { label: 'string', standsAlone: false, parse, fromYaml, format: String };
+}
+
 /** A text that must be one of `valid`. */
 export function choice<const Value extends string>(valid: readonly Value[]): Kind<Value> {
   const parse = (given: string): Value =>

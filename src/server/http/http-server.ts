@@ -22,11 +22,26 @@ export interface HttpPorts extends MonitoringPorts {
   readonly debug: DebugPorts;
 }
 
+/** The parts of the JSON API, which need no member beside them. */
+export interface ApiPorts {
+  readonly access: HttpAccess;
+  readonly gateway: Pick<JsonGateway, 'answer' | 'upgrade'> | undefined;
+}
+
 /** The server does not listen itself: the client port hands it the connections that speak HTTP. */
-export function clientHttpServer(
-  ports: HttpPorts & { readonly gateway: Pick<JsonGateway, 'answer' | 'upgrade'> | undefined },
-): HttpServer {
-  const { access, gateway } = ports;
+export function clientHttpServer(ports: HttpPorts & ApiPorts): HttpServer {
+  return withWebSockets(ports, httpHandler(ports));
+}
+
+/** A server of the JSON API alone, which leaves all other requests to `elsewhere`, untouched. */
+export function apiHttpServer(ports: ApiPorts, elsewhere: RequestListener): HttpServer {
+  const api = handlerOf(ports, new Map());
+  return withWebSockets(ports, (request, response) =>
+    (isApiPath(pathOf(request)) ? api : elsewhere)(request, response),
+  );
+}
+
+function withWebSockets({ access, gateway }: ApiPorts, onRequest: RequestListener): HttpServer {
   const takesWebSocket = (request: IncomingMessage): boolean => {
     const path = pathOf(request);
     return (
@@ -36,7 +51,7 @@ export function clientHttpServer(
       access.refusal(request, path) === undefined
     );
   };
-  const server = httpServer(httpHandler(ports), takesWebSocket);
+  const server = httpServer(onRequest, takesWebSocket);
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (takesWebSocket(request)) void gateway?.upgrade({ request, socket, head }, pathOf(request));
     else ignoreUpgrade(server, { request, socket, head });
@@ -46,12 +61,18 @@ export function clientHttpServer(
 
 /** Answers one request; a listener for the `request` event of `node:http`. */
 export function httpHandler(ports: HttpPorts): RequestListener {
-  const { access, gateway, v2 } = ports;
   const routes: ReadonlyMap<string, PageHandler> = new Map([
     ...monitoringRoutes(ports),
     ...debugRoutes(ports.debug),
     ['/version', onGet(({ response }) => answerVersion(response, ports.version))],
   ]);
+  return handlerOf(ports, routes);
+}
+
+function handlerOf(
+  { access, gateway, v2 }: Pick<HttpPorts, 'access' | 'gateway' | 'v2'>,
+  routes: ReadonlyMap<string, PageHandler>,
+): RequestListener {
   return (request, response) => {
     const path = pathOf(request);
     const refusal = access.refusal(request, path);

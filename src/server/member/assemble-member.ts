@@ -227,7 +227,9 @@ function applyEvents(
   return {
     applied: (request, outcome, sinceMs) => {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
-      if (!MAY_BE_HEARD_OF_LATER.has(request.kind)) member.raft.tellCommit();
+      if (MAY_BE_HEARD_OF_LATER.has(request.kind)) return;
+      member.shared.changed();
+      member.raft.tellCommit();
     },
     settled: (request, outcome) => member.requests.settled(request, outcome),
     outgrown: (request) =>
@@ -236,6 +238,7 @@ function applyEvents(
         member.requests.settled(request, { error });
       }),
     termStarted: (term) => {
+      member.shared.changed();
       member.raft.askReadsAgain();
       if (!member.raft.isLeader || term !== member.raft.term) return;
       // Everything of earlier terms is applied: this leader's leases may expire from now on.
@@ -243,6 +246,7 @@ function applyEvents(
       member.duties.versions.look();
     },
     reconfigured: (id, error) => {
+      member.shared.changed();
       member.peers.changed();
       member.raft.tellCommit();
       confChanges.settle(id, error);
@@ -264,6 +268,7 @@ function leaderLine({ id, leader, term }: MemberNode, former: MemberId): string 
 
 function roleChanged(member: Member, { role, leader }: SoftState, logger: Logger): void {
   if (role !== 'leader') member.lessor.demote();
+  member.shared.changed();
   member.peers.leaderIs(leader);
   logger.info('raft role', {
     'local-member-id': hexId(member.raft.id),

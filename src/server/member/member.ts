@@ -37,6 +37,7 @@ import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentStarting } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
+import { SharedState } from './state/shared-state.ts';
 import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
@@ -53,6 +54,7 @@ export class Member implements MemberView {
   readonly reconfiguration: Reconfiguration;
   readonly duties: MemberDuties;
   readonly leaseCheckpoints: LeaseCheckpoints;
+  readonly shared: SharedState = new SharedState(this);
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
   readonly #fatal: (error: unknown) => void;
@@ -225,6 +227,7 @@ export class Member implements MemberView {
 
   /** To be called when a snapshot of another member has taken the place of this one's state. */
   stateReplaced(): void {
+    this.shared.replaced();
     this.peers.changed();
     this.#parts.publisher.stateReplaced();
   }
@@ -274,6 +277,7 @@ export class Member implements MemberView {
 
   #halt(): void {
     this.#isStopped = true;
+    this.shared.withhold('stopped', true);
     this.requests.refuse();
     for (const timer of this.#timers) timer.cancel();
     this.#parts.publisher.stop();

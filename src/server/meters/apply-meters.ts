@@ -82,6 +82,8 @@ function isSuccess({ error }: Outcome): boolean {
   return error === undefined || error.code === 'MVCC_COMPACTED';
 }
 
+export type RangeCounts = readonly [slow: number, succeeded: Float64Array, failed: Float64Array];
+
 /** Measures how long ranges take from when they may be read. */
 export class RangeMeters {
   /**
@@ -94,6 +96,19 @@ export class RangeMeters {
 
   ended(isSuccess: boolean, durationMs: number): void {
     (isSuccess ? this.#succeeded : this.#failed).observe(durationMs / 1000);
+  }
+
+  /** Empties the meters, and returns what they had for the {@link add} of another thread. */
+  take(): RangeCounts {
+    const { slow } = this;
+    this.slow = 0;
+    return [slow, this.#succeeded.take(), this.#failed.take()];
+  }
+
+  add([slow, succeeded, failed]: RangeCounts): void {
+    this.slow += slow;
+    this.#succeeded.add(succeeded);
+    this.#failed.add(failed);
   }
 
   /** The histograms that are not empty. */

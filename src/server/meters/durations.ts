@@ -6,6 +6,12 @@ interface Outcomes {
   readonly failed: Histogram;
 }
 
+export type DurationCounts = readonly (readonly [
+  type: string,
+  succeeded: Float64Array,
+  failed: Float64Array,
+])[];
+
 /** How long things of several types take, those that succeed apart from those that fail. */
 export class Durations {
   readonly #boundsS: readonly number[];
@@ -16,12 +22,33 @@ export class Durations {
   }
 
   observe(type: string, isSuccess: boolean, durationMs: number): void {
+    const { succeeded, failed } = this.#outcomesOf(type);
+    (isSuccess ? succeeded : failed).observe(durationMs / 1000);
+  }
+
+  /** Empties the histograms, and returns what they had for the {@link add} of another thread. */
+  take(): DurationCounts {
+    return [...this.#types].map(([type, { succeeded, failed }]) => [
+      type,
+      succeeded.take(),
+      failed.take(),
+    ]);
+  }
+
+  add(counts: DurationCounts): void {
+    for (const [type, succeeded, failed] of counts) {
+      this.#outcomesOf(type).succeeded.add(succeeded);
+      this.#outcomesOf(type).failed.add(failed);
+    }
+  }
+
+  #outcomesOf(type: string): Outcomes {
     let outcomes = this.#types.get(type);
     if (outcomes === undefined) {
       outcomes = { succeeded: new Histogram(this.#boundsS), failed: new Histogram(this.#boundsS) };
       this.#types.set(type, outcomes);
     }
-    (isSuccess ? outcomes.succeeded : outcomes.failed).observe(durationMs / 1000);
+    return outcomes;
   }
 
   /** The histograms that are not empty, with the labels that `labelsOf` gives them. */

@@ -15,19 +15,19 @@ export const LATENCY_BOUNDS_S: readonly number[] = exponentialBounds(0.001, 2, 1
 export type MeasuredRequest = RequestKind | 'range' | 'readonlyTxn';
 
 export class RequestMeters {
-  readonly #durations = new Durations(LATENCY_BOUNDS_S);
+  readonly byType = new Durations(LATENCY_BOUNDS_S);
 
   /**
    * As in etcd, a request that goes through the log succeeds when raft takes it, whatever its outcome
    * is.
    */
   ended(request: MeasuredRequest, isSuccess: boolean, durationMs: number): void {
-    this.#durations.observe(request, isSuccess, durationMs);
+    this.byType.observe(request, isSuccess, durationMs);
   }
 
   /** The histograms that are not empty. */
   durations(): LabelledHistogram[] {
-    return this.#durations.histograms((request, success) => ({
+    return this.byType.histograms((request, success) => ({
       success,
       type: request.charAt(0).toUpperCase() + request.slice(1),
     }));

@@ -10,6 +10,7 @@ import { MetricsPage } from './metrics-page.ts';
 import { mvccSeries } from './mvcc-series.ts';
 import { type PeerCounts, peerSeries } from './peer-series.ts';
 import { processSeries, runtimeSeries } from './process-series.ts';
+import type { SeriesGroup } from './series.ts';
 import { featureSeries, serverSeries } from './server-series.ts';
 
 export interface MetricsSources {
@@ -21,6 +22,8 @@ export interface MetricsSources {
   readonly features: readonly GatedFeature[];
   /** The methods that this member serves. */
   readonly table: ServiceTable;
+  /** Series of other parts of the server. */
+  readonly more?: readonly SeriesGroup[];
 }
 
 export function memberMetrics(sources: MetricsSources): MetricsPage {
@@ -36,5 +39,6 @@ export function memberMetrics(sources: MetricsSources): MetricsPage {
     processSeries(),
     runtimeSeries(),
     goSeries(),
+    ...(sources.more ?? []),
   ]);
 }

@@ -37,6 +37,8 @@ export interface ClientListenerOptions {
   readonly callers: CallerKind;
   /** Whether others may listen on the ports, too. */
   readonly reusesPort?: boolean;
+  /** False for a listener that gets its connections from another one, by `adopt`. */
+  readonly listens?: boolean;
   /** Told of connections that the system could not accept, and of TLS files that cannot be used. */
   readonly logger: Logger;
   readonly rejections: RejectionLog;
@@ -50,6 +52,8 @@ export interface ClientServers {
   readonly http2: (connection: Socket, from: ConnectionOrigin, serves: Traffic) => void;
   /** Takes all other connections; need not listen itself. */
   readonly http: HttpServer;
+  /** Asked first: true if it takes a connection to the point with this number away, unread. */
+  readonly divert?: ((connection: Socket, point: number) => boolean) | undefined;
 }
 
 /** One address that is listened on. */
@@ -67,6 +71,7 @@ interface Arrival {
 export class ClientListener {
   readonly #options: ClientListenerOptions;
   readonly #servers: Server[] = [];
+  readonly #ports: Port[] = [];
   /** All open connections; one with TLS is there twice, as raw socket and as TLS socket. */
   readonly #sockets = new Set<Socket>();
   /** Connections whose first header is not complete yet, with the timer that ends them. */
@@ -110,6 +115,12 @@ export class ClientListener {
     this.#early.clear();
   }
 
+  /** Takes a connection that another listener has accepted at the point with this number. */
+  adopt(socket: Socket, point: number): void {
+    if (!this.#isAccepting) socket.destroy();
+    else this.#accept(socket, defined(this.#ports[point], 'both listeners have the same points'));
+  }
+
   /** Frees the addresses and drops connections without a whole first header; others go on. */
   stopAccepting(): void {
     this.#isAccepting = false;
@@ -140,9 +151,14 @@ export class ClientListener {
 
   async #listen(point: ListenPoint): Promise<void> {
     const tls = point.secure ? this.#acceptor(point.serves) : undefined;
-    const { callers, logger, reusesPort = false } = this.#options;
-    const onConnection = (socket: Socket): void => this.#accept(socket, { point, tls });
-    this.#servers.push(await listenOn(point.url, { callers, logger, onConnection, reusesPort }));
+    const { callers, logger, reusesPort = false, listens = true } = this.#options;
+    const port = { point, tls };
+    this.#ports.push(port);
+    if (!listens) return;
+    const onConnection = (socket: Socket): void => this.#accept(socket, port);
+    this.#servers.push(
+      await listenOn(point.url, { callers, logger, onConnection, reusesPort, pauses: true }),
+    );
   }
 
   #acceptor(serves: Traffic): TlsAcceptor {
@@ -182,7 +198,9 @@ export class ClientListener {
     });
   }
 
-  #receive(socket: Socket, { point, tls }: Port): void {
+  #receive(socket: Socket, port: Port): void {
+    if (this.#takers?.divert?.(socket, this.#ports.indexOf(port)) === true) return;
+    const { point, tls } = port;
     if (!point.plain) {
       this.#limit(socket, this.#options.handshakeTimeoutMs, () => this.#reject(socket, TIMED_OUT));
     }

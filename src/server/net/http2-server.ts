@@ -7,6 +7,7 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import {
   type ByteSink,
+  type HeldTotal,
   Http2Connection,
   type Http2Options,
   Http2Shared,
@@ -30,8 +31,8 @@ export class Http2Server {
   /** Set when the server shuts down; called when the last connection is gone. */
   #onEmpty: (() => void) | undefined;
 
-  constructor(options: Http2Options, { clock, scheduler }: Http2ServerPorts) {
-    this.#shared = new Http2Shared(options, { clock, scheduler });
+  constructor(options: Http2Options, { clock, scheduler }: Http2ServerPorts, held?: HeldTotal) {
+    this.#shared = new Http2Shared(options, { clock, scheduler }, held);
     this.#scheduler = scheduler;
     this.#ticks = scheduler.every(TICK_MS, () => this.#tick(clock.monotonicMs()));
   }

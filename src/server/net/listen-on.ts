@@ -33,6 +33,8 @@ export interface Acceptor {
   readonly reusesPort?: boolean;
   /** Told of connections that cannot be accepted. */
   readonly logger: Logger;
+  /** Whether nothing is read from a connection before its handler asks for it. */
+  readonly pauses?: boolean;
   readonly onConnection: (socket: Socket) => void;
 }
 
@@ -55,12 +57,12 @@ const ACCEPTING = {
 /** Resolves when the server listens on `url`; rejects with {@link ListenError}. */
 export async function listenOn(
   url: MemberUrl,
-  { callers, logger, onConnection, reusesPort = false }: Acceptor,
+  { callers, logger, onConnection, reusesPort = false, pauses = false }: Acceptor,
 ): Promise<Server> {
   if ('path' in url) prepareSocketPath(url);
   const { openFilesLimit } = await readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, callers, { logger, clock: realClock });
-  const server = createServer(ACCEPTING, (socket) => {
+  const server = createServer({ ...ACCEPTING, pauseOnConnect: pauses }, (socket) => {
     if (reserve.admits(socket)) onConnection(socket);
   });
   const address: Address = { ...(await addressOf(url)), reusePort: reusesPort };

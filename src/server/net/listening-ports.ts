@@ -8,14 +8,15 @@
  * port.serve({ grpc, http });
  * ```
  */
-import type { Server as HttpServer } from 'node:http';
+
+import type { Socket } from 'node:net';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { Http2Options } from '../../http2/index.ts';
+import { HeldTotal, type Http2Options } from '../../http2/index.ts';
 import type { Config } from '../config/config.ts';
 import type { ListenPoint } from '../config/listen-points.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
-import { ClientListener } from './client-listener.ts';
+import { ClientListener, type ClientServers } from './client-listener.ts';
 import type { CallerKind } from './file-reserve.ts';
 import { Http2Server } from './http2-server.ts';
 import { RequestRouter, type RequestTargets } from './request-router.ts';
@@ -46,34 +47,45 @@ export interface PortOptions {
   readonly tls: ServerTls | undefined;
   /** The kind of callers: other members (`peer`) or anybody else. */
   readonly callers?: CallerKind;
+  /** False for a port whose connections another thread accepts. */
+  readonly listens?: boolean;
 }
 
 export class ListeningPorts {
+  readonly held: HeldTotal;
   readonly #logger: Logger;
   readonly #reusesPort: boolean;
   readonly #http2: Http2Server;
   readonly #listeners: ClientListener[] = [];
 
   /** Its timer keeps the process alive until {@link close}, even if no port is ever opened. */
-  constructor(flags: PortFlags, logger: Logger) {
+  constructor(flags: PortFlags, logger: Logger, held = new HeldTotal()) {
+    this.held = held;
     this.#logger = logger;
     this.#reusesPort = flags.socketReuse?.port === true;
-    this.#http2 = new Http2Server(http2Options(flags), {
-      clock: realClock,
-      scheduler: realScheduler,
-    });
+    this.#http2 = new Http2Server(
+      http2Options(flags),
+      { clock: realClock, scheduler: realScheduler },
+      held,
+    );
   }
 
   /**
    * Listens on all points, or on none and rejects with ListenError. Clients that connect before the
    * port is told what to serve wait for that.
    */
-  async open({ points, tls, callers = 'client' }: PortOptions): Promise<ListeningPort> {
+  async open({
+    points,
+    tls,
+    callers = 'client',
+    listens = true,
+  }: PortOptions): Promise<ListeningPort> {
     const logger = this.#logger;
     const listener = await ClientListener.open({
       points,
       tls,
       callers,
+      listens,
       reusesPort: this.#reusesPort,
       readHeaderTimeoutMs: READ_HEADER_TIMEOUT_MS,
       handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
@@ -113,11 +125,17 @@ export class ListeningPort {
     return this.#listener.addresses;
   }
 
+  /** Serves a connection that another thread has accepted at the point with this number. */
+  adopt(socket: Socket, point: number): void {
+    this.#listener.adopt(socket, point);
+  }
+
   /** Begins to serve, once: gRPC if it is given, and HTTP, each where a point serves it. */
-  serve({ grpc, http }: RequestTargets & { readonly http: HttpServer }): void {
+  serve({ grpc, http, divert }: RequestTargets & Omit<ClientServers, 'http2'>): void {
     const targets = { all: { grpc, http }, grpc: { grpc }, http: { http } };
     this.#listener.serve({
       http,
+      divert,
       http2: (connection, from, serves) => {
         // The name in a certificate of a peer is that of a member, not of a user.
         const caller = this.#callers === 'peer' ? { ...from, clientCommonName: undefined } : from;

@@ -3,6 +3,7 @@
  * and served one after the other, as the member gets ready for each kind of caller.
  */
 import type { Server as HttpServer, RequestListener } from 'node:http';
+import type { Socket } from 'node:net';
 import { defined } from '../../base/assert.ts';
 import {
   type CallCounters,
@@ -12,6 +13,7 @@ import {
 } from '../../grpc/index.ts';
 import type { Config } from '../config/config.ts';
 import { isSecure, type ListenPoint, listenPoints, type Traffic } from '../config/listen-points.ts';
+import type { CertificateFiles } from '../config/tls-config.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -22,6 +24,24 @@ import { type ListeningPort, ListeningPorts } from './listening-ports.ts';
 import { onCleanPaths } from './request-target.ts';
 import type { PeerTls } from './tls/peer-tls.ts';
 import { ServerTls } from './tls/server-tls.ts';
+
+/** The parts of the client port that other threads need to serve it, too. */
+export interface ClientPortFacts {
+  readonly http: HttpServer;
+  /** The memory in which all threads count the bytes that they hold for connections. */
+  readonly held: SharedArrayBuffer;
+  readonly certificate: CertificateFiles | undefined;
+}
+
+/** Other threads that serve connections of clients. */
+export interface ClientThreads {
+  /** Resolves when the threads are ready that have to be before the first client. */
+  open(port: ClientPortFacts): Promise<void>;
+  /** Takes a new connection to the address with this number, or leaves it to the caller. */
+  takes(socket: Socket, point: number, port: ClientPortFacts): boolean;
+  stopAccepting(): void;
+  close(graceMs: number): Promise<void>;
+}
 
 /** A member's handlers for each of its ports. */
 export interface PortHandlers {
@@ -36,6 +56,7 @@ export interface PortHandlers {
   readonly metricsHttp: RequestListener;
   /** HTTP on the peer ports. */
   readonly peerHttp: RequestListener;
+  readonly threads: ClientThreads;
   readonly counters: CallCounters;
   /** Keeps records of gRPC calls that have ended. */
   readonly record: CallRecorder;
@@ -47,6 +68,7 @@ interface OpenPorts {
   readonly all: ListeningPorts;
   readonly peer: ListeningPort;
   readonly client: ListeningPort;
+  readonly certificate: CertificateFiles | undefined;
   /** Serves metrics and health alone; on no address if no URL asks for it. */
   readonly metrics: ListeningPort;
 }
@@ -56,6 +78,7 @@ export class MemberListeners {
   readonly #logger: NamedLogger;
   readonly #ports: OpenPorts;
   #grpc: GrpcServer | undefined;
+  #threads: ClientThreads | undefined;
 
   private constructor(config: Config, logger: NamedLogger, ports: OpenPorts) {
     this.#config = config;
@@ -72,14 +95,17 @@ export class MemberListeners {
     const all = new ListeningPorts(config, logger);
     try {
       const points = clientPoints(config);
+      const peer = await all.open({
+        points: listenPoints(config.listenPeerUrls, []),
+        tls: tls.accepting,
+        callers: 'peer',
+      });
+      const clientTls = await openClientTls(config, points, logger);
       return new MemberListeners(config, logger, {
         all,
-        peer: await all.open({
-          points: listenPoints(config.listenPeerUrls, []),
-          tls: tls.accepting,
-          callers: 'peer',
-        }),
-        client: await all.open({ points, tls: await openClientTls(config, points, logger) }),
+        peer,
+        client: await all.open({ points, tls: clientTls }),
+        certificate: clientTls?.files,
         metrics: await all.open({
           points: listenPoints([], config.listenMetricsUrls),
           tls: await openMetricsTls(config, logger),
@@ -111,9 +137,17 @@ export class MemberListeners {
   }
 
   /** Begins to serve clients, once, after {@link servePeers}. */
-  serveClients({ http }: PortHandlers): void {
+  async serveClients({ http, threads }: PortHandlers): Promise<void> {
     const grpc = defined(this.#grpc, 'peers are served first');
-    this.#ports.client.serve({ grpc, http: http(grpc) });
+    const { all, client, certificate } = this.#ports;
+    const facts = { http: http(grpc), held: all.held.memory, certificate };
+    this.#threads = threads;
+    await threads.open(facts);
+    client.serve({
+      grpc,
+      http: facts.http,
+      divert: (socket, at) => threads.takes(socket, at, facts),
+    });
   }
 
   /** Logs that clients are served, and where. */
@@ -125,11 +159,12 @@ export class MemberListeners {
   /** Frees the ports; connections go on. */
   stopAccepting(): void {
     this.#ports.all.stopAccepting();
+    this.#threads?.stopAccepting();
   }
 
   /** Lets running calls end, for at most `graceMs`; then cuts every connection. */
   async close(graceMs: number): Promise<void> {
-    await this.#ports.all.close(graceMs);
+    await Promise.all([this.#ports.all.close(graceMs), this.#threads?.close(graceMs)]);
     this.#grpc?.close();
   }
 }

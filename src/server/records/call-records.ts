@@ -7,7 +7,6 @@ import type { StreamRecords } from '../api/open-calls.ts';
 import type { Config } from '../config/config.ts';
 import type { TracingConfig } from '../config/tracing-config.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
-import { AuditFile } from '../platform/logging/audit-file.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { sendTraces } from '../platform/trace-collector.ts';
@@ -28,23 +27,26 @@ export interface CallRecordPorts {
   readonly logger: Logger;
   /** The meters of reads, which are measured here. */
   readonly meters: Pick<MemberMeters, 'ranges' | 'requests'>;
+  /** Writes whole lines to the audit log, if there is one. */
+  readonly writeAudit: (lines: string) => void;
+  /** This thread's share of the lines about slow calls, if it has not all of them. */
+  readonly slowLinesMax?: number;
 }
 
-/** Throws the system's error when the file of the audit log cannot be opened. */
-export function openCallRecords(config: Config, { logger, meters }: CallRecordPorts): CallRecords {
+export function openCallRecords(config: Config, ports: CallRecordPorts): CallRecords {
+  const { logger, meters, writeAudit } = ports;
   const clock = realClock;
   const slow = slowRequests(
     {
       applyMs: config.warningApplyDurationMs,
       requestMs: config.warningUnaryRequestDurationMs,
       isDebugging: config.logLevel === 'debug',
+      linesMax: ports.slowLinesMax,
     },
     { clock, scheduler: logTimers, logger, reads: meters.ranges },
   );
   const measure = readDurations(meters.requests);
-  const file =
-    config.auditLog && new AuditFile(config.auditLog.path, config.auditLog.rotation, logger);
-  const audit = file && auditLog({ clock, write: (lines) => file.write(lines) });
+  const audit = config.auditLog && auditLog({ clock, write: writeAudit });
   const tracing = config.tracing && openTracing(config.tracing, logger);
   return {
     record: (calls, endMs) => {
@@ -55,7 +57,7 @@ export function openCallRecords(config: Config, { logger, meters }: CallRecordPo
     },
     streams: audit,
     close: async () => {
-      await Promise.all([file?.close(), tracing?.close()]);
+      await tracing?.close();
     },
   };
 }

@@ -25,6 +25,8 @@ export interface SlowRequestOptions {
   readonly requestMs: number;
   /** Whether all unary calls are logged, at level debug. */
   readonly isDebugging: boolean;
+  /** Lines of one text in a second, if not the usual number. */
+  readonly linesMax?: number | undefined;
 }
 
 export interface SlowRequestPorts extends BoundedLogPorts {
@@ -42,7 +44,7 @@ export interface SlowRequestPorts extends BoundedLogPorts {
 export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPorts): CallRecorder {
   const { applyMs, requestMs, isDebugging } = options;
   const { clock, logger, reads } = ports;
-  const log = new BoundedLog(logger, ports);
+  const log = new BoundedLog(logger, ports, options.linesMax);
   const leastMs = isDebugging ? -1 : Math.min(applyMs, requestMs);
   const look = (call: EndedCall, tookMs: number): void => {
     const kind = call.reads;

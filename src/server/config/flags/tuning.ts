@@ -1,8 +1,13 @@
 /** Flags of background work: compaction, watch progress, checks, warnings. */
 import { flag } from '../flag.ts';
-import { bool, duration, int, text, uint } from '../kinds.ts';
+import { autoOrCount, bool, duration, int, text, uint } from '../kinds.ts';
 
 export const TUNING_FLAGS = {
+  'connection-threads': flag(
+    autoOrCount(32),
+    'auto',
+    'Threads that serve all client connections. auto: two fewer than there are cores, at most 8, for the connections beyond the first 16.',
+  ),
   'bootstrap-defrag-threshold-megabytes': flag(
     uint,
     0,

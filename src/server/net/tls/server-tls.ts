@@ -33,7 +33,8 @@ export class ServerTls {
     return tls;
   }
 
-  private constructor(config: TlsConfig, files: CertificateFiles) {
+  /** Reads nothing before the first handshake. */
+  constructor(config: TlsConfig, files: CertificateFiles) {
     this.config = config;
     this.files = files;
     const { trustedCaFile, crlFile } = config;

@@ -1,0 +1,195 @@
+/** The end of a relay that has the clients: a table of methods whose handlers are in another thread. */
+import { assert, defined } from '../../base/assert.ts';
+import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { fromJsonBytes } from '../../base/json-bytes.ts';
+import { utf8Text } from '../../base/utf8.ts';
+import type {
+  BidiCall,
+  Call,
+  ServiceMethod,
+  ServiceTable,
+  StreamCall,
+  UnaryCall,
+} from '../call.ts';
+import type { RpcFailure } from '../status.ts';
+import {
+  BatchWriter,
+  CREDIT_BYTES,
+  MESSAGE_WEIGHT,
+  type RecordTaker,
+  Relayed,
+  type RelayPort,
+  readBatch,
+  WINDOW_BYTES,
+} from './batch.ts';
+import { CallerSlots } from './caller-slots.ts';
+
+/** Weight of the calls of one thread that the core has not done with; more are refused. */
+export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
+const CALL_WEIGHT = 256;
+
+/** The facts on which both ends of a relay agree. */
+export interface RelayPlan {
+  /** At most 256. */
+  readonly methods: readonly (readonly [path: string, kind: ServiceMethod['kind']])[];
+  /** The metadata that handlers may ask for. */
+  readonly metadata: readonly string[];
+}
+
+/** A call from its OPEN until the core has ended it; only then its id is free again. */
+class Forwarded {
+  readonly id: number;
+  readonly call: Call;
+  /** Its part of the weight that the core has not done with. */
+  readonly weight: number;
+  /** Weight of the client's messages that the core has not given credit for. */
+  unconfirmed = 0;
+  /** Weight of the core's messages that it was not given credit for. */
+  owed = 0;
+  /** Whether the client takes no more for now. */
+  isBlocked = false;
+  intake: Pick<BidiCall, 'pause' | 'resume'> | undefined = undefined;
+
+  constructor(id: number, call: Call, weight: number) {
+    this.weight = weight;
+    this.id = id;
+    this.call = call;
+  }
+}
+
+export class CallForwarder {
+  readonly table: ServiceTable;
+  readonly #out: BatchWriter;
+  readonly #callers: CallerSlots;
+  readonly #busy: RpcFailure;
+  readonly #calls: (Forwarded | undefined)[] = [];
+  readonly #freeIds: number[] = [];
+  #weight = 0;
+  #lastMessage = EMPTY_BYTES;
+
+  /** `busy` ends the calls beyond {@link FORWARDED_BYTES_MAX}. */
+  constructor({ methods, metadata }: RelayPlan, port: RelayPort, busy: RpcFailure) {
+    assert(methods.length <= 256, 'the number of a method is a byte');
+    this.#out = new BatchWriter(port);
+    this.#callers = new CallerSlots(metadata, this.#out);
+    this.#busy = busy;
+    this.table = new Map(methods.map(([path, kind], at) => [path, this.#method(kind, at)]));
+  }
+
+  /** Takes a batch of the core. */
+  receive(batch: Uint8Array): void {
+    readBatch(batch, this.#take);
+  }
+
+  /** Posts what waits for the end of the turn, now. */
+  flush(): void {
+    this.#out.flush();
+  }
+
+  #method(kind: ServiceMethod['kind'], number: number): ServiceMethod {
+    switch (kind) {
+      case 'unary':
+        return { kind, handler: (call, request) => void this.#open(call, number, request) };
+      case 'server-stream':
+        return { kind, handler: (call, request) => void this.#openStream(call, number, request) };
+      case 'bidi':
+        return { kind, handler: (call) => this.#openBidi(call, number) };
+    }
+  }
+
+  #open(call: Call, method: number, request: Uint8Array): Forwarded | undefined {
+    if (this.#weight >= FORWARDED_BYTES_MAX) {
+      call.fail(this.#busy);
+      return undefined;
+    }
+    const id = this.#freeIds.pop() ?? this.#calls.length;
+    const forwarded = new Forwarded(id, call, CALL_WEIGHT + request.length);
+    this.#calls[id] = forwarded;
+    this.#weight += forwarded.weight;
+    this.#out.write(Relayed.OPEN, id, (this.#callers.slotOf(call) << 8) | method, request);
+    call.onEnd(() => {
+      if (this.#calls[id] === forwarded) this.#out.write(Relayed.CANCEL, id);
+    });
+    return forwarded;
+  }
+
+  #openStream(call: StreamCall, method: number, request: Uint8Array): Forwarded | undefined {
+    const forwarded = this.#open(call, method, request);
+    if (forwarded === undefined) return undefined;
+    call.onDrain(() => {
+      forwarded.isBlocked = false;
+      this.#credit(forwarded);
+      pace(forwarded);
+    });
+    return forwarded;
+  }
+
+  #openBidi(call: BidiCall, method: number): void {
+    const forwarded = this.#openStream(call, method, EMPTY_BYTES);
+    if (forwarded === undefined) return;
+    forwarded.intake = call;
+    call.onHalfClose(() => this.#out.write(Relayed.HALF_CLOSE, forwarded.id));
+    call.onMessage((message) => {
+      this.#out.write(Relayed.MESSAGE, forwarded.id, 0, message);
+      forwarded.unconfirmed += MESSAGE_WEIGHT + message.length;
+      if (forwarded.unconfirmed >= WINDOW_BYTES) call.pause();
+    });
+  }
+
+  readonly #take: RecordTaker = (kind, id, argument, body) => {
+    const forwarded = defined(this.#calls[id], 'the core speaks of calls that it has not ended');
+    const { call } = forwarded;
+    if (kind >= Relayed.REPLY) this.#forget(forwarded);
+    switch (kind) {
+      case Relayed.REPLY:
+        return (call as UnaryCall).reply(body);
+      case Relayed.MESSAGE:
+        // A message may wait long for its client: as a view it would pin its whole batch.
+        this.#lastMessage = 2 * body.length > body.buffer.byteLength ? body : copyBytes(body);
+        return this.#send(forwarded);
+      case Relayed.AGAIN:
+        return this.#send(forwarded);
+      case Relayed.CREDIT:
+        forwarded.unconfirmed -= argument;
+        return pace(forwarded);
+      case Relayed.USER:
+        call.user = utf8Text(body);
+        return;
+      case Relayed.READS:
+        call.reads = argument === 0 ? 'range' : 'txn';
+        return;
+      case Relayed.FAIL:
+        return call.fail(fromJsonBytes(body) as RpcFailure);
+      default:
+        if ('end' in call) (call as StreamCall).end();
+    }
+  };
+
+  #send(forwarded: Forwarded): void {
+    forwarded.owed += MESSAGE_WEIGHT + this.#lastMessage.length;
+    if ((forwarded.call as StreamCall).send(this.#lastMessage)) return this.#credit(forwarded);
+    forwarded.isBlocked = true;
+    pace(forwarded);
+  }
+
+  #credit(forwarded: Forwarded): void {
+    if (forwarded.owed < CREDIT_BYTES || forwarded.isBlocked) return;
+    this.#out.write(Relayed.CREDIT, forwarded.id, forwarded.owed);
+    forwarded.owed = 0;
+  }
+
+  #forget({ id, weight }: Forwarded): void {
+    this.#weight -= weight;
+    this.#calls[id] = undefined;
+    this.#freeIds.push(id);
+  }
+}
+
+/**
+ * Reads messages of a client only while the core keeps up, and the client takes its answers: others
+ * stay with the connection, whose limits they count for.
+ */
+function pace({ intake, isBlocked, unconfirmed }: Forwarded): void {
+  if (isBlocked || unconfirmed >= WINDOW_BYTES) intake?.pause();
+  else intake?.resume();
+}

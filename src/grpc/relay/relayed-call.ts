@@ -1,0 +1,235 @@
+/** Calls whose clients are in another thread, as their handlers see them. */
+import { assert } from '../../base/assert.ts';
+import { copyBytes } from '../../base/bytes.ts';
+import { jsonBytes } from '../../base/json-bytes.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
+import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
+import {
+  type BatchWriter,
+  CREDIT_BYTES,
+  lengthOf,
+  MESSAGE_WEIGHT,
+  Relayed,
+  WINDOW_BYTES,
+} from './batch.ts';
+import type { RelayedCaller } from './caller-slots.ts';
+
+/** Shared by all calls that come from one thread. */
+export interface RelayScope {
+  readonly out: BatchWriter;
+  readonly metadata: readonly string[];
+  /** The open calls, by id. */
+  readonly calls: (RelayedCall | undefined)[];
+  /** The message that the other thread has got last. */
+  lastMessage: Uint8Array | undefined;
+  readonly onHandlerError: (error: unknown, path: string) => void;
+}
+
+export class RelayedCall implements UnaryCall {
+  /** The other thread watches the deadline, and cancels the call. */
+  readonly timeoutMs: undefined = undefined;
+  cancelled = false;
+  protected readonly scope: RelayScope;
+  protected readonly id: number;
+  protected isOpen = true;
+  readonly #caller: RelayedCaller;
+  readonly #path: string;
+  #user: string | undefined = undefined;
+  #reads: UnaryCall['reads'] = undefined;
+  #cancelListener: (() => void) | undefined = undefined;
+  #endListener: (() => void) | undefined = undefined;
+
+  constructor(scope: RelayScope, id: number, caller: RelayedCaller, path: string) {
+    this.scope = scope;
+    this.id = id;
+    this.#caller = caller;
+    this.#path = path;
+  }
+
+  get peer(): string {
+    return this.#caller.peer;
+  }
+
+  get clientCommonName(): string | undefined {
+    return this.#caller.clientCommonName;
+  }
+
+  get user(): string | undefined {
+    return this.#user;
+  }
+
+  set user(name: string | undefined) {
+    if (name === undefined || name === this.#user) return;
+    this.#user = name;
+    if (this.isOpen) this.scope.out.write(Relayed.USER, this.id, 0, utf8Bytes(name));
+  }
+
+  get reads(): UnaryCall['reads'] {
+    return this.#reads;
+  }
+
+  set reads(kind: UnaryCall['reads']) {
+    this.#reads = kind;
+    if (this.isOpen) this.scope.out.write(Relayed.READS, this.id, kind === 'range' ? 0 : 1);
+  }
+
+  metadata(name: string): string | undefined {
+    const at = this.scope.metadata.indexOf(name);
+    assert(at >= 0, 'handlers ask for metadata that is relayed');
+    return this.#caller.values[at] ?? undefined;
+  }
+
+  onCancel(listener: () => void): void {
+    if (this.cancelled) listener();
+    else this.#cancelListener = listener;
+  }
+
+  onEnd(listener: () => void): void {
+    if (this.isOpen) this.#endListener = listener;
+    else listener();
+  }
+
+  reply(response: Uint8Array | readonly Uint8Array[]): void {
+    if (!this.isOpen) return;
+    const { out } = this.scope;
+    if (response instanceof Uint8Array) out.write(Relayed.REPLY, this.id, 0, response);
+    else out.writePieces(Relayed.REPLY, this.id, 0, response);
+    this.#close();
+  }
+
+  end(): void {
+    if (!this.isOpen) return;
+    this.scope.out.write(Relayed.END, this.id);
+    this.#close();
+  }
+
+  fail({ code, message }: RpcFailure): void {
+    if (!this.isOpen) return;
+    this.scope.out.write(Relayed.FAIL, this.id, 0, jsonBytes({ code, message }));
+    this.#close();
+  }
+
+  abort(failure: RpcFailure): void {
+    if (!this.isOpen) return;
+    this.cancelled = true;
+    this.fail(failure);
+  }
+
+  /** To be called when the call has ended in the other thread. */
+  lost(): void {
+    this.cancelled = true;
+    this.end();
+  }
+
+  /** To be called when an exception escaped the handler or one of its listeners. */
+  caught(error: unknown): void {
+    this.fail(INTERNAL_FAILURE);
+    this.scope.onHandlerError(error, this.#path);
+  }
+
+  #close(): void {
+    this.isOpen = false;
+    this.scope.calls[this.id] = undefined;
+    this.tell(this.#endListener);
+    if (this.cancelled) this.tell(this.#cancelListener);
+  }
+
+  /** Runs code of the handler. */
+  protected tell(listener: (() => void) | undefined): void {
+    try {
+      listener?.();
+    } catch (error) {
+      this.caught(error);
+    }
+  }
+}
+
+export class RelayedStream extends RelayedCall implements BidiCall, ServerStreamCall {
+  /** Messages that the handler has not got yet; undefined stands for their end. */
+  readonly #inbox: (Uint8Array | undefined)[] = [];
+  /** Weight of sent messages that the client has not taken, as far as is known here. */
+  #unconfirmed = 0;
+  /** Weight of the client's messages that the other thread was not given credit for. */
+  #owed = 0;
+  #isPaused = false;
+  #isDelivering = false;
+  #drainListener: (() => void) | undefined = undefined;
+  #messageListener: ((message: Uint8Array) => void) | undefined = undefined;
+  #halfCloseListener: (() => void) | undefined = undefined;
+
+  send(message: Uint8Array): boolean {
+    if (!this.isOpen) return true;
+    const { scope, id } = this;
+    // Watchers of one key get the same bytes: those cross once for each thread.
+    if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
+    else {
+      scope.out.write(Relayed.MESSAGE, id, 0, message);
+      scope.lastMessage = message;
+    }
+    return this.#sent(message.length);
+  }
+
+  sendPieces(pieces: readonly Uint8Array[]): boolean {
+    if (!this.isOpen) return true;
+    this.scope.out.writePieces(Relayed.MESSAGE, this.id, 0, pieces);
+    this.scope.lastMessage = undefined;
+    return this.#sent(lengthOf(pieces));
+  }
+
+  onDrain(listener: () => void): void {
+    this.#drainListener = listener;
+  }
+
+  onMessage(listener: (message: Uint8Array) => void): void {
+    this.#messageListener = listener;
+  }
+
+  onHalfClose(listener: () => void): void {
+    this.#halfCloseListener = listener;
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#deliver();
+  }
+
+  /** Takes a message of the client, or with undefined the news that it was the last. */
+  take(message: Uint8Array | undefined): void {
+    this.#inbox.push(message && copyBytes(message));
+    this.#deliver();
+  }
+
+  /** To be called when the client has taken messages of this weight. */
+  credited(weight: number): void {
+    const wasBlocked = this.#unconfirmed >= WINDOW_BYTES;
+    this.#unconfirmed -= weight;
+    if (wasBlocked && this.#unconfirmed < WINDOW_BYTES) this.tell(this.#drainListener);
+  }
+
+  #sent(bytes: number): boolean {
+    this.#unconfirmed += MESSAGE_WEIGHT + bytes;
+    return this.#unconfirmed < WINDOW_BYTES;
+  }
+
+  #deliver(): void {
+    if (this.#isDelivering) return;
+    this.#isDelivering = true;
+    while (this.isOpen && !this.#isPaused && this.#inbox.length > 0) {
+      const message = this.#inbox.shift();
+      if (message === undefined) this.tell(this.#halfCloseListener);
+      else {
+        this.#owed += MESSAGE_WEIGHT + message.length;
+        this.tell(() => this.#messageListener?.(message));
+      }
+    }
+    this.#isDelivering = false;
+    if (!this.isOpen || this.#owed < CREDIT_BYTES) return;
+    this.scope.out.write(Relayed.CREDIT, this.id, this.#owed);
+    this.#owed = 0;
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The newest rows of keys that were written or read lately, in memory that other threads read while the
+ * store writes it. It has a fixed size: rows go round a ring, and a hash table has their places.
+ *
+ * A version counter is odd from the first change of a revision to its commit. A reader copies, and
+ * keeps its copy only if the counter was even and has not moved. What it reads meanwhile may be torn,
+ * so each length is checked and each loop bounded.
+ */
+import { assert } from '../base/assert.ts';
+import { EMPTY_BYTES } from '../base/bytes.ts';
+import type { Revision } from '../base/ids.ts';
+import { hashOf } from './index/slot-table.ts';
+
+/** Longest key and row, together, that are shared. */
+export const SHARED_ROW_BYTES_MAX = 16_384;
+const RING_BYTES = 64 * 1024 * 1024;
+const RING_BYTES_PER_BUCKET = 512;
+/** Numbers of a bucket: hash and place of four rows. */
+const BUCKET_CELLS = 8;
+/** Before each key: its length and that of its row, as words. */
+const HEAD_BYTES = 8;
+const ATTEMPTS = 3;
+
+/** Numbers of the header, behind the version counter. Places count all bytes ever written, from 8. */
+const Cell = { REVISION: 1, OLDEST_PLACE: 2 } as const;
+
+export interface SharedRowsMemory {
+  readonly header: SharedArrayBuffer;
+  readonly buckets: SharedArrayBuffer;
+  readonly ring: SharedArrayBuffer;
+}
+
+class SharedRows {
+  readonly memory: SharedRowsMemory;
+  protected readonly version: Int32Array;
+  protected readonly header: Float64Array;
+  protected readonly buckets: Float64Array;
+  protected readonly bytes: Uint8Array;
+  protected readonly words: Int32Array;
+  readonly #mask: number;
+
+  constructor(memory: SharedRowsMemory) {
+    this.memory = memory;
+    this.version = new Int32Array(memory.header, 0, 1);
+    this.header = new Float64Array(memory.header);
+    this.buckets = new Float64Array(memory.buckets);
+    this.bytes = new Uint8Array(memory.ring);
+    this.words = new Int32Array(memory.ring);
+    this.#mask = this.buckets.length / BUCKET_CELLS - 1;
+  }
+
+  /** The cell that has this hash, which only one has; else that of the oldest row of its bucket. */
+  protected cellFor(hash: number): number {
+    const { buckets } = this;
+    const first = (hash & this.#mask) * BUCKET_CELLS;
+    let oldest = first;
+    for (let cell = first; cell < first + BUCKET_CELLS; cell += 2) {
+      if (buckets[cell] === hash) return cell;
+      if ((buckets[cell + 1] as number) < (buckets[oldest + 1] as number)) oldest = cell;
+    }
+    return oldest;
+  }
+}
+
+/** The store's end. */
+export class SharedRowsWriter extends SharedRows {
+  #nextPlace = HEAD_BYTES;
+  #isChanging = false;
+
+  /** `ringBytes` is a power of two. */
+  constructor(ringBytes: number = RING_BYTES) {
+    super({
+      header: new SharedArrayBuffer(64),
+      buckets: new SharedArrayBuffer((ringBytes / RING_BYTES_PER_BUCKET) * BUCKET_CELLS * 8),
+      ring: new SharedArrayBuffer(ringBytes),
+    });
+    assert(Number.isInteger(Math.log2(ringBytes)), 'shared rows: a power of two');
+  }
+
+  /** Forgets all rows: they are those of another store from now on. */
+  reset(revision: Revision): void {
+    this.#begin();
+    this.header[Cell.OLDEST_PLACE] = this.#nextPlace;
+    this.commit(revision);
+  }
+
+  /** Notes the encoded KeyValue of a key, empty if it has none. Nobody reads until {@link commit}. */
+  set(key: Uint8Array, row: Uint8Array): void {
+    this.#begin();
+    const hash = hashOf(key);
+    const cell = this.cellFor(hash);
+    const fits = key.length + row.length <= Math.min(SHARED_ROW_BYTES_MAX, this.bytes.length / 4);
+    this.buckets[cell] = hash;
+    this.buckets[cell + 1] = fits ? this.#append(key, row) : 0;
+  }
+
+  commit(revision: Revision): void {
+    assert(this.#isChanging, 'shared rows: a commit follows a change');
+    this.header[Cell.REVISION] = revision;
+    this.#isChanging = false;
+    Atomics.add(this.version, 0, 1);
+  }
+
+  #begin(): void {
+    if (this.#isChanging) return;
+    this.#isChanging = true;
+    Atomics.add(this.version, 0, 1);
+    // On ARM a plain store may pass an atomic store before it, but not an atomic load behind that.
+    Atomics.load(this.version, 0);
+  }
+
+  #append(key: Uint8Array, row: Uint8Array): number {
+    const { bytes, words, header } = this;
+    const size = HEAD_BYTES + alignedLength(key) + alignedLength(row);
+    const left = bytes.length - (this.#nextPlace & (bytes.length - 1));
+    const place = this.#nextPlace + (size > left ? left : 0);
+    const at = place & (bytes.length - 1);
+    words[at >> 2] = key.length;
+    words[(at >> 2) + 1] = row.length;
+    bytes.set(key, at + HEAD_BYTES);
+    bytes.set(row, at + HEAD_BYTES + alignedLength(key));
+    this.#nextPlace = place + size;
+    const oldest = header[Cell.OLDEST_PLACE] as number;
+    header[Cell.OLDEST_PLACE] = Math.max(oldest, this.#nextPlace - bytes.length);
+    return place;
+  }
+}
+
+/** The end of one other thread. */
+export class SharedRowsReader extends SharedRows {
+  /** The store's revision at the last {@link read} that gave a row. */
+  revision: Revision = 0;
+  readonly #copy = new Uint8Array(SHARED_ROW_BYTES_MAX);
+  readonly #fence = new Int32Array(new SharedArrayBuffer(4));
+
+  /** Whether {@link read} is likely to know the key. */
+  mayHave(key: Uint8Array): boolean {
+    return this.#offsetOf(hashOf(key)) >= 0;
+  }
+
+  /**
+   * The encoded KeyValue of a key, empty if it has none; good until the next read. Undefined if the
+   * store has to be asked: the key is not here, or the store keeps writing.
+   */
+  read(key: Uint8Array): Uint8Array | undefined {
+    const hash = hashOf(key);
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const version = Atomics.load(this.version, 0);
+      const row = this.#copied(key, this.#offsetOf(hash));
+      this.revision = this.header[Cell.REVISION] as number;
+      // On ARM a plain load may pass an atomic load behind it, but not an atomic store before that.
+      Atomics.store(this.#fence, 0, 0);
+      if ((version & 1) === 0 && Atomics.load(this.version, 0) === version) return row;
+    }
+    return undefined;
+  }
+
+  #offsetOf(hash: number): number {
+    const cell = this.cellFor(hash);
+    const place = this.buckets[cell + 1] as number;
+    const isThere =
+      this.buckets[cell] === hash && place >= (this.header[Cell.OLDEST_PLACE] as number);
+    return isThere ? place & (this.bytes.length - 1) : -1;
+  }
+
+  #copied(key: Uint8Array, at: number): Uint8Array | undefined {
+    const { bytes, words } = this;
+    if (at < 0 || words[at >> 2] !== key.length) return undefined;
+    const keyAt = at + HEAD_BYTES;
+    for (let i = key.length - 1; i >= 0; i--) if (bytes[keyAt + i] !== key[i]) return undefined;
+    const length = words[(at >> 2) + 1] ?? -1;
+    if (length === 0) return EMPTY_BYTES;
+    if (length < 0 || length > SHARED_ROW_BYTES_MAX) return undefined;
+    const rowAt = keyAt + alignedLength(key);
+    this.#copy.set(bytes.subarray(rowAt, rowAt + length));
+    return this.#copy.subarray(0, length);
+  }
+}
+
+/** Rows begin at multiples of 8: V8 copies shared memory by words only where both sides do. */
+function alignedLength({ length }: Uint8Array): number {
+  return (length + 7) & ~7;
+}

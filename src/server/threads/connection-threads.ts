@@ -1,0 +1,123 @@
+/** The connection threads of a member: starts them, and decides which thread gets a new connection. */
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Config } from '../config/config.ts';
+import type { Member } from '../member/member.ts';
+import { counter, type SeriesGroup } from '../metrics/series.ts';
+import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
+import { ConnectionThread, type ConnectionThreadPorts } from './connection-thread.ts';
+import { canPassSockets } from './socket-passing.ts';
+import { threadsFor, usableCores } from './thread-count.ts';
+import { addCounts, type CallMeters } from './thread-counts.ts';
+
+/**
+ * Connections that the core serves itself under `auto`. A hop between threads takes longer than a
+ * request, so a few clients are served best without it.
+ */
+export const CORE_CONNECTIONS_MAX = 16;
+/** Time that `/metrics` waits for the counts of a thread; later ones are on the next page. */
+const COUNTS_MS = 1000;
+
+export interface ConnectionThreadsPorts
+  extends Omit<ConnectionThreadPorts, 'http' | 'onCounts'>,
+    CallMeters {
+  readonly member: Pick<Member, 'shared' | 'store'>;
+}
+
+export class ConnectionThreads implements ClientThreads {
+  readonly #config: Config;
+  readonly #ports: ConnectionThreadsPorts;
+  readonly #count: number;
+  #threads: readonly ConnectionThread[] = [];
+  #onCore = 0;
+  #reads = 0;
+
+  constructor(config: Config, ports: ConnectionThreadsPorts) {
+    const { connectionThreads: asked } = config;
+    const wanted = asked === 'auto' ? threadsFor(usableCores()) : asked;
+    this.#config = config;
+    this.#ports = ports;
+    this.#count = wanted > 0 && canPassSockets() ? wanted : 0;
+    if (asked === 'auto' || this.#count === asked) return;
+    const facts = { system: process.platform, 'node-version': process.version };
+    ports.loggers['etcd-ts'].warn('--connection-threads has no effect on this system', facts);
+  }
+
+  async open(port: ClientPortFacts): Promise<void> {
+    if (this.#config.connectionThreads === 'auto' || this.#count === 0) return;
+    await Promise.all(this.#started(port).map(({ ready }) => ready));
+  }
+
+  takes(socket: Socket, point: number, port: ClientPortFacts): boolean {
+    if (this.#count === 0 || point > 0xff) return false;
+    if (this.#config.connectionThreads === 'auto' && this.#onCore < CORE_CONNECTIONS_MAX) {
+      this.#onCore++;
+      socket.once('close', () => this.#onCore--);
+      return false;
+    }
+    this.#started(port)
+      .reduce((best, thread) => (thread.connections < best.connections ? thread : best))
+      .take(socket, point);
+    return true;
+  }
+
+  stopAccepting(): void {
+    for (const thread of this.#threads) thread.tell({ kind: 'stop-accepting' });
+  }
+
+  async close(graceMs: number): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.close(graceMs)));
+  }
+
+  /** Adds what the threads have counted to the meters of the core. */
+  async collect(): Promise<void> {
+    if (this.#threads.length === 0) return;
+    const counted = Promise.all(this.#threads.map((thread) => thread.count()));
+    await Promise.race([counted, sleep(COUNTS_MS, undefined, { ref: false })]);
+  }
+
+  get metrics(): SeriesGroup {
+    return {
+      refresh: () => this.collect(),
+      series: [
+        {
+          type: 'gauge',
+          name: 'etcd_ts_thread_connections',
+          help: 'Client connections of each connection thread.',
+          read: () =>
+            this.#threads.map(({ connections: value }, at) => ({
+              labels: { thread: String(at + 1) },
+              value,
+            })),
+        },
+        counter(
+          'etcd_ts_thread_reads_total',
+          'Reads that connection threads answered themselves.',
+          () => (this.#threads.length === 0 ? undefined : this.#reads),
+        ),
+      ],
+    };
+  }
+
+  #started({ http, held, certificate }: ClientPortFacts): readonly ConnectionThread[] {
+    if (this.#threads.length > 0) return this.#threads;
+    const { member, loggers } = this.#ports;
+    const threads = this.#count;
+    loggers['etcd-ts'].info('starting connection threads', { threads });
+    const data = { config: this.#config, member: member.shared.open(), held, certificate, threads };
+    const ports: ConnectionThreadPorts = {
+      ...this.#ports,
+      http,
+      onCounts: (counts, reads) => {
+        addCounts(this.#ports, counts);
+        member.store.counters.ranges += reads;
+        this.#reads += reads;
+      },
+    };
+    this.#threads = Array.from(
+      { length: threads },
+      (_, at) => new ConnectionThread({ ...data, number: at + 1 }, ports),
+    );
+    return this.#threads;
+  }
+}

@@ -1,0 +1,145 @@
+/** The program of a connection thread: the client port as the core has it, with a relay behind it. */
+import { MessageChannel, parentPort, workerData } from 'node:worker_threads';
+import { defined, InvariantError } from '../../base/assert.ts';
+import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
+import { messageOf } from '../../base/error-text.ts';
+import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
+import { HeldTotal } from '../../http2/index.ts';
+import { ClientRequests } from '../api/client-requests.ts';
+import { ThreadReads } from '../api/relayed/thread-reads.ts';
+import { failureOf } from '../api/rpc-errors.ts';
+import { listenPoints } from '../config/listen-points.ts';
+import { HttpAccess } from '../http/http-access.ts';
+import { JsonGateway } from '../http/json/json-gateway.ts';
+import { Standing } from '../member/state/shared-state.ts';
+import { RangeMeters } from '../meters/apply-meters.ts';
+import { RequestMeters } from '../meters/request-meters.ts';
+import { FileReserve } from '../net/file-reserve.ts';
+import { ListeningPorts } from '../net/listening-ports.ts';
+import { ServerTls } from '../net/tls/server-tls.ts';
+import { writeLastLines } from '../platform/logging/last-lines.ts';
+import { nodeGzip } from '../platform/node-gzip.ts';
+import { readProcessFacts } from '../platform/process-facts.ts';
+import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
+import { openCallRecords } from '../records/call-records.ts';
+import { PortSocket } from './port-socket.ts';
+import { receiveSockets } from './socket-passing.ts';
+import { takeCounts } from './thread-counts.ts';
+import { threadHttpServer } from './thread-http.ts';
+import {
+  type ConnectionThreadData,
+  type FromThread,
+  postBatch,
+  type ToThread,
+} from './thread-messages.ts';
+
+const data = workerData as ConnectionThreadData;
+const { config, member } = data;
+const parent = defined(parentPort ?? undefined, 'this file runs as a thread');
+const logger = loggerOf('etcd-ts');
+
+const counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
+const requests = new ClientRequests();
+const meters = { ranges: new RangeMeters(), requests: new RequestMeters() };
+const records = openCallRecords(config, {
+  logger: loggerOf('rpc'),
+  meters,
+  slowLinesMax: Math.ceil(REPEATED_LINES_MAX / data.threads),
+  writeAudit: (lines) => tell({ kind: 'audit', lines }),
+});
+const core = new CallForwarder(
+  data.plan,
+  { scheduler, post: (batch) => postBatch(parent, batch) },
+  failureOf('SERVER_TOO_MANY_REQUESTS'),
+);
+const { ranges } = meters;
+const reads = new ThreadReads(config, { member, core, clock, scheduler, requests, ranges });
+const grpc = new GrpcServer(reads.table, config, {
+  clock,
+  scheduler,
+  counters,
+  gzip: nodeGzip,
+  record: records.record,
+  onHandlerError: (error, path) => {
+    logger.error('a request handler failed', { path, error });
+    if (error instanceof InvariantError) scheduler.defer(() => crash(error));
+  },
+});
+const ports = new ListeningPorts(config, logger, new HeldTotal(data.held, data.number));
+
+await serve();
+parent.on('message', (message: ArrayBuffer | ToThread) => {
+  if (message instanceof ArrayBuffer) core.receive(new Uint8Array(message));
+  else obey(message);
+});
+
+async function serve(): Promise<void> {
+  const points = listenPoints(config.listenClientUrls, config.listenClientHttpUrls);
+  const tls =
+    data.certificate && config.clientTls && new ServerTls(config.clientTls, data.certificate);
+  const port = await ports.open({ points, tls, listens: false });
+  const standing = new Standing(member.standing);
+  const access = new HttpAccess(config, () => ({ isEnabled: standing.isAuthEnabled }));
+  const gateway = config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined;
+  const http = threadHttpServer({ access, gateway }, (origin) => {
+    const { port1, port2 } = new MessageChannel();
+    parent.postMessage({ kind: 'http', port: port2, origin } satisfies FromThread, [port2]);
+    return new PortSocket(port1);
+  });
+  port.serve({ grpc, http });
+  const { openFilesLimit } = await readProcessFacts();
+  const reserve = new FileReserve(openFilesLimit, 'client', { logger, clock });
+  const closed = (): void => void Atomics.sub(data.connections, 0, 1);
+  receiveSockets(data.meeting, (socket, point) => {
+    if (socket === undefined) return closed();
+    if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
+  });
+}
+
+function obey(message: ToThread): void {
+  switch (message.kind) {
+    case 'count':
+      // Calls that have ended in this turn are measured at its end.
+      return scheduler.defer(tellCounts);
+    case 'stop-accepting':
+      return ports.stopAccepting();
+    case 'close':
+      return void close(message.graceMs);
+  }
+}
+
+function tellCounts(): void {
+  tell({ kind: 'counts', counts: takeCounts({ counters, requests, meters }), reads: reads.served });
+  reads.served = 0;
+}
+
+async function close(graceMs: number): Promise<void> {
+  await ports.close(graceMs);
+  await new Promise<void>((resolve) => scheduler.defer(resolve));
+  await records.close();
+  writeLastLines();
+  tell({ kind: 'closed' });
+}
+
+function crash(error: Error): never {
+  throw error;
+}
+
+function tell(message: FromThread): void {
+  parent.postMessage(message);
+}
+
+/** A logger whose lines the core writes. */
+function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
+  const at =
+    (level: keyof Logger) =>
+    (text: string, given: LogFields = {}): void => {
+      const plain = Object.entries(given).map(
+        ([name, value]) => [name, value instanceof Error ? messageOf(value) : value] as const,
+      );
+      tell({ kind: 'log', caller, level, text, fields: Object.fromEntries(plain) });
+    };
+  const [debug, info, warn] = [at('debug'), at('info'), at('warn')];
+  return { debug, info, warn, error: at('error'), fatal: at('fatal') };
+}

@@ -1,0 +1,51 @@
+/** The messages between the core and a connection thread. Calls travel beside them, as batches. */
+import type { MessagePort } from 'node:worker_threads';
+import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import type { RelayPlan } from '../../grpc/index.ts';
+import type { Config } from '../config/config.ts';
+import type { CertificateFiles } from '../config/tls-config.ts';
+import type { SharedMember } from '../member/state/shared-state.ts';
+import type { ConnectionOrigin } from '../net/connection-origin.ts';
+import type { MeetingPoint } from './socket-passing.ts';
+import type { ThreadCounts } from './thread-counts.ts';
+
+export interface ConnectionThreadData {
+  readonly config: Config;
+  readonly plan: RelayPlan;
+  readonly member: SharedMember;
+  readonly meeting: MeetingPoint;
+  /** This thread's number from 1 on, and how many there are. */
+  readonly number: number;
+  readonly threads: number;
+  /** The files that the client port shows, if it has TLS. */
+  readonly certificate: CertificateFiles | undefined;
+  /** The memory of the `HeldTotal` of all threads. */
+  readonly held: SharedArrayBuffer;
+  /** One shared word: the connections of this thread. The core counts up, the thread down. */
+  readonly connections: Int32Array;
+}
+
+export type ToThread =
+  | { readonly kind: 'count' }
+  | { readonly kind: 'stop-accepting' }
+  | { readonly kind: 'close'; readonly graceMs: number };
+
+export type FromThread =
+  | { readonly kind: 'counts'; readonly counts: ThreadCounts; readonly reads: number }
+  | { readonly kind: 'http'; readonly port: MessagePort; readonly origin: ConnectionOrigin }
+  | { readonly kind: 'audit'; readonly lines: string }
+  | {
+      readonly kind: 'log';
+      readonly caller: 'etcd-ts' | 'rpc';
+      readonly level: keyof Logger;
+      readonly text: string;
+      readonly fields: LogFields;
+    }
+  | { readonly kind: 'closed' };
+
+/** Posts a batch of calls. A short one is copied: that is cheaper than handing its memory over. */
+export function postBatch(port: Pick<MessagePort, 'postMessage'>, batch: Uint8Array): void {
+  const buffer = batch.buffer as ArrayBuffer;
+  if (batch.length < 4096) port.postMessage(buffer);
+  else port.postMessage(buffer, [buffer]);
+}
