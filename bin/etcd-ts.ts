@@ -4,8 +4,8 @@ import { takeSignals } from '../src/server/platform/signals.ts';
 
 if (isNodeNewEnough('etcd-ts')) {
   takeSignals();
-  // An old Node cannot even read the rest.
-  void import('./etcd-ts-main.ts');
+  // An old Node cannot even read the rest. The build has joined it: that loads in a third of the time.
+  void import(new URL('../program/etcd-ts-main.js', import.meta.url).href);
 } else {
   process.exitCode = 1;
 }

@@ -1,5 +1,6 @@
 /** Loaded into members before they start: notes each hand-over, and writes the notes at SIGUSR2. */
 import { renameSync, writeFileSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 import { type Message, MessageType } from '../../src/pb/index.ts';
 import { MemberNode } from '../../src/server/member/node/member-node.ts';
 import { HttpPeerTransport } from '../../src/server/peer/http-peer-transport.ts';
@@ -48,3 +49,6 @@ process.on('SIGUSR2', () => {
   writeFileSync(`${path}.part`, JSON.stringify(marks));
   renameSync(`${path}.part`, path);
 });
+
+// The command would run the joined program, whose classes are others than those above.
+if (isMainThread) await import('../../bin/etcd-ts-main.ts');

@@ -10,6 +10,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '1' },
     from: { type: 'string', default: '1' },
     members: { type: 'string' },
+    threads: { type: 'string', default: '0' },
     compare: { type: 'boolean', default: false },
     auth: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
@@ -20,6 +21,7 @@ const { values } = parseArgs({
 const first = Number(values.seed ?? values.from);
 const count = Number(values.seeds);
 const members = values.members === undefined ? undefined : Number(values.members);
+const threads = Number(values.threads);
 const print = values.trace ? (line: string): void => console.log(line) : undefined;
 
 /** Of the seed that runs now: what nobody catches must name it. */
@@ -36,14 +38,16 @@ for (let seed = first; seed < first + count; seed++) {
   current = seed;
   try {
     const report = values.auth
-      ? await simulateAuth({ seed, print })
-      : await simulate({ seed, members, print, comparesStates: values.compare });
+      ? await simulateAuth({ seed, print, threads })
+      : await simulate({ seed, members, print, threads, comparesStates: values.compare });
     figures.addAll(report.figures);
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
     const kind = `${values.compare ? ' --compare' : ''}${values.auth ? ' --auth' : ''}`;
-    console.error(`seed ${seed} failed; rerun: npm run sim -- --seed ${seed}${kind} --trace`);
+    console.error(
+      `seed ${seed} failed; rerun: npm run sim -- --seed ${seed}${kind} --threads ${threads} --trace`,
+    );
     console.error(error);
     process.exitCode = 1;
     if (!values['keep-going']) break;

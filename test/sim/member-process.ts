@@ -27,6 +27,7 @@ import type { MemoryBackend } from './memory-backend.ts';
 import { LifeTime, type ProcessTime } from './process-time.ts';
 import type { SimDisks } from './sim-disks.ts';
 import { SimLogWriter } from './sim-log-writer.ts';
+import { SimThreads } from './sim-threads.ts';
 
 export const SERVICE_OPTIONS: ServiceOptions = {
   trustsCommonNames: true,
@@ -45,6 +46,8 @@ export interface MemberProcessPorts {
   readonly time: ProcessTime;
   readonly random: Random;
   readonly logger: Logger;
+  /** Connection threads that all calls go through; none unless given. */
+  readonly threads?: number | undefined;
   /** Asked of a member without data. */
   readonly identity: StorageOptions['identity'];
   /** The member cannot go on. Called once. */
@@ -69,6 +72,7 @@ export type ClusterPorts = Partial<
 export type BeginLog = (opened: OpenedStorage, log: LogWriter) => Promise<OpenedStorage>;
 
 export class MemberProcess {
+  threads: SimThreads | undefined;
   readonly #options: MemberOptions;
   readonly #ports: MemberProcessPorts;
   readonly #time: LifeTime;
@@ -115,7 +119,7 @@ export class MemberProcess {
 
   /** The methods as a transport sees them. */
   get services(): ServiceTable {
-    return defined(this.#table, 'the member runs');
+    return this.threads?.table ?? defined(this.#table, 'the member runs');
   }
 
   /** Calls that may go on for ever, and do still. */
@@ -174,6 +178,8 @@ export class MemberProcess {
         requests: new ClientRequests(),
       },
     );
+    const { threads = 0 } = this.#ports;
+    if (threads > 0) this.threads = new SimThreads(threads, member, this.#table, { time, random });
     return member;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Passes accepted sockets to another thread, as descriptors over a unix socket (SCM_RIGHTS). Node has
  * a public way to do so between processes alone; this file uses the handles beneath it, and is the
- * only one that does. `docs/decisions/connection-threads.md` says why.
+ * only one that does. `docs/decisions/0014-connection-threads.md` says why.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';

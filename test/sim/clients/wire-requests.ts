@@ -24,6 +24,7 @@ import {
   TxnResponse,
 } from '../../../src/pb/index.ts';
 import type * as history from '../check/history.ts';
+import { isOneKey } from '../check/span.ts';
 import type { WireCall } from '../network/client-connection.ts';
 
 /** What an answer shows, with the revision of its header. */
@@ -114,7 +115,8 @@ function deleteOf({ span }: history.DeleteRequest): DeleteRangeRequest {
 }
 
 function rangeOf({ span, revision, isSerializable }: history.RangeRequest): RangeRequest {
-  return RangeRequest.create({ ...spanOf(span), revision, serializable: isSerializable });
+  const keys = isOneKey(span) ? { key: fromLatin1(span.from) } : spanOf(span);
+  return RangeRequest.create({ ...keys, revision, serializable: isSerializable });
 }
 
 function spanOf({ from, end }: history.Span): { key: Uint8Array; rangeEnd: Uint8Array } {

@@ -27,7 +27,7 @@ const LOOK_MS = 50;
 
 /** Runs the one of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulateAuth(
-  options: Pick<SimulationOptions, 'seed' | 'print'>,
+  options: Pick<SimulationOptions, 'seed' | 'print' | 'threads'>,
 ): Promise<SimulationReport> {
   return new AuthSimulation(options).run();
 }
@@ -42,7 +42,7 @@ class AuthSimulation {
   readonly #requests: AppliedRequest[] = [];
   readonly #seen: SeenAuth[] = [];
 
-  constructor({ seed, print }: Pick<SimulationOptions, 'seed' | 'print'>) {
+  constructor({ seed, print, threads }: Pick<SimulationOptions, 'seed' | 'print' | 'threads'>) {
     const random = new SeededRandom(seed);
     this.#random = random;
     this.#draws = new AuthDraws(random.fork());
@@ -57,6 +57,7 @@ class AuthSimulation {
       random.fork(),
       {
         founders: 3,
+        threads,
         members: {
           electionTicks: 5,
           preVote: true,

@@ -32,6 +32,8 @@ type DrawnOptions = Pick<
 
 export interface SimClusterOptions {
   readonly founders: number;
+  /** Connection threads of each member. */
+  readonly threads?: number | undefined;
   readonly members: DrawnOptions;
 }
 
@@ -182,6 +184,7 @@ export class SimCluster {
     const machine: SimMachine = new SimMachine(url, {
       network: this.network,
       host,
+      threads: this.#options.threads,
       control: this.control,
       random: this.random.fork(),
       options: this.#memberOptions(host.name),

@@ -56,6 +56,7 @@ export interface MachinePorts {
   readonly control: ProcessTime;
   readonly random: SeededRandom;
   readonly options: MemberOptions;
+  readonly threads?: number | undefined;
   readonly events: MachineEvents;
   /** Asked of a member without data. */
   readonly config: () => Promise<Config>;
@@ -112,6 +113,7 @@ export class SimMachine {
     this.#note('boots');
     this.lives++;
     const process: MemberProcess = new MemberProcess(options, {
+      threads: this.#ports.threads,
       disks: this.disks,
       time: host.time,
       random: random.fork(),

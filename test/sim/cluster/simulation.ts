@@ -29,6 +29,8 @@ export interface SimulationOptions {
   readonly members?: number | undefined;
   /** Whether leaders compare the states of all members, which must never differ. */
   readonly comparesStates?: boolean | undefined;
+  /** Connection threads of each member; none unless given. */
+  readonly threads?: number | undefined;
   /** Takes every event as a line. */
   readonly print?: PrintLine | undefined;
 }
@@ -69,12 +71,13 @@ class Simulation {
   readonly #operator: Operator;
   readonly #faults: Faults;
 
-  constructor({ seed, members, print, comparesStates }: SimulationOptions) {
+  constructor({ seed, members, print, comparesStates, threads }: SimulationOptions) {
     const random = new SeededRandom(seed);
     this.#random = random.fork();
     const drawn = random.chance(700) ? 3 : 5;
     const clusterOptions = {
       founders: members ?? drawn,
+      threads,
       members: {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),
@@ -146,6 +149,10 @@ class Simulation {
     figures.add('elections', cluster.monitor.elections);
     figures.add('snapshots installed', cluster.monitor.installed);
     figures.add('revisions', cluster.monitor.revisions.length);
+    for (const machine of cluster.machines) {
+      if (machine.member !== undefined)
+        figures.add('reads in threads', machine.process.threads?.served ?? 0);
+    }
     figures.add('undecided searches', undecided);
     for (const { request, outcome } of this.#recorder.history()) {
       figures.add(`operation ${request.kind} ${outcome.kind}`, 1);

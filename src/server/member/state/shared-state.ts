@@ -18,7 +18,7 @@ export interface SharedMember {
   readonly standing: SharedArrayBuffer;
 }
 
-/** The facts that decide whether and how a read is answered, as any thread sees them. */
+/** The facts that decide whether and how a read is answered, as each thread sees them. */
 export class Standing {
   readonly #words: Int32Array;
   readonly #term: Float64Array;

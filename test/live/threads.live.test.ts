@@ -1,0 +1,120 @@
+/** Members with connection threads. `READS=10000000` makes the first test a long one. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CORE_CONNECTIONS_MAX } from '../../src/server/threads/connection-threads.ts';
+import { FreshReads } from '../support/fresh-reads.ts';
+import { call, grpcClient, KV } from '../support/grpc-client.ts';
+import { LiveCluster } from '../support/live-cluster.ts';
+import { MemberProcess, temporaryFolder } from '../support/processes.ts';
+
+const THREE = ['--connection-threads=3'];
+
+async function samples({ endpoint }: MemberProcess, start: string): Promise<number[]> {
+  const lines = (await (await fetch(`http://${endpoint}/metrics`)).text()).split('\n');
+  return lines
+    .filter((line) => line.startsWith(start))
+    .map((line) => Number(line.split(' ').at(-1)));
+}
+
+/** Starts a member each of whose threads runs `script` first. */
+async function startWith(t: TestContext, script: string, flags: string[]): Promise<MemberProcess> {
+  const folder = temporaryFolder();
+  const path = join(folder, 'first.cjs');
+  writeFileSync(path, script);
+  const command = [
+    'env',
+    '-u',
+    'ETCD_CONNECTION_THREADS',
+    `NODE_OPTIONS=--require=${path}`,
+  ] as const;
+  const member = await MemberProcess.start({
+    kind: 'etcd-ts',
+    folder,
+    flags,
+    place: { address: '127.0.0.1', command },
+  });
+  t.after(() => member.dispose());
+  return member;
+}
+
+describe('connection threads', () => {
+  it('THREAD-I1: reads under writes, compactions and changes of leader -> none is stale', async (t) => {
+    const cluster = await LiveCluster.start(3, { flags: THREE });
+    t.after(() => cluster.dispose());
+    const load = new FreshReads(cluster.endpoints.split(','));
+    const ended = load.run(Number(process.env['READS'] ?? 300_000)).then(() => true);
+    let moves = 0;
+    while (!(await Promise.race([ended, sleep(2000, false)]))) {
+      const leader = await cluster.leader();
+      const next = cluster.members[(cluster.members.indexOf(leader) + 1) % 3] as MemberProcess;
+      const ask = (method: string, fields: Record<string, unknown>) =>
+        call(cluster.client(leader), `/etcdserverpb.${method}`, fields).then(
+          () => 1,
+          () => 0,
+        );
+      await ask('KV/Compact', { revision: load.revision });
+      moves += await ask('Maintenance/MoveLeader', { targetID: (await cluster.status(next)).id });
+    }
+    const counts = await Promise.all(
+      cluster.members.map((member) => samples(member, 'etcd_ts_thread_reads_total')),
+    );
+    const inThreads = counts.flat().reduce((sum, count) => sum + count);
+    t.diagnostic(
+      `${load.reads} reads, ${inThreads} in threads; revision ${load.revision}; ${moves} leaders`,
+    );
+    assert.ok(inThreads > load.reads / 2);
+  });
+
+  it('auto on six cores -> none for a few clients, then four with equal shares, and one count', async (t) => {
+    const member = await startWith(
+      t,
+      `
+      const fs = require('node:fs');
+      const read = fs.readFileSync;
+      fs.readFileSync = (path, ...rest) => (String(path).startsWith('/sys/fs/cgroup') ? '' : read(path, ...rest));
+      require('node:os').availableParallelism = () => 6;
+      require('node:module').syncBuiltinESMExports();`,
+      [],
+    );
+    const connect = async (count: number): Promise<void> => {
+      for (let at = 0; at < count; at++) {
+        const client = grpcClient(member.endpoint);
+        t.after(() => client.close());
+        await KV.get(client, Buffer.from('k'));
+      }
+    };
+    await connect(CORE_CONNECTIONS_MAX - 4);
+    assert.deepEqual(await samples(member, 'etcd_ts_thread'), []);
+    await connect(24);
+    const shares = await samples(member, 'etcd_ts_thread_connections');
+    assert.ok(
+      shares.length === 4 && shares.every((share) => share === 5 || share === 6),
+      shares.join(),
+    );
+    for (const name of [
+      'grpc_server_started_total{grpc_method="Range"',
+      'etcd_server_client_requests_total',
+    ]) {
+      assert.deepEqual(await samples(member, name), [CORE_CONNECTIONS_MAX + 20], name);
+    }
+  });
+
+  it('THREAD-I3: a thread dies -> the member ends with 1, and says why', async (t) => {
+    const member = await startWith(
+      t,
+      `
+      const { workerData } = require('node:worker_threads');
+      if (workerData?.number === 2) setInterval(() => {
+        if (require('node:fs').existsSync(__dirname + '/die')) throw new RangeError('on purpose');
+      }, 20);`,
+      THREE,
+    );
+    writeFileSync(join(member.folder, 'die'), '');
+    assert.equal(await member.exited, 1);
+    await sleep(100);
+    assert.match(member.log, /"the member failed","error":"a connection thread failed: on purpose/);
+  });
+});

@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  type BidiCall,
+  CallForwarder,
+  RelayServer,
+  type ServiceMethod,
+  type UnaryCall,
+} from '../../../src/grpc/index.ts';
+import { WINDOW_BYTES } from '../../../src/grpc/relay/batch.ts';
+import { FORWARDED_BYTES_MAX } from '../../../src/grpc/relay/call-forwarder.ts';
+import { CALLER_SLOTS_MAX } from '../../../src/grpc/relay/caller-slots.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+import { FakeBidiCall, FakeUnaryCall } from '../../support/server/fake-calls.ts';
+
+const BUSY = { code: 'ResourceExhausted', message: 'busy' } as const;
+
+/** A relay to one method, whose three queues move only when they are told to. */
+function relayTo(method: ServiceMethod) {
+  const queues: (() => void)[][] = [[], [], []];
+  const scheduler = { defer: (task: () => void) => void queues[0]?.push(task) };
+  const seen = { errors: [] as unknown[], bytesBack: 0 };
+  const core: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
+    scheduler,
+    post: (batch) => {
+      seen.bytesBack += batch.length;
+      queues[1]?.push(() => thread.receive(batch));
+    },
+    onHandlerError: (error) => seen.errors.push(error),
+  });
+  const post = (batch: Uint8Array) => void queues[2]?.push(() => core.receive(batch));
+  const thread = new CallForwarder(core.plan, { scheduler, post }, BUSY);
+  return {
+    seen,
+    step: (queue: number) => queues[queue]?.shift()?.(),
+    settle() {
+      while (queues.some(({ length }) => length > 0)) for (const queue of queues) queue.shift()?.();
+    },
+    open<Call>(call: Call, request = new Uint8Array(0)): Call {
+      thread.table.get('m')?.handler(call as never, request);
+      return call;
+    },
+  };
+}
+
+function echo(call: BidiCall): void {
+  call.onMessage((message) => void (call.send(message) || call.pause()));
+  call.onDrain(() => call.resume());
+  call.onHalfClose(() => call.end());
+}
+
+function randomStreams(random: SeededRandom): void {
+  let ended = 0;
+  const handler = (call: BidiCall): void => {
+    echo(call);
+    call.onEnd(() => ended++);
+  };
+  const relay = relayTo({ kind: 'bidi', handler });
+  const open = () => {
+    const call = Object.assign(new FakeBidiCall(), { sendMax: 1 + random.below(5) });
+    return { call: relay.open(call), sent: [] as Uint8Array[], got: [] as Uint8Array[] };
+  };
+  const streams = [open()];
+  for (let step = 0; step < 400; step++) {
+    const { call, sent, got } = random.pick(streams);
+    const draw = random.below(100);
+    if (draw < 3) streams.push(open());
+    else if (draw < 5) call.cancel();
+    else if (draw < 20) got.push(...call.take());
+    else if (draw < 70) relay.step(random.below(3));
+    else {
+      sent.push(new Uint8Array(random.pick([0, 1, 7, 300, 65_520, 70_001])).fill(step));
+      call.receive(sent.at(-1) as Uint8Array);
+    }
+  }
+  for (const { call, sent, got } of streams) {
+    call.sendMax = Infinity;
+    call.halfClose();
+    got.push(...call.take());
+    relay.settle();
+    got.push(...call.take());
+    assert.deepEqual(got, call.cancelled ? sent.slice(0, got.length) : sent);
+  }
+  assert.equal(ended, streams.length);
+}
+
+describe('a relay between threads', () => {
+  it('RELAY-I1: streams at random paces, some cancelled -> each gets its own messages, and ends once', () => {
+    for (let seed = 1; seed <= 100; seed++) randomStreams(new SeededRandom(seed));
+  });
+
+  it('RELAY-I1: an answer crosses its cancellation -> the next call gets its own', () => {
+    const relay = relayTo({ kind: 'unary', handler: (call, request) => call.reply([request]) });
+    relay.open(new FakeUnaryCall(), Uint8Array.of(1)).cancel();
+    const next = relay.open(new FakeUnaryCall(), Uint8Array.of(2));
+    relay.settle();
+    assert.deepEqual(next.response, Uint8Array.of(2));
+  });
+
+  it('RELAY-I2: a client that does not read -> its messages stay with its connection', () => {
+    const relay = relayTo({ kind: 'bidi', handler: echo });
+    const call = relay.open(Object.assign(new FakeBidiCall(), { sendMax: 1 }));
+    for (let at = 0; at < 1000; at++) call.receive(new Uint8Array(1024));
+    relay.settle();
+    assert.ok(call.waiting >= 1000 - WINDOW_BYTES / 1024, `${call.waiting}`);
+  });
+
+  it('RELAY-I2: FORWARDED_BYTES_MAX wait at the core -> further calls are refused, until there is room', () => {
+    const held: UnaryCall[] = [];
+    const relay = relayTo({ kind: 'unary', handler: (call) => held.push(call) });
+    const request = new Uint8Array(FORWARDED_BYTES_MAX / 64);
+    for (let at = 0; at < 64; at++) {
+      assert.equal(relay.open(new FakeUnaryCall(), request).failure, undefined);
+      relay.settle();
+    }
+    assert.equal(relay.open(new FakeUnaryCall()).failure, BUSY);
+    held[0]?.reply(Uint8Array.of());
+    relay.settle();
+    assert.equal(relay.open(new FakeUnaryCall()).failure, undefined);
+  });
+
+  it('more than CALLER_SLOTS_MAX addresses, changing and long tokens -> each call has its own caller', () => {
+    const relay = relayTo({
+      kind: 'unary',
+      handler: (call) => {
+        call.user = `${call.peer} ${call.metadata('token')}`;
+      },
+    });
+    const calls = Array.from({ length: 3 * CALLER_SLOTS_MAX }, (_, at) => {
+      const token = at % 1000 === 1 ? 'é'.repeat(3000) : `t${at >> 2}`;
+      const peer = `p${at % 2 === 0 ? at : 1}`;
+      return relay.open(Object.assign(new FakeUnaryCall(at % 7 === 0 ? {} : { token }), { peer }));
+    });
+    relay.settle();
+    for (const call of calls) assert.equal(call.user, `${call.peer} ${call.metadata('token')}`);
+  });
+
+  it('one message to a hundred streams -> its bytes cross once', () => {
+    const message = new Uint8Array(10_000).fill(3);
+    const relay = relayTo({ kind: 'bidi', handler: (call) => call.send(message) });
+    const calls = Array.from({ length: 100 }, () => relay.open(new FakeBidiCall()));
+    relay.settle();
+    for (const { sent } of calls) assert.deepEqual(sent, [message]);
+    assert.ok(relay.seen.bytesBack < 2 * message.length);
+  });
+
+  it('a handler that throws -> Internal, and it is reported', () => {
+    const relay = relayTo({ kind: 'unary', handler: (call) => call.metadata('not relayed') });
+    const call = relay.open(new FakeUnaryCall());
+    relay.settle();
+    assert.deepEqual([call.failure?.code, relay.seen.errors.length], ['Internal', 1]);
+  });
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Worker } from 'node:worker_threads';
+import { utf8Bytes } from '../../../src/base/utf8.ts';
+import {
+  SHARED_ROW_BYTES_MAX,
+  SharedRowsReader,
+  SharedRowsWriter,
+} from '../../../src/mvcc/shared-rows.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+
+const KEY = utf8Bytes('k');
+
+/** Writes rows whose length and bytes follow from their revision, for ever. */
+const WRITER = `
+  const { parentPort, workerData } = require('node:worker_threads');
+  import(workerData).then(({ SharedRowsWriter }) => {
+    const writer = new SharedRowsWriter(4096);
+    writer.reset(0);
+    parentPort.postMessage(writer.memory);
+    for (let revision = 1; ; revision++) {
+      writer.set(Uint8Array.of(107), new Uint8Array(1 + (revision % 900)).fill(revision));
+      writer.commit(revision);
+    }
+  });`;
+
+describe('shared rows', () => {
+  it('MVCC-I9: evictions, keys of one hash, resets -> the newest row or none, never an older one', () => {
+    const random = new SeededRandom(1);
+    const writer = new SharedRowsWriter(8192);
+    const reader = new SharedRowsReader(writer.memory);
+    // Only the last 256 bytes of a key are hashed.
+    const keys = Array.from({ length: 40 }, (_, at) =>
+      utf8Bytes(`${at}${'x'.repeat(at < 5 ? 256 : 0)}`),
+    );
+    const model = new Map<Uint8Array, Uint8Array>();
+    let hits = 0;
+    for (let revision = 0; revision < 20_000; revision++) {
+      if (revision % 1000 === 0) {
+        writer.reset(revision);
+        model.clear();
+      }
+      const [written, read] = [random.pick(keys), random.pick(keys)];
+      const row = new Uint8Array(random.pick([0, 3, 100, 900, 3000])).fill(revision);
+      writer.set(written, row);
+      assert.equal(reader.read(read), undefined, 'nothing is read in the middle of a revision');
+      writer.commit(revision);
+      model.set(written, row);
+      const found = reader.read(read);
+      if (found === undefined) continue;
+      assert.deepEqual([found, reader.revision], [model.get(read), revision]);
+      hits++;
+    }
+    assert.ok(hits > 5000 && hits < 15_000, `${hits}`);
+  });
+
+  it('a row beyond SHARED_ROW_BYTES_MAX -> the key is not shared any more', () => {
+    const writer = new SharedRowsWriter(1 << 20);
+    writer.reset(1);
+    const lengths = [SHARED_ROW_BYTES_MAX - 1, SHARED_ROW_BYTES_MAX].map((length) => {
+      writer.set(KEY, new Uint8Array(length));
+      writer.commit(2);
+      return new SharedRowsReader(writer.memory).read(KEY)?.length;
+    });
+    assert.deepEqual(lengths, [SHARED_ROW_BYTES_MAX - 1, undefined]);
+  });
+
+  it('MVCC-I9: a real thread that writes all the time -> no row is torn', async (t) => {
+    const workerData = new URL('../../../src/mvcc/shared-rows.js', import.meta.url).href;
+    const worker = new Worker(WRITER, { eval: true, workerData });
+    t.after(() => worker.terminate());
+    const reader = new SharedRowsReader(
+      await new Promise((resolve) => worker.once('message', resolve)),
+    );
+    for (let rows = 0; rows < 50_000; ) {
+      const row = reader.read(KEY);
+      if (row === undefined) continue;
+      const { revision } = reader;
+      assert.deepEqual(
+        [row.length, row[0], row.at(-1)],
+        [1 + (revision % 900), revision % 256, revision % 256],
+      );
+      rows++;
+    }
+  });
+});

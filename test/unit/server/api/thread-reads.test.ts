@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import type { ServiceTable } from '../../../../src/grpc/index.ts';
+import { AuthUserRevokeRoleRequest, RangeRequest } from '../../../../src/pb/index.ts';
+import { RANGE_PATH, unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { PERMITS_MAX, ReadPermits } from '../../../../src/server/api/relayed/read-permits.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { SimThreads } from '../../../sim/sim-threads.ts';
+import { usersMember } from '../../../support/auth/sim-users.ts';
+import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+import { written } from '../../../support/server/requests.ts';
+
+/** Gives a function that reads ten times through a thread, as the core does; it counts those of the thread. */
+function comparing(sim: SimMember) {
+  const threads = new SimThreads(1, sim.member, sim.services, {
+    time: sim.scheduler,
+    random: sim.random,
+  });
+  const read = async (table: ServiceTable, bytes: Uint8Array) => {
+    const call = new FakeUnaryCall(sim.headers);
+    unaryHandler(table, RANGE_PATH)(call, bytes);
+    await sim.until(() => call.isOver);
+    return [call.response, call.failure?.message, call.user];
+  };
+  return async (key: string, fields: Partial<RangeRequest> = {}): Promise<number> => {
+    const bytes = RangeRequest.encode(RangeRequest.create({ key: utf8Bytes(key), ...fields }));
+    const before = threads.served;
+    for (let at = 0; at < 10; at++) {
+      assert.deepEqual(await read(threads.table, bytes), await read(sim.services, bytes));
+    }
+    return threads.served - before;
+  };
+}
+
+describe('reads in a connection thread', () => {
+  it('THREAD-I2: each kind of range -> the bytes of the core; plain ones are answered in the thread', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    await written(sim, 'old', '1');
+    const inThread = comparing(sim);
+    await written(sim, 'new', '2');
+    assert.deepEqual(
+      [await inThread('old'), await inThread('new'), await inThread('none')],
+      [9, 10, 9],
+    );
+    for (const fields of [
+      { serializable: true },
+      { limit: 1 },
+      { sortOrder: 2 },
+      { revision: -1 },
+    ]) {
+      assert.equal(await inThread('new', fields), 10);
+    }
+    const others = [
+      { revision: 2 },
+      { keysOnly: true },
+      { countOnly: true },
+      { minModRevision: 9 },
+      { sortOrder: 7 },
+      { rangeEnd: utf8Bytes('z') },
+    ];
+    for (const fields of others) assert.equal(await inThread('new', fields), 0);
+    assert.equal(await inThread(''), 0);
+  });
+
+  it('THREAD-I2: with auth -> only what the user may read, and no longer than that holds', async () => {
+    const users = await usersMember();
+    const inThread = comparing(users.sim);
+    users.as('root');
+    assert.ok((await inThread('x')) > 0);
+    users.as();
+    assert.equal(await inThread('x'), 0);
+    users.as('u');
+    assert.equal(await inThread('x'), 0);
+    assert.ok((await inThread('u')) > 0);
+    await users
+      .as('root')
+      .send('Auth/UserRevokeRole', AuthUserRevokeRoleRequest, { name: 'u', role: 'r' });
+    users.as('u');
+    assert.equal(await inThread('u', { serializable: true }), 0);
+  });
+
+  it('more than PERMITS_MAX tokens in a second -> no more permits are asked for', () => {
+    let asked = 0;
+    const permits = new ReadPermits(() => asked++, { wallMs: () => 5000, monotonicMs: () => 0 });
+    for (let at = 0; at < 4 * PERMITS_MAX; at++) {
+      permits.allow(new FakeUnaryCall({ token: `${at >> 1}` }), RangeRequest.create(), 1);
+    }
+    assert.equal(asked, PERMITS_MAX);
+  });
+});
