@@ -31,7 +31,11 @@ function filesUnder(folder: string, ends: string): SourceFile[] {
     .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-const SOURCES = [...filesUnder('src', '.ts'), ...filesUnder('bin', '.ts')];
+const SOURCES = [
+  ...filesUnder('src', '.ts'),
+  ...filesUnder('src', '.tsx'),
+  ...filesUnder('bin', '.ts'),
+];
 const TESTS = filesUnder('test', '.ts');
 const READMES = filesUnder('src', 'README.md');
 
@@ -57,6 +61,7 @@ const SERVER_ROOMS: readonly string[] = [
   'metrics',
   'records',
   'threads',
+  'console',
   'discovery',
   'proxy',
   'cli',
@@ -70,7 +75,7 @@ const RANKS: readonly (readonly string[])[] = [
   ['src/base'],
   ['src/pb'],
   ['src/raft', 'src/wal', 'src/mvcc', 'src/lease', 'src/auth', 'src/bbolt', 'src/http2', 'src/v2'],
-  ['src/grpc'],
+  ['src/grpc', 'src/console'],
   ...SERVER_ROOMS.map((room) => [room]),
   ['src/server'],
   ['bin'],
@@ -169,6 +174,10 @@ const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] 
   { pattern: /\bnew Error\(/, instead: 'a subclass of CodedError, or assert' },
   { pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'an issue' },
   { pattern: /@ts-(ignore|expect-error|nocheck)/, instead: 'a type that fits' },
+  {
+    pattern: /(inner|outer|Adjacent)HTML|document\.write|srcdoc/i,
+    instead: 'nodes: markup can run',
+  },
   { pattern: /\bas any\b/, instead: 'unknown and a check' },
   { pattern: /compat-facts|design decision/, instead: 'the fact itself: that text is not here' },
 ];
@@ -201,7 +210,9 @@ function deadFiles(files: readonly SourceFile[]): string[] {
   for (const worker of workers) used.add(worker);
   return files
     .map((file) => file.path)
-    .filter((path) => !path.startsWith('bin/') && !used.has(path));
+    .filter(
+      (path) => !path.startsWith('bin/') && path !== 'src/console/main.tsx' && !used.has(path),
+    );
 }
 
 /** Invariant ids such as `WAL-I3` that stand on one side only. */

@@ -284,6 +284,10 @@ export class AuthStore {
     return inByteOrder([...this.#roles.keys()]);
   }
 
+  hasUser(name: string): boolean {
+    return this.#users.has(name);
+  }
+
   hasRole(name: string, role: string): boolean {
     return this.#users.get(name)?.roles.includes(role) ?? false;
   }

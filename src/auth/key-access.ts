@@ -26,7 +26,7 @@ export function noAccess(refusal: AuthError): KeyAccess {
 export function accessOfRoles(roles: readonly Role[], refuse: () => AuthError): KeyAccess {
   const permissions = roles.flatMap((role) => role.keyPermission);
   const readable = readableBy(permissions);
-  const writable = new KeyRanges(permissions.filter(writes));
+  const writable = writableBy(permissions);
   return {
     refusalToRead: (range) => (readable.covers(range) ? undefined : refuse()),
     refusalToWrite: (range) => (writable.covers(range) ? undefined : refuse()),
@@ -35,6 +35,10 @@ export function accessOfRoles(roles: readonly Role[], refuse: () => AuthError): 
 
 export function readableBy(permissions: readonly Permission[]): KeyRanges {
   return new KeyRanges(permissions.filter(reads));
+}
+
+export function writableBy(permissions: readonly Permission[]): KeyRanges {
+  return new KeyRanges(permissions.filter(writes));
 }
 
 function reads({ permType }: Permission): boolean {

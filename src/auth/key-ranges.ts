@@ -19,7 +19,7 @@ interface Span {
 
 export class KeyRanges {
   /** The spans of the set in order, with gaps between them. */
-  readonly #spans: readonly Span[];
+  readonly spans: readonly Span[];
 
   /** The keys of all the ranges; those that hold no key are left out. Copies what it keeps. */
   constructor(ranges: Iterable<KeyRange>) {
@@ -29,7 +29,7 @@ export class KeyRanges {
       if (span !== undefined) spans.push(span);
     }
     spans.sort((a, b) => compareBytes(a.start, b.start));
-    this.#spans = united(spans);
+    this.spans = united(spans);
   }
 
   /**
@@ -49,19 +49,19 @@ export class KeyRanges {
   /** The last span that starts at `key` or before it. */
   #lastFrom(key: Uint8Array): Span | undefined {
     let low = 0;
-    let high = this.#spans.length;
+    let high = this.spans.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const span = this.#spans[middle] as Span;
+      const span = this.spans[middle] as Span;
       if (compareBytes(span.start, key) <= 0) low = middle + 1;
       else high = middle;
     }
-    return this.#spans[low - 1];
+    return this.spans[low - 1];
   }
 
   checkInvariants(): void {
-    this.#spans.forEach(({ start, end }, at) => {
-      const next = this.#spans[at + 1];
+    this.spans.forEach(({ start, end }, at) => {
+      const next = this.spans[at + 1];
       assert(end === undefined || compareBytes(start, end) < 0, 'auth: a range without keys');
       assert(
         next === undefined || (end !== undefined && compareBytes(end, next.start) < 0),

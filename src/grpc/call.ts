@@ -22,6 +22,8 @@ export interface Call {
   readonly peer: string;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
+  /** The way by which the call came, if not by a client port. */
+  readonly via?: 'console' | undefined;
   /** Name of the user who calls, set by who finds it out; for records of the call only. */
   user: string | undefined;
   /** The kind of read, set by a handler that only reads; for records of the call only. */

@@ -15,6 +15,8 @@ export interface EndedCall {
   readonly peer: string;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
+  /** The way by which the call came, if not by a client port. */
+  readonly via?: 'console' | undefined;
   /** Name of the user who called, if that was found out. */
   readonly user: string | undefined;
   /** The call's kind of read, if it did nothing else; undefined, too, if it was refused before. */

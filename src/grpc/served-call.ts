@@ -96,6 +96,10 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return this.#request.from.clientCommonName;
   }
 
+  get via(): Call['via'] {
+    return this.#request.from.via;
+  }
+
   get open(): boolean {
     return this.#state === 'open';
   }

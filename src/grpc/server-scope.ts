@@ -32,4 +32,6 @@ export interface CallOrigin {
   readonly peer: string;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
+  /** The way by which the call came, if not by a client port. */
+  readonly via?: 'console' | undefined;
 }

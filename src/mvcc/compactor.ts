@@ -12,7 +12,7 @@ import { MvccError } from './errors.ts';
 import type { Hashes } from './hash/hashes.ts';
 import type { Slot } from './key-index.ts';
 import { RemovalPass } from './removal-pass.ts';
-import type { StorePorts } from './store-ports.ts';
+import type { StorePorts, StoreTask } from './store-ports.ts';
 
 /**
  * Most compactions that wait for their turn. One more takes the place of the last of them: its
@@ -51,6 +51,7 @@ export class Compactor {
   readonly #hashes: Hashes;
   /** The compactions by ascending floor; the first is being worked on. */
   readonly #jobs: Job[] = [];
+  #pass: RemovalPass | undefined;
   #removedBytes = 0;
   #isClosed = false;
   /** The run over the jobs; undefined when there is none. */
@@ -66,6 +67,13 @@ export class Compactor {
   /** Keys and values of the rows of bucket `key` that compactions have removed. */
   get removedBytes(): number {
     return this.#removedBytes;
+  }
+
+  get task(): StoreTask | undefined {
+    const [job] = this.#jobs;
+    if (job === undefined) return undefined;
+    const done = Math.max(0, (this.#pass?.reached ?? 0) - job.formerFloor);
+    return { kind: 'compaction', done, total: job.floor - job.formerFloor };
   }
 
   /** Queues the removal of what a floor makes unreachable. Floors come in ascending order. */
@@ -113,6 +121,7 @@ export class Compactor {
     try {
       for (let job = this.#jobs[0]; job !== undefined && !this.#isClosed; job = this.#jobs[0]) {
         await this.#compact(job);
+        this.#pass = undefined;
         this.#jobs.shift();
         job.end();
       }
@@ -146,6 +155,7 @@ export class Compactor {
       },
       this.#ports,
     );
+    this.#pass = pass;
     if (!(await pass.run())) return;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(floor, 0));
     const { hash } = pass;

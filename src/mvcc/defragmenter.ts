@@ -6,6 +6,7 @@ import { type Backend, type BackendPlace, Bucket } from '../base/ports/backend.t
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
 import type { RevisionState } from './revision-state.ts';
+import type { StoreTask } from './store-ports.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
 /** Bytes on disk that one step covers, if all revisions take about the same. */
@@ -17,6 +18,7 @@ export interface DefragmenterPorts {
 }
 
 export class Defragmenter {
+  task: StoreTask | undefined;
   readonly #ports: DefragmenterPorts;
   readonly #revisions: RevisionState;
   #running: Promise<void> | undefined;
@@ -52,6 +54,7 @@ export class Defragmenter {
       await this.#steps();
     } finally {
       this.#running = undefined;
+      this.task = undefined;
     }
   }
 
@@ -68,6 +71,7 @@ export class Defragmenter {
     };
     for (let step = 0; step < count; step++) {
       this.#assertOpen();
+      this.task = { kind: 'defragmentation', done: step, total: count };
       // The rows of other buckets, which are few, go with the first and the last revisions.
       await backend.compact({
         from: step > 0 ? place(step) : undefined,

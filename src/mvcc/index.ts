@@ -11,7 +11,8 @@ export {
 export { MvccError, type MvccErrorCode, type OrMvccError } from './errors.ts';
 export type { RevisionHash, StoreHash } from './hash/hashes.ts';
 export { type HashedRows, hashRows } from './hash/rows-hash.ts';
-export { KeyIndex, NO_SLOT } from './key-index.ts';
+export { clipped, KeyBrowser, prefixSpan } from './key-browser.ts';
+export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { ChangeSink } from './ports.ts';
 export type { RangeAnswer } from './range/range-answer.ts';

@@ -208,15 +208,23 @@ export class KeyIndex {
     return isTombstone(tag) ? undefined : { main, sub: subOf(tag) };
   }
 
+  /** The newest revision up to `revision` at which the key was put or deleted. */
+  changeAt(slot: Slot, revision: Revision): Revision | undefined {
+    if (this.modMain(slot) <= revision) return this.modMain(slot);
+    const node = this.#history.find(this.#columns.page(slot).older(rowOf(slot)), revision);
+    return node === NO_NODE ? undefined : this.#history.main(node);
+  }
+
   /** Live keys in the span, in O(log n). */
   countLive(span: KeySpan): number {
     return Math.max(this.#endRank(span) - this.#startRank(span), 0);
   }
 
-  /** Up to `limit` live slots of the span in key order (limit 0 = all). */
-  liveSlots(span: KeySpan, limit: number): Slot[] {
-    const start = this.#startRank(span);
+  /** Up to `limit` live slots of the span in key order (limit 0 = all), behind the first `skip`. */
+  liveSlots(span: KeySpan, limit: number, skip = 0): Slot[] {
+    const start = this.#startRank(span) + skip;
     const count = this.#endRank(span) - start;
+    if (count <= 0) return [];
     return this.#tree.liveSlots(start, limit > 0 ? Math.min(count, limit) : count);
   }
 

@@ -24,6 +24,8 @@ export interface RemovalPassOptions {
 }
 
 export class RemovalPass {
+  /** The revision that the pass has come to. */
+  reached = 0;
   readonly #options: RemovalPassOptions;
   readonly #ports: StorePorts;
   readonly #kept: KeptRows;
@@ -84,6 +86,7 @@ export class RemovalPass {
   #take({ key: rowKey, value }: BackendRow): void {
     const { main, sub, tombstone } = readRevisionKey(rowKey);
     const row = { main, sub, tombstone, rowKey, value };
+    this.reached = main;
     const isLeft = this.#kept.isLeft(row);
     this.#hash.add(row, () => isLeft);
     if (isLeft) return;

@@ -64,3 +64,10 @@ export const STORE_OPTIONS_DEFAULT: StoreOptions = {
   rangeBytesMax: RANGE_BYTES_MAX,
   sliceKeysMax: SLICE_KEYS_MAX,
 };
+
+/** Work in the background, and how far it has come. */
+export interface StoreTask {
+  readonly kind: 'compaction' | 'defragmentation';
+  readonly done: number;
+  readonly total: number;
+}

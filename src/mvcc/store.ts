@@ -30,6 +30,7 @@ import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
 import { Hashes, type RevisionHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
+import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
 import type { History, HistoryRow } from './ports.ts';
@@ -50,7 +51,7 @@ import {
 } from './revision-state.ts';
 import type { SharedRowsWriter } from './shared-rows.ts';
 import { StoreCounters } from './store-counters.ts';
-import type { StoreOptions, StorePorts } from './store-ports.ts';
+import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
@@ -65,6 +66,7 @@ export interface StoreStart {
 
 export class Store implements History {
   readonly counters: StoreCounters;
+  readonly browser: KeyBrowser;
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
@@ -84,6 +86,7 @@ export class Store implements History {
   private constructor(options: StoreOptions, ports: StorePorts, restored: RestoredState) {
     const { rowBytes, ...revisions } = restored;
     this.#ports = ports;
+    this.browser = new KeyBrowser(ports);
     this.counters = ports.counters ?? new StoreCounters();
     this.#revisions = revisions;
     this.#restoredBytes = rowBytes;
@@ -143,6 +146,10 @@ export class Store implements History {
   /** Main revision of the last write; 1 when there was none. */
   get currentRevision(): Revision {
     return this.#revisions.current;
+  }
+
+  get tasks(): StoreTask[] {
+    return [this.#compactor.task, this.#defragmenter.task].filter((task) => task !== undefined);
   }
 
   /** Keys that have a value now. */

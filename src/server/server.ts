@@ -30,6 +30,7 @@ import { MemberListeners } from './net/member-listeners.ts';
 import { PeerTls } from './net/tls/peer-tls.ts';
 import { HttpPeerTransport } from './peer/http-peer-transport.ts';
 import { HttpLeaderRequests } from './peer/questions/http-leader-requests.ts';
+import { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
 import { HttpRemoteCluster } from './peer/questions/http-remote-cluster.ts';
 import { HttpRemoteHashes } from './peer/questions/http-remote-hashes.ts';
 import { dnsResolver } from './platform/dns-resolver.ts';
@@ -66,6 +67,7 @@ export class Server {
   #profiler: MainThreadProfiler | undefined;
   #leaderRequests: HttpLeaderRequests | undefined;
   #remoteHashes: HttpRemoteHashes | undefined;
+  #questions: HttpOwnQuestions | undefined;
   #transport: HttpPeerTransport | undefined;
   #member: Member | undefined;
   #ports: MemberListeners | undefined;
@@ -111,6 +113,7 @@ export class Server {
     await this.#serving?.close();
     this.#leaderRequests?.close();
     this.#remoteHashes?.close();
+    this.#questions?.close();
     this.#profiler?.close();
     await this.#transport?.stop();
     const leftMs = this.#databaseStopMsMax - (realClock.monotonicMs() - sinceMs);
@@ -130,12 +133,14 @@ export class Server {
     if (config.hasProfiles) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
     const storage = await this.#openStorage(config);
+    this.#questions = new HttpOwnQuestions(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
     this.#serving = new Serving(config, {
       member: this.#member,
       transport,
       signedTokens,
+      questions: this.#questions,
       disk: this.#disk,
       profiler: this.#profiler,
       waitingTree: storage.waitingTree,
@@ -144,6 +149,7 @@ export class Server {
     const { handlers } = this.#serving;
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
+    await this.#serving.openConsole(this.#ports);
     await this.#member.published;
     await this.#ports.serveClients(handlers);
   }

@@ -8,6 +8,8 @@ import { withCoreMethods } from './api/relayed/core-methods.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
 import type { Config } from './config/config.ts';
+import type { MemberDesk } from './console/member-desk.ts';
+import type { WebConsole } from './console/web-console.ts';
 import type { VersionView } from './http/answers.ts';
 import { memberHealth } from './http/health.ts';
 import { HttpAccess } from './http/http-access.ts';
@@ -21,8 +23,9 @@ import type { SignedTokens } from './logins/signed-tokens.ts';
 import type { Member } from './member/member.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { memberMetrics } from './metrics/member-metrics.ts';
-import type { PortHandlers } from './net/member-listeners.ts';
+import type { MemberListeners, PortHandlers } from './net/member-listeners.ts';
 import type { HttpPeerTransport } from './peer/http-peer-transport.ts';
+import type { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
 import { peerHttpHandler } from './peer/serve/peer-http-handler.ts';
 import { memberServices } from './peer/serve/peer-services.ts';
 import { AuditFile } from './platform/logging/audit-file.ts';
@@ -36,6 +39,7 @@ import { ConnectionThreads } from './threads/connection-threads.ts';
 export interface ServingParts {
   readonly member: Member;
   readonly transport: HttpPeerTransport;
+  readonly questions: HttpOwnQuestions;
   readonly disk: DiskMeters;
   readonly signedTokens: SignedTokens | undefined;
   readonly profiler: MainThreadProfiler | undefined;
@@ -58,6 +62,9 @@ export class Serving {
   readonly #threads: ConnectionThreads;
   readonly #leaderWatch: LeaderWatch;
   readonly #v2: OpenedV2 | undefined;
+  readonly #callers: Callers;
+  #desk: Promise<MemberDesk> | undefined;
+  #console: WebConsole | undefined;
 
   /** Throws the system's error when the file of the audit log cannot be opened. */
   constructor(config: Config, parts: ServingParts) {
@@ -74,6 +81,7 @@ export class Serving {
     this.#passwords = new PasswordThreads({ cost: config.bcryptCost });
     const passwords = new KnownPasswords(this.#passwords);
     const options = serviceOptions(config, parts.signedTokens);
+    this.#callers = new Callers(options, member);
     this.#table = serviceTable(options, {
       member,
       passwords,
@@ -87,7 +95,7 @@ export class Serving {
       member,
       meters,
       writeAudit,
-      table: withCoreMethods(this.#table, member, new Callers(options, member)),
+      table: withCoreMethods(this.#table, member, this.#callers),
       counters: this.#counters,
       requests: this.#requests,
       loggers: { 'etcd-ts': parts.logger, rpc: logger },
@@ -102,6 +110,32 @@ export class Serving {
     this.handlers = this.#handlers();
   }
 
+  /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */
+  async openConsole(ports: MemberListeners): Promise<void> {
+    if (this.#config.console.urls.length === 0) return;
+    const { WebConsole } = await import('./console/web-console.ts');
+    this.#console = new WebConsole({
+      ...this.#parts,
+      ...this.handlers,
+      config: this.#config,
+      callers: this.#callers,
+      calls: this.#calls,
+      peers: this.#parts.transport,
+      desk: await this.#openDesk(),
+      connections: () => ports.connections + this.#threads.connections,
+      collect: () => this.#threads.collect(),
+    });
+    ports.serveConsole(this.#console.http);
+  }
+
+  #openDesk(): Promise<MemberDesk> {
+    const { member, disk } = this.#parts;
+    this.#desk ??= import('./console/member-desk.ts').then(
+      ({ MemberDesk }) => new MemberDesk(this.#config, member, disk),
+    );
+    return this.#desk;
+  }
+
   /** Ends the calls that would go on for ever, so that their clients go elsewhere. */
   endCalls(): void {
     this.#leaderWatch.stop();
@@ -111,6 +145,7 @@ export class Serving {
 
   /** To be called when the ports are closed; resolves when all records are written. */
   async close(): Promise<void> {
+    this.#console?.close();
     await Promise.all([this.#records.close(), this.#audit?.close(), this.#passwords.close()]);
   }
 
@@ -152,6 +187,7 @@ export class Serving {
       metricsHttp: monitoringHandler(monitoring),
       peerHttp: peerHttpHandler({
         transport,
+        answerOwn: async (name, body) => (await this.#openDesk()).answer(name, body),
         snapshots: member.snapshots,
         services: memberServices(member, version),
         clock: realClock,

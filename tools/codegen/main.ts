@@ -10,6 +10,8 @@ import { readSchemas } from './schema.ts';
 
 const PROTO_FOLDER = 'proto';
 const OUTPUT_FOLDER = join('src', 'pb', 'generated');
+/** Not in the index: client ports know nothing of it, and only a console loads it. */
+const APART = 'console.proto';
 
 function generate(): Map<string, string> {
   const files = readdirSync(PROTO_FOLDER).filter((name) => name.endsWith('.proto'));
@@ -17,8 +19,14 @@ function generate(): Map<string, string> {
   const schemas = readSchemas(PROTO_FOLDER, files);
   const modules = new Map<string, string>();
   for (const schema of schemas) modules.set(moduleName(schema.file), emitModule(schema));
-  modules.set('proto-files.ts', emitDescriptors(PROTO_FOLDER, files));
-  modules.set('index.ts', emitIndex(schemas));
+  modules.set(
+    'proto-files.ts',
+    emitDescriptors(
+      PROTO_FOLDER,
+      files.filter((file) => file !== APART),
+    ),
+  );
+  modules.set('index.ts', emitIndex(schemas.filter(({ file }) => file !== APART)));
   return modules;
 }
 

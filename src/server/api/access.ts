@@ -41,7 +41,7 @@ export function withAccess(table: ServiceTable, callers: Callers): ServiceTable 
 /** Calls `goOn` if the caller may, and fails the call otherwise. */
 type Admit = (call: Parameters<Callers['admitRoot']>[0], goOn: () => void) => void;
 
-function behind(admit: Admit, method: ServiceMethod): ServiceMethod {
+export function behind(admit: Admit, method: ServiceMethod): ServiceMethod {
   switch (method.kind) {
     case 'unary': {
       const { handler } = method;

@@ -4,7 +4,7 @@
  * for long.
  */
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import type { Call } from '../../grpc/index.ts';
+import type { Call, RpcFailure } from '../../grpc/index.ts';
 import type { WatchCreateRequest } from '../../pb/index.ts';
 import { NO_MEMBER } from '../../raft/index.ts';
 import type { RaftStatus } from '../member/member-view.ts';
@@ -38,7 +38,11 @@ export class OpenCalls {
 
   /** Ends all calls; called when the server stops. */
   endAll(): void {
-    for (const call of this.#all) call.abort(failureOf('SERVER_STOPPED'));
+    this.endThose(() => true, failureOf('SERVER_STOPPED'));
+  }
+
+  endThose(isMeant: (call: Call) => boolean, failure: RpcFailure): void {
+    for (const call of this.#all) if (isMeant(call)) call.abort(failure);
   }
 
   /** Ends the calls that need a leader; called when there has been none for too long. */

@@ -45,6 +45,7 @@ const LISTEN_FLAGS = [
   'listen-client-urls',
   'listen-client-http-urls',
   'listen-metrics-urls',
+  'listen-console-urls',
 ] as const;
 
 function checkUrls(values: FlagValues): void {

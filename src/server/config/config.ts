@@ -149,6 +149,13 @@ export interface Config {
   readonly watchProgressNotifyIntervalMs: number;
   /** Whether the API is served as JSON, too. */
   readonly hasJsonGateway: boolean;
+  readonly console: {
+    /** Empty for no console. */
+    readonly urls: readonly MemberUrl[];
+    readonly access: FlagValues['console-access'];
+    readonly label: string;
+    readonly origins: readonly string[];
+  };
   /** Serves etcd's first API. */
   readonly hasV2: boolean;
   /** Whether to be a proxy in place of a member, and settings for it. */
@@ -329,6 +336,12 @@ function web(values: FlagValues) {
   const hosts = values['host-whitelist'];
   return {
     hasJsonGateway: values['enable-grpc-gateway'],
+    console: {
+      urls: values['listen-console-urls'],
+      access: values['console-access'],
+      label: values['console-label'],
+      origins: values['console-origins'].split(',').filter((origin) => origin !== ''),
+    },
     hasV2: values['enable-v2'],
     v2Proxy: v2ProxyConfig(values),
     corsOrigins: cors === '' || cors === '*' ? [] : urlTexts(parseUrlList(cors)),

@@ -6,6 +6,7 @@ import { defined } from '../../base/assert.ts';
 import type { FeatureGate } from './feature-gates.ts';
 import type { Flag } from './flag.ts';
 import { CLUSTERING_FLAGS } from './flags/clustering.ts';
+import { CONSOLE_FLAGS } from './flags/console.ts';
 import { FORMER_FLAGS, type FormerFlagName, LOG_OUTPUT } from './flags/former.ts';
 import { MEMBER_FLAGS } from './flags/member.ts';
 import { GENERAL_FLAGS, LOGGING_FLAGS, MONITORING_FLAGS, UNSAFE_FLAGS } from './flags/operation.ts';
@@ -21,6 +22,7 @@ export const FLAGS = {
   ...SECURITY_FLAGS,
   ...AUTH_FLAGS,
   ...MONITORING_FLAGS,
+  ...CONSOLE_FLAGS,
   ...LOGGING_FLAGS,
   ...TUNING_FLAGS,
   ...V2_FLAGS,
@@ -44,6 +46,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
   Security: SECURITY_FLAGS,
   Auth: AUTH_FLAGS,
   Monitoring: MONITORING_FLAGS,
+  Console: CONSOLE_FLAGS,
   Logging: LOGGING_FLAGS,
   Tuning: TUNING_FLAGS,
   'First API': V2_FLAGS,

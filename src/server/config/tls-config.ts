@@ -157,9 +157,15 @@ function checkClientUrls(values: FlagValues): void {
       'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url',
     );
   }
+  const consoleUrls = values['listen-console-urls'];
+  if (consoleUrls.some(isSecure) && !hasClientTls(values)) {
+    throw invalid(
+      '--listen-console-urls with https needs --cert-file and --key-file, or --auto-tls',
+    );
+  }
   const points = [
     ...listenPoints(values['listen-client-urls'], values['listen-client-http-urls']),
-    ...listenPoints([], metricsUrls),
+    ...listenPoints([], [...metricsUrls, ...consoleUrls]),
   ];
   if (points.some((point) => point.secure)) checkServed(values, points);
 }

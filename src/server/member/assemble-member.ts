@@ -227,6 +227,7 @@ function applyEvents(
   return {
     applied: (request, outcome, sinceMs) => {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
+      for (const observer of member.observers) observer.applied(request);
       if (MAY_BE_HEARD_OF_LATER.has(request.kind)) return;
       member.shared.changed();
       member.raft.tellCommit();

@@ -9,7 +9,7 @@ import type { Lessor } from '../../lease/index.ts';
 import type { Store, WatchHub } from '../../mvcc/index.ts';
 import type { Message } from '../../pb/index.ts';
 import type { Row } from '../../v2/index.ts';
-import type { Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
+import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
 import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
@@ -42,6 +42,14 @@ import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
 
+/** Sees the state change, and changes nothing of it. */
+export interface StateObserver {
+  /** A request was applied; its client has no answer yet. */
+  applied(request: LoggedRequest): void;
+  /** A snapshot of another member has taken the place of the state. */
+  replaced(): void;
+}
+
 export class Member implements MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
@@ -55,6 +63,7 @@ export class Member implements MemberView {
   readonly duties: MemberDuties;
   readonly leaseCheckpoints: LeaseCheckpoints;
   readonly shared: SharedState = new SharedState(this);
+  readonly observers: StateObserver[] = [];
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
   readonly #fatal: (error: unknown) => void;
@@ -228,6 +237,7 @@ export class Member implements MemberView {
   /** To be called when a snapshot of another member has taken the place of this one's state. */
   stateReplaced(): void {
     this.shared.replaced();
+    for (const observer of this.observers) observer.replaced();
     this.peers.changed();
     this.#parts.publisher.stateReplaced();
   }

@@ -96,6 +96,10 @@ export class ListeningPorts {
     return new ListeningPort(listener, this.#http2, callers);
   }
 
+  get http2Connections(): number {
+    return this.#http2.connectionCount;
+  }
+
   /** Frees the addresses; open connections go on. */
   stopAccepting(): void {
     for (const listener of this.#listeners) listener.stopAccepting();

@@ -71,6 +71,7 @@ interface OpenPorts {
   readonly certificate: CertificateFiles | undefined;
   /** Serves metrics and health alone; on no address if no URL asks for it. */
   readonly metrics: ListeningPort;
+  readonly console: ListeningPort;
 }
 
 export class MemberListeners {
@@ -100,12 +101,14 @@ export class MemberListeners {
         tls: tls.accepting,
         callers: 'peer',
       });
-      const clientTls = await openClientTls(config, points, logger);
+      const consolePoints = listenPoints([], config.console.urls);
+      const clientTls = await openClientTls(config, [...points, ...consolePoints], logger);
       return new MemberListeners(config, logger, {
         all,
         peer,
         client: await all.open({ points, tls: clientTls }),
         certificate: clientTls?.files,
+        console: await all.open({ points: consolePoints, tls: clientTls }),
         metrics: await all.open({
           points: listenPoints([], config.listenMetricsUrls),
           tls: await openMetricsTls(config, logger),
@@ -134,6 +137,19 @@ export class MemberListeners {
     for (const { text } of this.#config.listenMetricsUrls) {
       this.#logger.info('serving metrics', { address: text });
     }
+  }
+
+  /** Begins to serve the console, once. */
+  serveConsole(http: HttpServer): void {
+    const { urls, access } = this.#config.console;
+    this.#ports.console.serve({ http });
+    for (const { text } of urls)
+      this.#logger.info('serving the console', { address: text, access });
+  }
+
+  /** HTTP/2 connections of this thread. */
+  get connections(): number {
+    return this.#ports.all.http2Connections;
   }
 
   /** Begins to serve clients, once, after {@link servePeers}. */

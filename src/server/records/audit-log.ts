@@ -6,11 +6,14 @@ import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { type Call, type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts';
 import {
+  KVService,
   type MessageCodec,
   messageText,
   Reader,
   ResponseHeader,
   SERVICES,
+  type ServiceDescriptor,
+  type TxnResponse,
   WatchCreateRequest,
   WatchService,
 } from '../../pb/index.ts';
@@ -45,12 +48,17 @@ export function auditLog({ clock, write }: AuditPorts): AuditLog {
 }
 
 /** One line; fields that are undefined are left out. */
-function line(fields: Readonly<Record<string, string | number | undefined>>): string {
+function line(fields: Readonly<Record<string, string | number | true | undefined>>): string {
   return `${JSON.stringify(fields)}\n`;
 }
 
-function caller(call: Pick<Call, 'user' | 'clientCommonName' | 'peer'>) {
-  return { user: call.user, 'common-name': call.clientCommonName, remote: call.peer };
+function caller(call: Pick<Call, 'user' | 'clientCommonName' | 'peer' | 'via'>) {
+  return {
+    user: call.user,
+    'common-name': call.clientCommonName,
+    remote: call.peer,
+    via: call.via,
+  };
 }
 
 function endOf(call: EndedCall, endMs: number) {
@@ -61,6 +69,7 @@ function endOf(call: EndedCall, endMs: number) {
     ...caller(call),
     request: request === undefined ? undefined : requestText(path, request),
     revision: revisionOf(call),
+    changed: hasChangedKeys(call) || undefined,
     code: failure?.code ?? 'OK',
     error: failure?.message,
     took: goDurationText(endMs - call.startMs),
@@ -73,12 +82,32 @@ interface Method {
   readonly hasHeader: boolean;
 }
 
-const METHODS: ReadonlyMap<string, Method> = new Map(
-  SERVICES.flatMap(({ methods }) => Object.values(methods)).map(({ path, request, response }) => [
-    path,
-    { request, hasHeader: response.fields[0]?.protoName === 'header' },
-  ]),
-);
+const METHODS = new Map<string, Method>();
+
+/** Has the lines about calls of a service say what was asked. */
+export function describeInAuditLog({ methods }: ServiceDescriptor): void {
+  for (const { path, request, response } of Object.values(methods)) {
+    METHODS.set(path, { request, hasHeader: response.fields[0]?.protoName === 'header' });
+  }
+}
+
+for (const service of SERVICES) describeInAuditLog(service);
+
+/** Whether the call has made the revision in its answer, by a put or a delete. */
+function hasChangedKeys({ path, reads, response: [answer] = [] }: EndedCall): boolean {
+  const { Put, DeleteRange, Txn } = KVService.methods;
+  if (answer === undefined || reads !== undefined) return false;
+  if (path === DeleteRange.path) return DeleteRange.response.decode(answer).deleted > 0;
+  return path === Txn.path ? hasWritten(Txn.response.decode(answer)) : path === Put.path;
+}
+
+function hasWritten({ responses }: TxnResponse): boolean {
+  return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
+    responseTxn === undefined
+      ? responsePut !== undefined || (responseDeleteRange?.deleted ?? 0) > 0
+      : hasWritten(responseTxn),
+  );
+}
 
 function requestText(path: string, request: Uint8Array): string | undefined {
   const codec = METHODS.get(path)?.request;

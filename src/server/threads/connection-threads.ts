@@ -76,6 +76,10 @@ export class ConnectionThreads implements ClientThreads {
     await Promise.race([counted, sleep(COUNTS_MS, undefined, { ref: false })]);
   }
 
+  get connections(): number {
+    return this.#threads.reduce((sum, { connections }) => sum + connections, 0);
+  }
+
   get metrics(): SeriesGroup {
     return {
       refresh: () => this.collect(),

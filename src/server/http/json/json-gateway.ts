@@ -35,12 +35,24 @@ interface GatewayRequest {
   readonly from: CallOrigin;
 }
 
+/** The paths that a port offers, and who it takes a request for. */
+export interface GatewayFace {
+  readonly routes: typeof ROUTES;
+  readonly callerOf: (request: IncomingMessage) => CallOrigin;
+}
+
 export class JsonGateway {
   readonly #valueBytesMax: number;
   readonly #grpc: Pick<GrpcServer, 'accept'>;
+  readonly #face: GatewayFace;
   readonly #upgrades: WebSocketUpgrades;
 
-  constructor({ requestBytesMax }: JsonGatewayOptions, grpc: Pick<GrpcServer, 'accept'>) {
+  constructor(
+    { requestBytesMax }: JsonGatewayOptions,
+    grpc: Pick<GrpcServer, 'accept'>,
+    face: GatewayFace = { routes: ROUTES, callerOf },
+  ) {
+    this.#face = face;
     this.#valueBytesMax = JSON_BYTES_FACTOR * messageBytesMax(requestBytesMax);
     this.#grpc = grpc;
     this.#upgrades = new WebSocketUpgrades({ messageBytesMax: this.#valueBytesMax });
@@ -51,14 +63,14 @@ export class JsonGateway {
     const channel = new HttpChannel(request, response);
     const { method = '', rawHeaders } = request;
     const fields = callFields(rawHeaders);
-    const call = this.#begin(channel, { path, method, fields, from: callerOf(request) });
+    const call = this.#begin(channel, { path, method, fields, from: this.#face.callerOf(request) });
     if (call !== undefined) channel.attach(call);
   }
 
   /** Answers a request that asks for a WebSocket, to a path that begins with `/v3/`. */
   async upgrade(upgrade: Upgrade, path: string): Promise<void> {
     const { request } = upgrade;
-    const from = callerOf(request);
+    const from = this.#face.callerOf(request);
     const fields = tokenFields(request.headers);
     await this.#upgrades.accept(upgrade, (channel) => {
       // WebSockets are asked for with GET, but the API has POST alone.
@@ -70,7 +82,7 @@ export class JsonGateway {
   /** Starts the call; undefined when the request was refused, which the client has been told. */
   #begin(channel: ClientChannel, request: GatewayRequest): JsonCall | undefined {
     const { path, fields, from } = request;
-    const method = ROUTES.get(path);
+    const method = this.#face.routes.get(path);
     if (method === undefined) {
       refuse(channel, { code: 'NotFound', message: 'Not Found' });
       return undefined;

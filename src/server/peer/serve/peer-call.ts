@@ -11,6 +11,8 @@ export interface PeerHandlerPorts {
   readonly transport: HttpPeerTransport;
   readonly snapshots: SnapshotExchange<Message>;
   readonly services: PeerServices;
+  /** Answers a question of another member of ours; undefined for one that is not known. */
+  readonly answerOwn?: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Logger;

@@ -142,6 +142,10 @@ const V2_FLAGS: Readonly<Record<string, string>> = {
 /** Flags that etcd has not. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   'audit-log-path': '',
+  'listen-console-urls': '',
+  'console-access': 'auto',
+  'console-label': '',
+  'console-origins': '',
   'connection-threads': 'auto',
   'write-db-at-stop-timeout': '7s',
   'write-db-interval': '0s',

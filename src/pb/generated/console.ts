@@ -1,0 +1,2371 @@
+// Generated from proto/console.proto by tools/codegen (npm run generate); do not edit.
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import type { MessageCodec, MethodDescriptor } from '../runtime/codec.ts';
+import { Reader } from '../runtime/reader.ts';
+import { sharedWriter, type Writer } from '../runtime/writer.ts';
+
+/** etcdts.Nothing. */
+export interface Nothing {
+}
+
+export const Nothing: MessageCodec<Nothing> = {
+  typeName: 'etcdts.Nothing',
+  fields: [
+  ],
+  create: (partial) => Object.assign(newNothing(), partial),
+  decode: (bytes) => Nothing.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newNothing();
+    mergeNothing(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeNothing(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeNothing,
+};
+
+export function newNothing(): Nothing {
+  return { };
+}
+
+const Nothing_NUMBERS: readonly number[] = [];
+
+export function mergeNothing(_m: Nothing, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      default:
+        r.skipUnknown(tag, Nothing_NUMBERS);
+    }
+  }
+}
+
+export function writeNothing(_m: Nothing, _w: Writer): void {
+}
+
+/**
+ * Keys from start on and below end; an empty end is none.
+ * etcdts.Stretch.
+ */
+export interface Stretch {
+  start: Uint8Array;
+  end: Uint8Array;
+}
+
+export const Stretch: MessageCodec<Stretch> = {
+  typeName: 'etcdts.Stretch',
+  fields: [
+    { protoName: 'start', name: 'start', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'end', name: 'end', number: 2, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newStretch(), partial),
+  decode: (bytes) => Stretch.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newStretch();
+    mergeStretch(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeStretch(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeStretch,
+};
+
+export function newStretch(): Stretch {
+  return { start: EMPTY_BYTES, end: EMPTY_BYTES };
+}
+
+const Stretch_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeStretch(m: Stretch, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.start = r.bytes();
+        break;
+      }
+      case 18: {
+        m.end = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Stretch_NUMBERS);
+    }
+  }
+}
+
+export function writeStretch(m: Stretch, w: Writer): void {
+  if (m.end.length !== 0) {
+    w.bytes(m.end);
+    w.tag(18);
+  }
+  if (m.start.length !== 0) {
+    w.bytes(m.start);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SessionResponse. */
+export interface SessionResponse {
+  label: string;
+  isReadOnly: boolean;
+  /** Auth is off, and nothing else vouches for the caller. */
+  isClosed: boolean;
+  isAuthEnabled: boolean;
+  /** All that follows is for callers who are let in. */
+  isIn: boolean;
+  user: string;
+  roles: string[];
+  isRoot: boolean;
+  readable: Stretch[];
+  writable: Stretch[];
+  hasLeader: boolean;
+  member: bigint;
+  revision: number;
+  compactRevision: number;
+  nowMs: number;
+  retentionMs: number;
+  txnOpsMax: number;
+  requestBytesMax: number;
+}
+
+export const SessionResponse: MessageCodec<SessionResponse> = {
+  typeName: 'etcdts.SessionResponse',
+  fields: [
+    { protoName: 'label', name: 'label', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_read_only', name: 'isReadOnly', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_closed', name: 'isClosed', number: 3, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_auth_enabled', name: 'isAuthEnabled', number: 4, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_in', name: 'isIn', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'user', name: 'user', number: 6, kind: 'string', presence: 'implicit' },
+    { protoName: 'roles', name: 'roles', number: 7, kind: 'string', presence: 'repeated' },
+    { protoName: 'is_root', name: 'isRoot', number: 8, kind: 'bool', presence: 'implicit' },
+    { protoName: 'readable', name: 'readable', number: 9, kind: 'message', presence: 'repeated', message: () => Stretch },
+    { protoName: 'writable', name: 'writable', number: 10, kind: 'message', presence: 'repeated', message: () => Stretch },
+    { protoName: 'has_leader', name: 'hasLeader', number: 11, kind: 'bool', presence: 'implicit' },
+    { protoName: 'member', name: 'member', number: 12, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'revision', name: 'revision', number: 13, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'compact_revision', name: 'compactRevision', number: 14, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'now_ms', name: 'nowMs', number: 15, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'retention_ms', name: 'retentionMs', number: 16, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'txn_ops_max', name: 'txnOpsMax', number: 17, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'request_bytes_max', name: 'requestBytesMax', number: 18, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newSessionResponse(), partial),
+  decode: (bytes) => SessionResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSessionResponse();
+    mergeSessionResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSessionResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSessionResponse,
+};
+
+export function newSessionResponse(): SessionResponse {
+  return { label: '', isReadOnly: false, isClosed: false, isAuthEnabled: false, isIn: false, user: '', roles: [], isRoot: false, readable: [], writable: [], hasLeader: false, member: 0n, revision: 0, compactRevision: 0, nowMs: 0, retentionMs: 0, txnOpsMax: 0, requestBytesMax: 0 };
+}
+
+const SessionResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18];
+
+export function mergeSessionResponse(m: SessionResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.label = r.string();
+        break;
+      }
+      case 16: {
+        m.isReadOnly = r.bool();
+        break;
+      }
+      case 24: {
+        m.isClosed = r.bool();
+        break;
+      }
+      case 32: {
+        m.isAuthEnabled = r.bool();
+        break;
+      }
+      case 40: {
+        m.isIn = r.bool();
+        break;
+      }
+      case 50: {
+        m.user = r.string();
+        break;
+      }
+      case 58: {
+        m.roles.push(r.string());
+        break;
+      }
+      case 64: {
+        m.isRoot = r.bool();
+        break;
+      }
+      case 74: {
+        const item = newStretch();
+        const outer = r.enter();
+        mergeStretch(item, r);
+        r.leave(outer);
+        m.readable.push(item);
+        break;
+      }
+      case 82: {
+        const item = newStretch();
+        const outer = r.enter();
+        mergeStretch(item, r);
+        r.leave(outer);
+        m.writable.push(item);
+        break;
+      }
+      case 88: {
+        m.hasLeader = r.bool();
+        break;
+      }
+      case 96: {
+        m.member = r.uint64();
+        break;
+      }
+      case 104: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 112: {
+        m.compactRevision = r.int64Counter();
+        break;
+      }
+      case 120: {
+        m.nowMs = r.int64Counter();
+        break;
+      }
+      case 128: {
+        m.retentionMs = r.int64Counter();
+        break;
+      }
+      case 136: {
+        m.txnOpsMax = r.uint32();
+        break;
+      }
+      case 144: {
+        m.requestBytesMax = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SessionResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSessionResponse(m: SessionResponse, w: Writer): void {
+  if (m.requestBytesMax !== 0) {
+    w.int64Counter(m.requestBytesMax);
+    w.tag(144);
+  }
+  if (m.txnOpsMax !== 0) {
+    w.uint32(m.txnOpsMax);
+    w.tag(136);
+  }
+  if (m.retentionMs !== 0) {
+    w.int64Counter(m.retentionMs);
+    w.tag(128);
+  }
+  if (m.nowMs !== 0) {
+    w.int64Counter(m.nowMs);
+    w.tag(120);
+  }
+  if (m.compactRevision !== 0) {
+    w.int64Counter(m.compactRevision);
+    w.tag(112);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(104);
+  }
+  if (m.member !== 0n) {
+    w.uint64(m.member);
+    w.tag(96);
+  }
+  if (m.hasLeader) {
+    w.bool(m.hasLeader);
+    w.tag(88);
+  }
+  for (let i = m.writable.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeStretch(m.writable[i] as Stretch, w);
+    w.delimit(mark);
+    w.tag(82);
+  }
+  for (let i = m.readable.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeStretch(m.readable[i] as Stretch, w);
+    w.delimit(mark);
+    w.tag(74);
+  }
+  if (m.isRoot) {
+    w.bool(m.isRoot);
+    w.tag(64);
+  }
+  for (let i = m.roles.length - 1; i >= 0; i--) {
+    w.string(m.roles[i] as string);
+    w.tag(58);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(50);
+  }
+  if (m.isIn) {
+    w.bool(m.isIn);
+    w.tag(40);
+  }
+  if (m.isAuthEnabled) {
+    w.bool(m.isAuthEnabled);
+    w.tag(32);
+  }
+  if (m.isClosed) {
+    w.bool(m.isClosed);
+    w.tag(24);
+  }
+  if (m.isReadOnly) {
+    w.bool(m.isReadOnly);
+    w.tag(16);
+  }
+  if (m.label !== '') {
+    w.string(m.label);
+    w.tag(10);
+  }
+}
+
+/** etcdts.ChildrenRequest. */
+export interface ChildrenRequest {
+  prefix: Uint8Array;
+  separator: Uint8Array;
+  from: Uint8Array;
+}
+
+export const ChildrenRequest: MessageCodec<ChildrenRequest> = {
+  typeName: 'etcdts.ChildrenRequest',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'separator', name: 'separator', number: 2, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'from', name: 'from', number: 3, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newChildrenRequest(), partial),
+  decode: (bytes) => ChildrenRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newChildrenRequest();
+    mergeChildrenRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeChildrenRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeChildrenRequest,
+};
+
+export function newChildrenRequest(): ChildrenRequest {
+  return { prefix: EMPTY_BYTES, separator: EMPTY_BYTES, from: EMPTY_BYTES };
+}
+
+const ChildrenRequest_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeChildrenRequest(m: ChildrenRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      case 18: {
+        m.separator = r.bytes();
+        break;
+      }
+      case 26: {
+        m.from = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ChildrenRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeChildrenRequest(m: ChildrenRequest, w: Writer): void {
+  if (m.from.length !== 0) {
+    w.bytes(m.from);
+    w.tag(26);
+  }
+  if (m.separator.length !== 0) {
+    w.bytes(m.separator);
+    w.tag(18);
+  }
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.Folder. */
+export interface Folder {
+  prefix: Uint8Array;
+  keys: number;
+}
+
+export const Folder: MessageCodec<Folder> = {
+  typeName: 'etcdts.Folder',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'keys', name: 'keys', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newFolder(), partial),
+  decode: (bytes) => Folder.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newFolder();
+    mergeFolder(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeFolder(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeFolder,
+};
+
+export function newFolder(): Folder {
+  return { prefix: EMPTY_BYTES, keys: 0 };
+}
+
+const Folder_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeFolder(m: Folder, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      case 16: {
+        m.keys = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Folder_NUMBERS);
+    }
+  }
+}
+
+export function writeFolder(m: Folder, w: Writer): void {
+  if (m.keys !== 0) {
+    w.int64Counter(m.keys);
+    w.tag(16);
+  }
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.ChildrenResponse. */
+export interface ChildrenResponse {
+  folders: Folder[];
+  /** The key from which to go on; empty at the end. */
+  next: Uint8Array;
+}
+
+export const ChildrenResponse: MessageCodec<ChildrenResponse> = {
+  typeName: 'etcdts.ChildrenResponse',
+  fields: [
+    { protoName: 'folders', name: 'folders', number: 1, kind: 'message', presence: 'repeated', message: () => Folder },
+    { protoName: 'next', name: 'next', number: 2, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newChildrenResponse(), partial),
+  decode: (bytes) => ChildrenResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newChildrenResponse();
+    mergeChildrenResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeChildrenResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeChildrenResponse,
+};
+
+export function newChildrenResponse(): ChildrenResponse {
+  return { folders: [], next: EMPTY_BYTES };
+}
+
+const ChildrenResponse_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeChildrenResponse(m: ChildrenResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newFolder();
+        const outer = r.enter();
+        mergeFolder(item, r);
+        r.leave(outer);
+        m.folders.push(item);
+        break;
+      }
+      case 18: {
+        m.next = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ChildrenResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeChildrenResponse(m: ChildrenResponse, w: Writer): void {
+  if (m.next.length !== 0) {
+    w.bytes(m.next);
+    w.tag(18);
+  }
+  for (let i = m.folders.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeFolder(m.folders[i] as Folder, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.PageRequest. */
+export interface PageRequest {
+  prefix: Uint8Array;
+  /** Counted from the place of `from`, if that is given; may be negative then. */
+  position: number;
+  from: Uint8Array;
+}
+
+export const PageRequest: MessageCodec<PageRequest> = {
+  typeName: 'etcdts.PageRequest',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'position', name: 'position', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'from', name: 'from', number: 3, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newPageRequest(), partial),
+  decode: (bytes) => PageRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newPageRequest();
+    mergePageRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writePageRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writePageRequest,
+};
+
+export function newPageRequest(): PageRequest {
+  return { prefix: EMPTY_BYTES, position: 0, from: EMPTY_BYTES };
+}
+
+const PageRequest_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergePageRequest(m: PageRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      case 16: {
+        m.position = r.int64Counter();
+        break;
+      }
+      case 26: {
+        m.from = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, PageRequest_NUMBERS);
+    }
+  }
+}
+
+export function writePageRequest(m: PageRequest, w: Writer): void {
+  if (m.from.length !== 0) {
+    w.bytes(m.from);
+    w.tag(26);
+  }
+  if (m.position !== 0) {
+    w.int64Counter(m.position);
+    w.tag(16);
+  }
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.KeyRow. */
+export interface KeyRow {
+  key: Uint8Array;
+  revision: number;
+  /** -1, and no lease, for a value that is not in memory. */
+  size: number;
+  lease: bigint;
+}
+
+export const KeyRow: MessageCodec<KeyRow> = {
+  typeName: 'etcdts.KeyRow',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'size', name: 'size', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'lease', name: 'lease', number: 4, kind: 'int64', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newKeyRow(), partial),
+  decode: (bytes) => KeyRow.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newKeyRow();
+    mergeKeyRow(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeKeyRow(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeKeyRow,
+};
+
+export function newKeyRow(): KeyRow {
+  return { key: EMPTY_BYTES, revision: 0, size: 0, lease: 0n };
+}
+
+const KeyRow_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeKeyRow(m: KeyRow, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.bytes();
+        break;
+      }
+      case 16: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.size = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.lease = r.int64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, KeyRow_NUMBERS);
+    }
+  }
+}
+
+export function writeKeyRow(m: KeyRow, w: Writer): void {
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(32);
+  }
+  if (m.size !== 0) {
+    w.int64Counter(m.size);
+    w.tag(24);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(16);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(10);
+  }
+}
+
+/** etcdts.PageResponse. */
+export interface PageResponse {
+  rows: KeyRow[];
+  position: number;
+  total: number;
+  fromPosition: number;
+  revision: number;
+}
+
+export const PageResponse: MessageCodec<PageResponse> = {
+  typeName: 'etcdts.PageResponse',
+  fields: [
+    { protoName: 'rows', name: 'rows', number: 1, kind: 'message', presence: 'repeated', message: () => KeyRow },
+    { protoName: 'position', name: 'position', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'total', name: 'total', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'from_position', name: 'fromPosition', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'revision', name: 'revision', number: 5, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newPageResponse(), partial),
+  decode: (bytes) => PageResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newPageResponse();
+    mergePageResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writePageResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writePageResponse,
+};
+
+export function newPageResponse(): PageResponse {
+  return { rows: [], position: 0, total: 0, fromPosition: 0, revision: 0 };
+}
+
+const PageResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+
+export function mergePageResponse(m: PageResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newKeyRow();
+        const outer = r.enter();
+        mergeKeyRow(item, r);
+        r.leave(outer);
+        m.rows.push(item);
+        break;
+      }
+      case 16: {
+        m.position = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.total = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.fromPosition = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, PageResponse_NUMBERS);
+    }
+  }
+}
+
+export function writePageResponse(m: PageResponse, w: Writer): void {
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(40);
+  }
+  if (m.fromPosition !== 0) {
+    w.int64Counter(m.fromPosition);
+    w.tag(32);
+  }
+  if (m.total !== 0) {
+    w.int64Counter(m.total);
+    w.tag(24);
+  }
+  if (m.position !== 0) {
+    w.int64Counter(m.position);
+    w.tag(16);
+  }
+  for (let i = m.rows.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeKeyRow(m.rows[i] as KeyRow, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.HistoryRequest. */
+export interface HistoryRequest {
+  key: Uint8Array;
+  /** The newest revision that is wanted; 0 for all. */
+  revision: number;
+}
+
+export const HistoryRequest: MessageCodec<HistoryRequest> = {
+  typeName: 'etcdts.HistoryRequest',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newHistoryRequest(), partial),
+  decode: (bytes) => HistoryRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newHistoryRequest();
+    mergeHistoryRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeHistoryRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeHistoryRequest,
+};
+
+export function newHistoryRequest(): HistoryRequest {
+  return { key: EMPTY_BYTES, revision: 0 };
+}
+
+const HistoryRequest_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeHistoryRequest(m: HistoryRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.bytes();
+        break;
+      }
+      case 16: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, HistoryRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeHistoryRequest(m: HistoryRequest, w: Writer): void {
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(16);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(10);
+  }
+}
+
+/** etcdts.Author. */
+export interface Author {
+  /** 0: not known. */
+  timeMs: number;
+  user: string;
+  member: string;
+  isLeaseEnd: boolean;
+  address: string;
+}
+
+export const Author: MessageCodec<Author> = {
+  typeName: 'etcdts.Author',
+  fields: [
+    { protoName: 'time_ms', name: 'timeMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'user', name: 'user', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'member', name: 'member', number: 3, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_lease_end', name: 'isLeaseEnd', number: 4, kind: 'bool', presence: 'implicit' },
+    { protoName: 'address', name: 'address', number: 5, kind: 'string', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newAuthor(), partial),
+  decode: (bytes) => Author.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newAuthor();
+    mergeAuthor(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeAuthor(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeAuthor,
+};
+
+export function newAuthor(): Author {
+  return { timeMs: 0, user: '', member: '', isLeaseEnd: false, address: '' };
+}
+
+const Author_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+
+export function mergeAuthor(m: Author, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.timeMs = r.int64Counter();
+        break;
+      }
+      case 18: {
+        m.user = r.string();
+        break;
+      }
+      case 26: {
+        m.member = r.string();
+        break;
+      }
+      case 32: {
+        m.isLeaseEnd = r.bool();
+        break;
+      }
+      case 42: {
+        m.address = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Author_NUMBERS);
+    }
+  }
+}
+
+export function writeAuthor(m: Author, w: Writer): void {
+  if (m.address !== '') {
+    w.string(m.address);
+    w.tag(42);
+  }
+  if (m.isLeaseEnd) {
+    w.bool(m.isLeaseEnd);
+    w.tag(32);
+  }
+  if (m.member !== '') {
+    w.string(m.member);
+    w.tag(26);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(18);
+  }
+  if (m.timeMs !== 0) {
+    w.int64Counter(m.timeMs);
+    w.tag(8);
+  }
+}
+
+/** etcdts.KeyVersion. */
+export interface KeyVersion {
+  revision: number;
+  isDelete: boolean;
+  value: Uint8Array;
+  lease: bigint;
+  author: Author | undefined;
+}
+
+export const KeyVersion: MessageCodec<KeyVersion> = {
+  typeName: 'etcdts.KeyVersion',
+  fields: [
+    { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_delete', name: 'isDelete', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'value', name: 'value', number: 3, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'lease', name: 'lease', number: 4, kind: 'int64', presence: 'implicit' },
+    { protoName: 'author', name: 'author', number: 5, kind: 'message', presence: 'optional', message: () => Author },
+  ],
+  create: (partial) => Object.assign(newKeyVersion(), partial),
+  decode: (bytes) => KeyVersion.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newKeyVersion();
+    mergeKeyVersion(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeKeyVersion(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeKeyVersion,
+};
+
+export function newKeyVersion(): KeyVersion {
+  return { revision: 0, isDelete: false, value: EMPTY_BYTES, lease: 0n, author: undefined };
+}
+
+const KeyVersion_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+
+export function mergeKeyVersion(m: KeyVersion, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.isDelete = r.bool();
+        break;
+      }
+      case 26: {
+        m.value = r.bytes();
+        break;
+      }
+      case 32: {
+        m.lease = r.int64();
+        break;
+      }
+      case 42: {
+        if (m.author === undefined) m.author = newAuthor();
+        const outer = r.enter();
+        mergeAuthor(m.author, r);
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, KeyVersion_NUMBERS);
+    }
+  }
+}
+
+export function writeKeyVersion(m: KeyVersion, w: Writer): void {
+  if (m.author !== undefined) {
+    const mark = w.length;
+    writeAuthor(m.author, w);
+    w.delimit(mark);
+    w.tag(42);
+  }
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(32);
+  }
+  if (m.value.length !== 0) {
+    w.bytes(m.value);
+    w.tag(26);
+  }
+  if (m.isDelete) {
+    w.bool(m.isDelete);
+    w.tag(16);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(8);
+  }
+}
+
+/** etcdts.HistoryResponse. */
+export interface HistoryResponse {
+  versions: KeyVersion[];
+  more: boolean;
+}
+
+export const HistoryResponse: MessageCodec<HistoryResponse> = {
+  typeName: 'etcdts.HistoryResponse',
+  fields: [
+    { protoName: 'versions', name: 'versions', number: 1, kind: 'message', presence: 'repeated', message: () => KeyVersion },
+    { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newHistoryResponse(), partial),
+  decode: (bytes) => HistoryResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newHistoryResponse();
+    mergeHistoryResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeHistoryResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeHistoryResponse,
+};
+
+export function newHistoryResponse(): HistoryResponse {
+  return { versions: [], more: false };
+}
+
+const HistoryResponse_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeHistoryResponse(m: HistoryResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newKeyVersion();
+        const outer = r.enter();
+        mergeKeyVersion(item, r);
+        r.leave(outer);
+        m.versions.push(item);
+        break;
+      }
+      case 16: {
+        m.more = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, HistoryResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeHistoryResponse(m: HistoryResponse, w: Writer): void {
+  if (m.more) {
+    w.bool(m.more);
+    w.tag(16);
+  }
+  for (let i = m.versions.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeKeyVersion(m.versions[i] as KeyVersion, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SearchRequest. */
+export interface SearchRequest {
+  prefix: Uint8Array;
+  text: Uint8Array;
+  limit: number;
+}
+
+export const SearchRequest: MessageCodec<SearchRequest> = {
+  typeName: 'etcdts.SearchRequest',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'text', name: 'text', number: 2, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'limit', name: 'limit', number: 3, kind: 'uint32', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newSearchRequest(), partial),
+  decode: (bytes) => SearchRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSearchRequest();
+    mergeSearchRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSearchRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSearchRequest,
+};
+
+export function newSearchRequest(): SearchRequest {
+  return { prefix: EMPTY_BYTES, text: EMPTY_BYTES, limit: 0 };
+}
+
+const SearchRequest_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeSearchRequest(m: SearchRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      case 18: {
+        m.text = r.bytes();
+        break;
+      }
+      case 24: {
+        m.limit = r.uint32();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SearchRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeSearchRequest(m: SearchRequest, w: Writer): void {
+  if (m.limit !== 0) {
+    w.uint32(m.limit);
+    w.tag(24);
+  }
+  if (m.text.length !== 0) {
+    w.bytes(m.text);
+    w.tag(18);
+  }
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.Hit. */
+export interface Hit {
+  key: Uint8Array;
+  isDeleted: boolean;
+}
+
+export const Hit: MessageCodec<Hit> = {
+  typeName: 'etcdts.Hit',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'is_deleted', name: 'isDeleted', number: 2, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newHit(), partial),
+  decode: (bytes) => Hit.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newHit();
+    mergeHit(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeHit(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeHit,
+};
+
+export function newHit(): Hit {
+  return { key: EMPTY_BYTES, isDeleted: false };
+}
+
+const Hit_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeHit(m: Hit, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.bytes();
+        break;
+      }
+      case 16: {
+        m.isDeleted = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Hit_NUMBERS);
+    }
+  }
+}
+
+export function writeHit(m: Hit, w: Writer): void {
+  if (m.isDeleted) {
+    w.bool(m.isDeleted);
+    w.tag(16);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SearchResponse. */
+export interface SearchResponse {
+  hits: Hit[];
+  more: boolean;
+}
+
+export const SearchResponse: MessageCodec<SearchResponse> = {
+  typeName: 'etcdts.SearchResponse',
+  fields: [
+    { protoName: 'hits', name: 'hits', number: 1, kind: 'message', presence: 'repeated', message: () => Hit },
+    { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newSearchResponse(), partial),
+  decode: (bytes) => SearchResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSearchResponse();
+    mergeSearchResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSearchResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSearchResponse,
+};
+
+export function newSearchResponse(): SearchResponse {
+  return { hits: [], more: false };
+}
+
+const SearchResponse_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeSearchResponse(m: SearchResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newHit();
+        const outer = r.enter();
+        mergeHit(item, r);
+        r.leave(outer);
+        m.hits.push(item);
+        break;
+      }
+      case 16: {
+        m.more = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SearchResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSearchResponse(m: SearchResponse, w: Writer): void {
+  if (m.more) {
+    w.bool(m.more);
+    w.tag(16);
+  }
+  for (let i = m.hits.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeHit(m.hits[i] as Hit, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.Moment. */
+export interface Moment {
+  timeMs: number;
+  /** 0: not known. */
+  revision: number;
+}
+
+export const Moment: MessageCodec<Moment> = {
+  typeName: 'etcdts.Moment',
+  fields: [
+    { protoName: 'time_ms', name: 'timeMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newMoment(), partial),
+  decode: (bytes) => Moment.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMoment();
+    mergeMoment(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMoment(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMoment,
+};
+
+export function newMoment(): Moment {
+  return { timeMs: 0, revision: 0 };
+}
+
+const Moment_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeMoment(m: Moment, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.timeMs = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Moment_NUMBERS);
+    }
+  }
+}
+
+export function writeMoment(m: Moment, w: Writer): void {
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(16);
+  }
+  if (m.timeMs !== 0) {
+    w.int64Counter(m.timeMs);
+    w.tag(8);
+  }
+}
+
+/** etcdts.Task. */
+export interface Task {
+  /** compaction, defragmentation or snapshot */
+  kind: string;
+  done: number;
+  total: number;
+}
+
+export const Task: MessageCodec<Task> = {
+  typeName: 'etcdts.Task',
+  fields: [
+    { protoName: 'kind', name: 'kind', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'done', name: 'done', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'total', name: 'total', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newTask(), partial),
+  decode: (bytes) => Task.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newTask();
+    mergeTask(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeTask(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeTask,
+};
+
+export function newTask(): Task {
+  return { kind: '', done: 0, total: 0 };
+}
+
+const Task_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeTask(m: Task, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.kind = r.string();
+        break;
+      }
+      case 16: {
+        m.done = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.total = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Task_NUMBERS);
+    }
+  }
+}
+
+export function writeTask(m: Task, w: Writer): void {
+  if (m.total !== 0) {
+    w.int64Counter(m.total);
+    w.tag(24);
+  }
+  if (m.done !== 0) {
+    w.int64Counter(m.done);
+    w.tag(16);
+  }
+  if (m.kind !== '') {
+    w.string(m.kind);
+    w.tag(10);
+  }
+}
+
+/** etcdts.MemberFacts. */
+export interface MemberFacts {
+  version: string;
+  size: number;
+  sizeInUse: number;
+  quota: number;
+  applied: number;
+  syncP99Us: number;
+  tasks: Task[];
+}
+
+export const MemberFacts: MessageCodec<MemberFacts> = {
+  typeName: 'etcdts.MemberFacts',
+  fields: [
+    { protoName: 'version', name: 'version', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'size', name: 'size', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'size_in_use', name: 'sizeInUse', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'quota', name: 'quota', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'applied', name: 'applied', number: 5, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'sync_p99_us', name: 'syncP99Us', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'tasks', name: 'tasks', number: 7, kind: 'message', presence: 'repeated', message: () => Task },
+  ],
+  create: (partial) => Object.assign(newMemberFacts(), partial),
+  decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMemberFacts();
+    mergeMemberFacts(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMemberFacts(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMemberFacts,
+};
+
+export function newMemberFacts(): MemberFacts {
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [] };
+}
+
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.version = r.string();
+        break;
+      }
+      case 16: {
+        m.size = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.sizeInUse = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.quota = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.applied = r.int64Counter();
+        break;
+      }
+      case 48: {
+        m.syncP99Us = r.int64Counter();
+        break;
+      }
+      case 58: {
+        const item = newTask();
+        const outer = r.enter();
+        mergeTask(item, r);
+        r.leave(outer);
+        m.tasks.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, MemberFacts_NUMBERS);
+    }
+  }
+}
+
+export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  for (let i = m.tasks.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeTask(m.tasks[i] as Task, w);
+    w.delimit(mark);
+    w.tag(58);
+  }
+  if (m.syncP99Us !== 0) {
+    w.int64Counter(m.syncP99Us);
+    w.tag(48);
+  }
+  if (m.applied !== 0) {
+    w.int64Counter(m.applied);
+    w.tag(40);
+  }
+  if (m.quota !== 0) {
+    w.int64Counter(m.quota);
+    w.tag(32);
+  }
+  if (m.sizeInUse !== 0) {
+    w.int64Counter(m.sizeInUse);
+    w.tag(24);
+  }
+  if (m.size !== 0) {
+    w.int64Counter(m.size);
+    w.tag(16);
+  }
+  if (m.version !== '') {
+    w.string(m.version);
+    w.tag(10);
+  }
+}
+
+/** etcdts.MemberRow. */
+export interface MemberRow {
+  id: bigint;
+  name: string;
+  peerUrls: string[];
+  isLearner: boolean;
+  isConnected: boolean;
+  /** Entries; -1: not known. */
+  behind: number;
+  /** Absent if the member does not answer, or is a real etcd. */
+  facts: MemberFacts | undefined;
+}
+
+export const MemberRow: MessageCodec<MemberRow> = {
+  typeName: 'etcdts.MemberRow',
+  fields: [
+    { protoName: 'id', name: 'id', number: 1, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'name', name: 'name', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'peer_urls', name: 'peerUrls', number: 3, kind: 'string', presence: 'repeated' },
+    { protoName: 'is_learner', name: 'isLearner', number: 4, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_connected', name: 'isConnected', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'behind', name: 'behind', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'facts', name: 'facts', number: 7, kind: 'message', presence: 'optional', message: () => MemberFacts },
+  ],
+  create: (partial) => Object.assign(newMemberRow(), partial),
+  decode: (bytes) => MemberRow.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMemberRow();
+    mergeMemberRow(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMemberRow(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMemberRow,
+};
+
+export function newMemberRow(): MemberRow {
+  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined };
+}
+
+const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function mergeMemberRow(m: MemberRow, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.id = r.uint64();
+        break;
+      }
+      case 18: {
+        m.name = r.string();
+        break;
+      }
+      case 26: {
+        m.peerUrls.push(r.string());
+        break;
+      }
+      case 32: {
+        m.isLearner = r.bool();
+        break;
+      }
+      case 40: {
+        m.isConnected = r.bool();
+        break;
+      }
+      case 48: {
+        m.behind = r.int64Counter();
+        break;
+      }
+      case 58: {
+        if (m.facts === undefined) m.facts = newMemberFacts();
+        const outer = r.enter();
+        mergeMemberFacts(m.facts, r);
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, MemberRow_NUMBERS);
+    }
+  }
+}
+
+export function writeMemberRow(m: MemberRow, w: Writer): void {
+  if (m.facts !== undefined) {
+    const mark = w.length;
+    writeMemberFacts(m.facts, w);
+    w.delimit(mark);
+    w.tag(58);
+  }
+  if (m.behind !== 0) {
+    w.int64Counter(m.behind);
+    w.tag(48);
+  }
+  if (m.isConnected) {
+    w.bool(m.isConnected);
+    w.tag(40);
+  }
+  if (m.isLearner) {
+    w.bool(m.isLearner);
+    w.tag(32);
+  }
+  for (let i = m.peerUrls.length - 1; i >= 0; i--) {
+    w.string(m.peerUrls[i] as string);
+    w.tag(26);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(18);
+  }
+  if (m.id !== 0n) {
+    w.uint64(m.id);
+    w.tag(8);
+  }
+}
+
+/** etcdts.RaisedAlarm. */
+export interface RaisedAlarm {
+  member: bigint;
+  name: string;
+}
+
+export const RaisedAlarm: MessageCodec<RaisedAlarm> = {
+  typeName: 'etcdts.RaisedAlarm',
+  fields: [
+    { protoName: 'member', name: 'member', number: 1, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'name', name: 'name', number: 2, kind: 'string', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newRaisedAlarm(), partial),
+  decode: (bytes) => RaisedAlarm.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newRaisedAlarm();
+    mergeRaisedAlarm(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeRaisedAlarm(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeRaisedAlarm,
+};
+
+export function newRaisedAlarm(): RaisedAlarm {
+  return { member: 0n, name: '' };
+}
+
+const RaisedAlarm_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeRaisedAlarm(m: RaisedAlarm, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.member = r.uint64();
+        break;
+      }
+      case 18: {
+        m.name = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, RaisedAlarm_NUMBERS);
+    }
+  }
+}
+
+export function writeRaisedAlarm(m: RaisedAlarm, w: Writer): void {
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(18);
+  }
+  if (m.member !== 0n) {
+    w.uint64(m.member);
+    w.tag(8);
+  }
+}
+
+/** etcdts.MembersResponse. */
+export interface MembersResponse {
+  members: MemberRow[];
+  alarms: RaisedAlarm[];
+  leader: bigint;
+  ledMs: number;
+}
+
+export const MembersResponse: MessageCodec<MembersResponse> = {
+  typeName: 'etcdts.MembersResponse',
+  fields: [
+    { protoName: 'members', name: 'members', number: 1, kind: 'message', presence: 'repeated', message: () => MemberRow },
+    { protoName: 'alarms', name: 'alarms', number: 2, kind: 'message', presence: 'repeated', message: () => RaisedAlarm },
+    { protoName: 'leader', name: 'leader', number: 3, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'led_ms', name: 'ledMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newMembersResponse(), partial),
+  decode: (bytes) => MembersResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMembersResponse();
+    mergeMembersResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMembersResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMembersResponse,
+};
+
+export function newMembersResponse(): MembersResponse {
+  return { members: [], alarms: [], leader: 0n, ledMs: 0 };
+}
+
+const MembersResponse_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeMembersResponse(m: MembersResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newMemberRow();
+        const outer = r.enter();
+        mergeMemberRow(item, r);
+        r.leave(outer);
+        m.members.push(item);
+        break;
+      }
+      case 18: {
+        const item = newRaisedAlarm();
+        const outer = r.enter();
+        mergeRaisedAlarm(item, r);
+        r.leave(outer);
+        m.alarms.push(item);
+        break;
+      }
+      case 24: {
+        m.leader = r.uint64();
+        break;
+      }
+      case 32: {
+        m.ledMs = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, MembersResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeMembersResponse(m: MembersResponse, w: Writer): void {
+  if (m.ledMs !== 0) {
+    w.int64Counter(m.ledMs);
+    w.tag(32);
+  }
+  if (m.leader !== 0n) {
+    w.uint64(m.leader);
+    w.tag(24);
+  }
+  for (let i = m.alarms.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeRaisedAlarm(m.alarms[i] as RaisedAlarm, w);
+    w.delimit(mark);
+    w.tag(18);
+  }
+  for (let i = m.members.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeMemberRow(m.members[i] as MemberRow, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.MemberChoice. */
+export interface MemberChoice {
+  id: bigint;
+}
+
+export const MemberChoice: MessageCodec<MemberChoice> = {
+  typeName: 'etcdts.MemberChoice',
+  fields: [
+    { protoName: 'id', name: 'id', number: 1, kind: 'uint64', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newMemberChoice(), partial),
+  decode: (bytes) => MemberChoice.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMemberChoice();
+    mergeMemberChoice(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMemberChoice(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMemberChoice,
+};
+
+export function newMemberChoice(): MemberChoice {
+  return { id: 0n };
+}
+
+const MemberChoice_NUMBERS: readonly number[] = [1];
+
+export function mergeMemberChoice(m: MemberChoice, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.id = r.uint64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, MemberChoice_NUMBERS);
+    }
+  }
+}
+
+export function writeMemberChoice(m: MemberChoice, w: Writer): void {
+  if (m.id !== 0n) {
+    w.uint64(m.id);
+    w.tag(8);
+  }
+}
+
+/** etcdts.SeriesRequest. */
+export interface SeriesRequest {
+  member: bigint;
+  isDay: boolean;
+}
+
+export const SeriesRequest: MessageCodec<SeriesRequest> = {
+  typeName: 'etcdts.SeriesRequest',
+  fields: [
+    { protoName: 'member', name: 'member', number: 1, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'is_day', name: 'isDay', number: 2, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newSeriesRequest(), partial),
+  decode: (bytes) => SeriesRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSeriesRequest();
+    mergeSeriesRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSeriesRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSeriesRequest,
+};
+
+export function newSeriesRequest(): SeriesRequest {
+  return { member: 0n, isDay: false };
+}
+
+const SeriesRequest_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeSeriesRequest(m: SeriesRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.member = r.uint64();
+        break;
+      }
+      case 16: {
+        m.isDay = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SeriesRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeSeriesRequest(m: SeriesRequest, w: Writer): void {
+  if (m.isDay) {
+    w.bool(m.isDay);
+    w.tag(16);
+  }
+  if (m.member !== 0n) {
+    w.uint64(m.member);
+    w.tag(8);
+  }
+}
+
+/** etcdts.Measure. */
+export interface Measure {
+  name: string;
+  /** 32-bit floats, little-endian, the oldest first. */
+  values: Uint8Array;
+}
+
+export const Measure: MessageCodec<Measure> = {
+  typeName: 'etcdts.Measure',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'values', name: 'values', number: 2, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newMeasure(), partial),
+  decode: (bytes) => Measure.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newMeasure();
+    mergeMeasure(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeMeasure(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeMeasure,
+};
+
+export function newMeasure(): Measure {
+  return { name: '', values: EMPTY_BYTES };
+}
+
+const Measure_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeMeasure(m: Measure, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.values = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Measure_NUMBERS);
+    }
+  }
+}
+
+export function writeMeasure(m: Measure, w: Writer): void {
+  if (m.values.length !== 0) {
+    w.bytes(m.values);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SeriesResponse. */
+export interface SeriesResponse {
+  endMs: number;
+  stepMs: number;
+  measures: Measure[];
+}
+
+export const SeriesResponse: MessageCodec<SeriesResponse> = {
+  typeName: 'etcdts.SeriesResponse',
+  fields: [
+    { protoName: 'end_ms', name: 'endMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'step_ms', name: 'stepMs', number: 2, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'measures', name: 'measures', number: 3, kind: 'message', presence: 'repeated', message: () => Measure },
+  ],
+  create: (partial) => Object.assign(newSeriesResponse(), partial),
+  decode: (bytes) => SeriesResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSeriesResponse();
+    mergeSeriesResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSeriesResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSeriesResponse,
+};
+
+export function newSeriesResponse(): SeriesResponse {
+  return { endMs: 0, stepMs: 0, measures: [] };
+}
+
+const SeriesResponse_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeSeriesResponse(m: SeriesResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.endMs = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.stepMs = r.uint32();
+        break;
+      }
+      case 26: {
+        const item = newMeasure();
+        const outer = r.enter();
+        mergeMeasure(item, r);
+        r.leave(outer);
+        m.measures.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SeriesResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSeriesResponse(m: SeriesResponse, w: Writer): void {
+  for (let i = m.measures.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeMeasure(m.measures[i] as Measure, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
+  if (m.stepMs !== 0) {
+    w.uint32(m.stepMs);
+    w.tag(16);
+  }
+  if (m.endMs !== 0) {
+    w.int64Counter(m.endMs);
+    w.tag(8);
+  }
+}
+
+/** etcdts.Share. */
+export interface Share {
+  prefix: Uint8Array;
+  isRest: boolean;
+  keys: number;
+  bytes: number;
+}
+
+export const Share: MessageCodec<Share> = {
+  typeName: 'etcdts.Share',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'is_rest', name: 'isRest', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'keys', name: 'keys', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'bytes', name: 'bytes', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newShare(), partial),
+  decode: (bytes) => Share.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newShare();
+    mergeShare(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeShare(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeShare,
+};
+
+export function newShare(): Share {
+  return { prefix: EMPTY_BYTES, isRest: false, keys: 0, bytes: 0 };
+}
+
+const Share_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeShare(m: Share, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      case 16: {
+        m.isRest = r.bool();
+        break;
+      }
+      case 24: {
+        m.keys = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.bytes = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Share_NUMBERS);
+    }
+  }
+}
+
+export function writeShare(m: Share, w: Writer): void {
+  if (m.bytes !== 0) {
+    w.int64Counter(m.bytes);
+    w.tag(32);
+  }
+  if (m.keys !== 0) {
+    w.int64Counter(m.keys);
+    w.tag(24);
+  }
+  if (m.isRest) {
+    w.bool(m.isRest);
+    w.tag(16);
+  }
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SizesResponse. */
+export interface SizesResponse {
+  shares: Share[];
+  liveBytes: number;
+  historyBytes: number;
+  timeMs: number;
+}
+
+export const SizesResponse: MessageCodec<SizesResponse> = {
+  typeName: 'etcdts.SizesResponse',
+  fields: [
+    { protoName: 'shares', name: 'shares', number: 1, kind: 'message', presence: 'repeated', message: () => Share },
+    { protoName: 'live_bytes', name: 'liveBytes', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'history_bytes', name: 'historyBytes', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'time_ms', name: 'timeMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (partial) => Object.assign(newSizesResponse(), partial),
+  decode: (bytes) => SizesResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSizesResponse();
+    mergeSizesResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSizesResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSizesResponse,
+};
+
+export function newSizesResponse(): SizesResponse {
+  return { shares: [], liveBytes: 0, historyBytes: 0, timeMs: 0 };
+}
+
+const SizesResponse_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeSizesResponse(m: SizesResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newShare();
+        const outer = r.enter();
+        mergeShare(item, r);
+        r.leave(outer);
+        m.shares.push(item);
+        break;
+      }
+      case 16: {
+        m.liveBytes = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.historyBytes = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.timeMs = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SizesResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSizesResponse(m: SizesResponse, w: Writer): void {
+  if (m.timeMs !== 0) {
+    w.int64Counter(m.timeMs);
+    w.tag(32);
+  }
+  if (m.historyBytes !== 0) {
+    w.int64Counter(m.historyBytes);
+    w.tag(24);
+  }
+  if (m.liveBytes !== 0) {
+    w.int64Counter(m.liveBytes);
+    w.tag(16);
+  }
+  for (let i = m.shares.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeShare(m.shares[i] as Share, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.TicketResponse. */
+export interface TicketResponse {
+  ticket: string;
+}
+
+export const TicketResponse: MessageCodec<TicketResponse> = {
+  typeName: 'etcdts.TicketResponse',
+  fields: [
+    { protoName: 'ticket', name: 'ticket', number: 1, kind: 'string', presence: 'implicit' },
+  ],
+  create: (partial) => Object.assign(newTicketResponse(), partial),
+  decode: (bytes) => TicketResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newTicketResponse();
+    mergeTicketResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeTicketResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeTicketResponse,
+};
+
+export function newTicketResponse(): TicketResponse {
+  return { ticket: '' };
+}
+
+const TicketResponse_NUMBERS: readonly number[] = [1];
+
+export function mergeTicketResponse(m: TicketResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.ticket = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, TicketResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeTicketResponse(m: TicketResponse, w: Writer): void {
+  if (m.ticket !== '') {
+    w.string(m.ticket);
+    w.tag(10);
+  }
+}
+
+/** Service etcdts.Console. */
+export const ConsoleService: {
+  readonly typeName: string;
+  readonly methods: {
+    readonly Session: MethodDescriptor<Nothing, SessionResponse>;
+    readonly Children: MethodDescriptor<ChildrenRequest, ChildrenResponse>;
+    readonly Page: MethodDescriptor<PageRequest, PageResponse>;
+    readonly History: MethodDescriptor<HistoryRequest, HistoryResponse>;
+    readonly Search: MethodDescriptor<SearchRequest, SearchResponse>;
+    readonly RevisionAt: MethodDescriptor<Moment, Moment>;
+    readonly Members: MethodDescriptor<Nothing, MembersResponse>;
+    readonly Series: MethodDescriptor<SeriesRequest, SeriesResponse>;
+    readonly Origin: MethodDescriptor<Moment, Author>;
+    readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
+    readonly Ticket: MethodDescriptor<Nothing, TicketResponse>;
+    readonly DefragmentMember: MethodDescriptor<MemberChoice, Nothing>;
+    readonly MakeLeader: MethodDescriptor<MemberChoice, Nothing>;
+  };
+} = {
+  typeName: 'etcdts.Console',
+  methods: {
+    Session: { name: 'Session', path: '/etcdts.Console/Session', request: Nothing, response: SessionResponse, requestStream: false, responseStream: false },
+    Children: { name: 'Children', path: '/etcdts.Console/Children', request: ChildrenRequest, response: ChildrenResponse, requestStream: false, responseStream: false },
+    Page: { name: 'Page', path: '/etcdts.Console/Page', request: PageRequest, response: PageResponse, requestStream: false, responseStream: false },
+    History: { name: 'History', path: '/etcdts.Console/History', request: HistoryRequest, response: HistoryResponse, requestStream: false, responseStream: false },
+    Search: { name: 'Search', path: '/etcdts.Console/Search', request: SearchRequest, response: SearchResponse, requestStream: false, responseStream: false },
+    RevisionAt: { name: 'RevisionAt', path: '/etcdts.Console/RevisionAt', request: Moment, response: Moment, requestStream: false, responseStream: false },
+    Members: { name: 'Members', path: '/etcdts.Console/Members', request: Nothing, response: MembersResponse, requestStream: false, responseStream: false },
+    Series: { name: 'Series', path: '/etcdts.Console/Series', request: SeriesRequest, response: SeriesResponse, requestStream: false, responseStream: false },
+    Origin: { name: 'Origin', path: '/etcdts.Console/Origin', request: Moment, response: Author, requestStream: false, responseStream: false },
+    Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },
+    Ticket: { name: 'Ticket', path: '/etcdts.Console/Ticket', request: Nothing, response: TicketResponse, requestStream: false, responseStream: false },
+    DefragmentMember: { name: 'DefragmentMember', path: '/etcdts.Console/DefragmentMember', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },
+    MakeLeader: { name: 'MakeLeader', path: '/etcdts.Console/MakeLeader', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },
+  },
+};

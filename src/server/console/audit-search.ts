@@ -1,0 +1,46 @@
+/** Finds the call that made a revision in this member's audit log, whose revisions ascend by and large. */
+import { type FileHandle, open } from 'node:fs/promises';
+import type { Revision } from '../../base/ids.ts';
+
+const PROBE_BYTES = 16 * 1024;
+/** Read around the place that bisection finds: the lines of threads are not quite in order. */
+const WINDOW_BYTES = 512 * 1024;
+
+export interface AuditedChange {
+  readonly ts: string;
+  readonly user?: string;
+  readonly remote: string;
+  readonly call: string;
+}
+
+/** Reads less than 1 MiB of the current file. Undefined if the line is not there, or cannot be read. */
+export async function auditedChange(
+  path: string,
+  revision: Revision,
+): Promise<AuditedChange | undefined> {
+  let file: FileHandle | undefined;
+  try {
+    file = await open(path);
+    let [low, high] = [0, (await file.stat()).size];
+    while (high - low > PROBE_BYTES) {
+      const middle = Math.floor((low + high) / 2);
+      const found = /,"revision":([1-9]\d*),/.exec(await textAt(file, middle, PROBE_BYTES));
+      if (found !== null && Number(found[1]) < revision) low = middle;
+      else high = middle;
+    }
+    const text = await textAt(file, Math.max(0, low - WINDOW_BYTES / 4), WINDOW_BYTES);
+    const line = text
+      .split('\n')
+      .find((one) => one.includes(`,"revision":${revision},"changed":true,`));
+    return line === undefined ? undefined : (JSON.parse(line) as AuditedChange);
+  } catch {
+    return undefined;
+  } finally {
+    await file?.close();
+  }
+}
+
+async function textAt(file: FileHandle, position: number, length: number): Promise<string> {
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
+  return buffer.toString('utf8', 0, bytesRead);
+}

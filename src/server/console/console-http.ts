@@ -1,0 +1,80 @@
+/** The HTTP server of a console port. */
+import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { GrpcServer } from '../../grpc/index.ts';
+import { allowMethod, sendText } from '../http/answers.ts';
+import { isApiPath } from '../http/json/api-paths.ts';
+import type { JsonGateway } from '../http/json/json-gateway.ts';
+import { requestUrl } from '../http/routes.ts';
+import { originOf } from '../net/connection-origin.ts';
+import { httpServer } from '../net/http-server.ts';
+import type { Gate, Visit } from './gate.ts';
+import { sendPageFile } from './page-files.ts';
+import type { SnapshotDownloads } from './snapshot-downloads.ts';
+
+const EVERY_ANSWER = Object.entries({
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; font-src 'self'; " +
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+  'X-Content-Type-Options': 'nosniff',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'same-origin',
+  'Cache-Control': 'no-store',
+});
+
+const NAME_IT = 'If this is where you offer the console, add the address to --console-origins.\n';
+
+/** The API as one kind of visitor gets it. */
+export interface Entrance {
+  readonly grpc: GrpcServer;
+  readonly gateway: JsonGateway;
+}
+
+export interface ConsoleHttpPorts {
+  readonly gate: Gate;
+  readonly entranceFor: (visit: Visit) => Entrance;
+  readonly downloads: SnapshotDownloads;
+}
+
+export function consoleHttpServer(ports: ConsoleHttpPorts): HttpServer {
+  const { gate, entranceFor } = ports;
+  const server = httpServer((request, response) => answer(request, response, ports));
+  return server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    const visit = visitOf(request);
+    // All ports of a host share their cookies, so none is a token here.
+    delete request.headers.cookie;
+    if (request.url === '/v3/watch' && gate.knowsHost(visit) && gate.knowsOrigin(visit)) {
+      void entranceFor(visit).gateway.upgrade({ request, socket, head }, request.url);
+    } else {
+      socket.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n', () => socket.destroy());
+    }
+  });
+}
+
+function answer(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { gate, entranceFor, downloads }: ConsoleHttpPorts,
+): void {
+  for (const [name, value] of EVERY_ANSWER) response.setHeader(name, value);
+  const [visit, url] = [visitOf(request), requestUrl(request)];
+  if (url === undefined) return sendText(response, 400, '400 Bad Request\n');
+  if (!gate.knowsHost(visit))
+    return sendText(response, 421, `The console does not answer to this name. ${NAME_IT}`);
+  const { grpc, gateway } = entranceFor(visit);
+  if (isApiPath(url.pathname)) {
+    if (!gate.knowsOrigin(visit))
+      return sendText(response, 403, `The console takes calls from its own page alone. ${NAME_IT}`);
+    const isJson = /^application\/json\s*(?:;|$)/i.test(request.headers['content-type'] ?? '');
+    if (!isJson) return sendText(response, 415, 'Calls are application/json.\n');
+    return gateway.answer(request, response, url.pathname);
+  }
+  if (!allowMethod(request, response, 'GET')) return;
+  if (url.pathname === '/snapshot')
+    downloads.send(url.searchParams.get('ticket') ?? '', grpc, response);
+  else void sendPageFile(url.pathname, request, response);
+}
+
+function visitOf({ headers, httpVersion, socket }: IncomingMessage): Visit {
+  return { headers, httpVersion, from: originOf(socket) };
+}

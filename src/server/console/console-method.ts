@@ -1,0 +1,50 @@
+/** The frame of the console's own methods, which are few and slow enough for promises. */
+import type { Identity } from '../../auth/index.ts';
+import { BackendError } from '../../base/ports/backend.ts';
+import type { UnaryCall } from '../../grpc/index.ts';
+import type { MethodDescriptor } from '../../pb/index.ts';
+import type { Callers } from '../api/callers.ts';
+import { type ServiceEntry, unary } from '../api/decoded-request.ts';
+import { failureOf, rpcFailure } from '../api/rpc-errors.ts';
+
+export interface ConsoleCaller {
+  readonly call: UnaryCall;
+  readonly identity: Identity;
+}
+
+export type ConsoleMethod = <Request extends object, Response extends object>(
+  method: MethodDescriptor<Request, Response>,
+  answer: (
+    request: Request,
+    caller: ConsoleCaller,
+  ) => NoInfer<Response> | Promise<NoInfer<Response>>,
+) => ServiceEntry;
+
+/** Makers of methods: for every user, and for root alone. */
+export interface ConsoleMethods {
+  readonly forUsers: ConsoleMethod;
+  readonly forRoot: ConsoleMethod;
+}
+
+export function consoleMethods(
+  callers: Callers,
+  onError: (error: unknown, path: string) => void,
+): ConsoleMethods {
+  const behind =
+    (admit: 'admitUser' | 'admitRoot'): ConsoleMethod =>
+    ({ path, request: codec, response }, answer) =>
+      unary(path, codec, (call, request) => {
+        const run = async (identity: Identity): Promise<void> => {
+          try {
+            call.reply(response.encode(await answer(request, { call, identity })));
+          } catch (error) {
+            const isPutAway = error instanceof BackendError && error.code === 'BACKEND_CLOSED';
+            const failure = isPutAway ? failureOf('SERVER_STOPPED') : rpcFailure(error);
+            call.fail(failure);
+            if (failure.code === 'Internal') onError(error, path);
+          }
+        };
+        callers[admit](call, (identity) => void run(identity));
+      });
+  return { forUsers: behind('admitUser'), forRoot: behind('admitRoot') };
+}

@@ -1,0 +1,50 @@
+/** Decides which requests to a console port are answered at all, and whom it trusts while auth is off. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { isIP } from 'node:net';
+import type { Config } from '../config/config.ts';
+import type { ConnectionOrigin } from '../net/connection-origin.ts';
+
+export interface Visit {
+  readonly headers: IncomingHttpHeaders;
+  readonly httpVersion: string;
+  readonly from: ConnectionOrigin;
+}
+
+const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/i;
+const PROXY_FIELDS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip', 'via'];
+
+export class Gate {
+  readonly #console: Config['console'];
+  readonly #asksForCertificates: boolean;
+
+  constructor(config: Pick<Config, 'console' | 'clientTls'>) {
+    this.#console = config.console;
+    this.#asksForCertificates = config.clientTls?.requiresClientCert === true;
+  }
+
+  /** Without TLS, a name that nobody has announced may be that of a web page which resolves to us. */
+  knowsHost({ headers, from }: Visit): boolean {
+    const name = (headers.host ?? '').toLowerCase().replace(/:\d+$/, '');
+    if (from.isTls || LOOPBACK.test(name) || isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0)
+      return true;
+    return this.#console.origins.some((origin) => new URL(origin).hostname === name);
+  }
+
+  /** Whether a call comes from the console's own page. */
+  knowsOrigin({ headers: { origin = '', host }, from }: Visit): boolean {
+    const own = `${from.isTls ? 'https' : 'http'}://${host}`;
+    return origin === own || this.#console.origins.includes(origin);
+  }
+
+  /** Whether the visitor sees data while auth is off. */
+  trusts({ headers, httpVersion, from }: Visit): boolean {
+    if (this.#console.access !== 'auto') return true;
+    if (this.#asksForCertificates) return from.isTls;
+    // Whoever reaches a proxy on this machine can make up `Host` and `Origin`: any sign of one counts.
+    const isProxied =
+      this.#console.origins.length > 0 ||
+      httpVersion === '1.0' ||
+      PROXY_FIELDS.some((name) => name in headers);
+    return !isProxied && LOOPBACK.test(from.peer) && LOOPBACK.test(headers.host ?? '');
+  }
+}

@@ -1,0 +1,159 @@
+/** The console's methods about keys. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AuthError, readableBy } from '../../auth/index.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { RpcError } from '../../grpc/index.ts';
+import { clipped, type KeySpan, prefixSpan } from '../../mvcc/index.ts';
+import {
+  ConsoleService,
+  type HistoryRequest,
+  type HistoryResponse,
+  type KeyVersion,
+  type PageRequest,
+  type PageResponse,
+  type SizesResponse,
+} from '../../pb/generated/console.ts';
+import { KeyValue } from '../../pb/index.ts';
+import type { ServiceEntry } from '../api/decoded-request.ts';
+import { ServerError } from '../cluster/server-error.ts';
+import { LargestPrefixes } from '../member/duties/largest-prefixes.ts';
+import type { MemberView } from '../member/member-view.ts';
+import type { ChangeNotes } from './change-notes.ts';
+import type { ConsoleCaller, ConsoleMethods } from './console-method.ts';
+import { children, search, type Walk } from './key-walks.ts';
+
+const PAGE_KEYS = 200;
+export const VERSIONS_MAX = 50;
+const VERSIONS_BYTES = 1024 * 1024;
+/** Walks of each kind at a time. All together work for SLICE_MS, then rest four times as long. */
+const WALKS_MAX = { search: 4, children: 64 };
+const SLICE_MS = 2;
+/** Sizes are measured again after a hundred times as long as that took, ten minutes at most. */
+const SIZES_KEPT = { factor: 100, msMax: 600_000 };
+
+export class KeyMethods {
+  readonly #member: MemberView;
+  readonly #notes: ChangeNotes;
+  readonly #walks = { search: 0, children: 0 };
+  #sliceEndMs = 0;
+  #rest: Promise<void> | undefined;
+  #sizes: { readonly answer: Promise<SizesResponse>; untilMs: number } | undefined;
+
+  constructor(member: MemberView, notes: ChangeNotes) {
+    this.#member = member;
+    this.#notes = notes;
+  }
+
+  entries({ forUsers, forRoot }: ConsoleMethods): ServiceEntry[] {
+    const { Children, Search, Page, History, RevisionAt, Sizes } = ConsoleService.methods;
+    return [
+      forUsers(Children, (asked, caller) =>
+        this.#walk('children', asked.prefix, caller, (walk) => children(asked, walk)),
+      ),
+      forUsers(Search, (asked, caller) =>
+        this.#walk('search', asked.prefix, caller, (walk) => search(asked, walk)),
+      ),
+      forUsers(Page, (asked, caller) => this.#page(asked, caller)),
+      forUsers(History, (asked, caller) => this.#history(asked, caller)),
+      forUsers(RevisionAt, ({ timeMs }) => ({ timeMs, revision: this.#notes.revisionAt(timeMs) })),
+      forRoot(Sizes, () => this.#keptSizes()),
+    ];
+  }
+
+  #visible(prefix: Uint8Array, { identity }: ConsoleCaller): KeySpan[] {
+    const { auth } = this.#member;
+    const spans = clipped(readableBy(auth.permissionsHeld(identity)).spans, prefixSpan(prefix));
+    if (spans.length > 0) return spans;
+    throw auth.staleness(identity) ?? new AuthError('AUTH_PERMISSION_DENIED', 'permission denied');
+  }
+
+  async #walk<T>(
+    kind: keyof typeof WALKS_MAX,
+    prefix: Uint8Array,
+    caller: ConsoleCaller,
+    run: (walk: Walk) => Promise<T>,
+  ): Promise<T> {
+    const spans = this.#visible(prefix, caller);
+    if (this.#walks[kind] >= WALKS_MAX[kind])
+      throw new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
+    const step: Walk['step'] = async () => {
+      await this.#turn();
+      if (caller.call.cancelled) throw new RpcError('Canceled', 'context canceled');
+      const stale = this.#member.auth.staleness(caller.identity);
+      if (stale !== undefined) throw stale;
+      return this.#member.store.browser;
+    };
+    this.#walks[kind]++;
+    return run({ spans, step }).finally(() => this.#walks[kind]--);
+  }
+
+  #turn(): Promise<void> | undefined {
+    const { clock } = this.#member;
+    if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
+    this.#rest ??= sleep(4 * SLICE_MS).then(() => {
+      this.#rest = undefined;
+      this.#sliceEndMs = clock.monotonicMs() + SLICE_MS;
+    });
+    return this.#rest;
+  }
+
+  #page(asked: PageRequest, caller: ConsoleCaller): PageResponse {
+    const { browser, currentRevision: revision } = this.#member.store;
+    const spans = this.#visible(asked.prefix, caller);
+    const total = browser.count(spans);
+    const fromPosition = browser.count(clipped(spans, { start: EMPTY_BYTES, end: asked.from }));
+    const position = Math.max(0, Math.min(fromPosition + asked.position, total - 1));
+    const rows = browser.keys(spans, position, PAGE_KEYS).map((key) => browser.describe(key));
+    return { rows, position, total, fromPosition, revision };
+  }
+
+  async #history(
+    { key, revision: newest }: HistoryRequest,
+    { identity }: ConsoleCaller,
+  ): Promise<HistoryResponse> {
+    const versions: KeyVersion[] = [];
+    for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ; ) {
+      const { store, auth, cluster } = this.#member;
+      const refusal = auth.keyAccess(identity).refusalToRead({ key, rangeEnd: EMPTY_BYTES });
+      if (refusal !== undefined) throw refusal;
+      const floor = store.compactRevision;
+      const revision = upTo < floor ? undefined : store.browser.changeAt(key, upTo);
+      const isFull = versions.length === VERSIONS_MAX || bytes >= VERSIONS_BYTES;
+      if (revision === undefined || isFull) return { versions, more: revision !== undefined };
+      const [row] = await store.valuesAt([{ key, revision: Math.max(revision, floor) }]);
+      const { value, lease } = KeyValue.decode(row ?? EMPTY_BYTES);
+      const author = this.#notes.authorOf(revision, cluster.members);
+      versions.push({ revision, isDelete: row === undefined, value, lease, author });
+      bytes += value.length;
+      upTo = revision - 1;
+    }
+  }
+
+  #keptSizes(): Promise<SizesResponse> {
+    const { clock } = this.#member;
+    const startMs = clock.monotonicMs();
+    if (this.#sizes !== undefined && startMs < this.#sizes.untilMs) return this.#sizes.answer;
+    const answer = this.#measure().finally(() => {
+      const nowMs = clock.monotonicMs();
+      this.#sizes = {
+        answer,
+        untilMs: nowMs + Math.min(SIZES_KEPT.factor * (nowMs - startMs), SIZES_KEPT.msMax),
+      };
+    });
+    this.#sizes = { answer, untilMs: Infinity };
+    return answer;
+  }
+
+  async #measure(): Promise<SizesResponse> {
+    const { store, clock } = this.#member;
+    const prefixes = new LargestPrefixes();
+    await store.walkKeySizes((key, bytes) => prefixes.add(key, bytes));
+    const historyBytes = Math.max(0, store.rowBytes - prefixes.bytes);
+    return {
+      shares: prefixes.largest(),
+      liveBytes: prefixes.bytes,
+      historyBytes,
+      timeMs: clock.wallMs(),
+    };
+  }
+}

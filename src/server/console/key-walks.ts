@@ -1,0 +1,114 @@
+/** Walks along the names of keys that may take long: in slices, with rests for everybody else. */
+import { EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
+import { clipped, type KeyBrowser, type KeySpan, prefixSpan } from '../../mvcc/index.ts';
+import type {
+  ChildrenRequest,
+  ChildrenResponse,
+  Folder,
+  Hit,
+  SearchRequest,
+  SearchResponse,
+} from '../../pb/generated/console.ts';
+
+export const FOLDERS_MAX = 500;
+export const HITS_MAX = 1000;
+/** Names that one call looks through for folders. */
+const NAMES_MAX = 20_000;
+/** Bytes of names after which an answer ends. */
+const ANSWER_BYTES = 1024 * 1024;
+
+export interface Walk {
+  /** The keys that the caller may see. */
+  readonly spans: readonly KeySpan[];
+  /** Rests if it is time to, and gives the index as it is then. Rejects when the caller is gone. */
+  readonly step: () => Promise<KeyBrowser>;
+}
+
+function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}
+
+/** The folders right below a prefix. One that has nothing but another folder is named by that. */
+export async function children(
+  { prefix, separator, from }: ChildrenRequest,
+  { spans, step }: Walk,
+): Promise<ChildrenResponse> {
+  const folders: Folder[] = [];
+  let next: Uint8Array | undefined = separator.length === 0 ? undefined : from;
+  // Where folders follow one another, one name is enough to find the next.
+  let [names, bytes, ahead] = [0, 0, 1];
+  // A separator that a key begins with makes no folder.
+  const endOf = (key: Uint8Array) => asBuffer(key).indexOf(separator, Math.max(prefix.length, 1));
+  while (
+    next !== undefined &&
+    folders.length < FOLDERS_MAX &&
+    names < NAMES_MAX &&
+    bytes < ANSWER_BYTES
+  ) {
+    const browser = await step();
+    const keys: Uint8Array[] = browser.keys(
+      clipped(spans, { start: next, end: undefined }),
+      0,
+      ahead,
+    );
+    const first = keys.find((key) => endOf(key) >= 0);
+    names += keys.length;
+    ahead = first === undefined ? Math.min(2 * ahead, 256) : 1;
+    if (first === undefined) {
+      const last = keys.at(-1);
+      next = last && keySuccessor(last);
+      continue;
+    }
+    const whole = prefixSpan(first.subarray(0, endOf(first) + separator.length));
+    folders.push(folded(browser, clipped(spans, whole), separator));
+    bytes += first.length;
+    next = whole.end;
+  }
+  return { folders, next: next ?? EMPTY_BYTES };
+}
+
+function folded(browser: KeyBrowser, spans: readonly KeySpan[], separator: Uint8Array): Folder {
+  const keys = browser.count(spans);
+  const [first = EMPTY_BYTES] = browser.keys(spans, 0, 1);
+  const [last = EMPTY_BYTES] = browser.keys(spans, keys - 1, 1);
+  const differs = first.findIndex((byte, at) => byte !== last[at]);
+  const common = differs < 0 ? first : first.subarray(0, differs);
+  return {
+    prefix: common.subarray(0, asBuffer(common).lastIndexOf(separator) + separator.length),
+    keys,
+  };
+}
+
+/** The names that contain a text, byte for byte. */
+export async function search(
+  { text, limit }: SearchRequest,
+  { spans, step }: Walk,
+): Promise<SearchResponse> {
+  const wanted = Math.min(limit || HITS_MAX, HITS_MAX);
+  const hits: Hit[] = [];
+  let bytes = 0;
+  const visit = (key: Uint8Array, isLive: boolean): void => {
+    if (!contains(key, text)) return;
+    hits.push({ key, isDeleted: !isLive });
+    bytes += key.length;
+  };
+  for (const span of spans) {
+    for (let start: Uint8Array | undefined = span.start; start !== undefined; ) {
+      start = (await step()).walk({ start, end: span.end }, 500, visit);
+      if (hits.length > wanted || bytes > ANSWER_BYTES)
+        return { hits: hits.slice(0, wanted), more: true };
+    }
+  }
+  return { hits, more: false };
+}
+
+/** For a short key, a Buffer costs several times as much as looking. */
+function contains(key: Uint8Array, text: Uint8Array): boolean {
+  if (key.length > 128) return asBuffer(key).includes(asBuffer(text));
+  for (let at = 0; at + text.length <= key.length; at++) {
+    let same = 0;
+    while (same < text.length && key[at + same] === text[same]) same++;
+    if (same === text.length) return true;
+  }
+  return false;
+}

@@ -1,0 +1,37 @@
+/** Serves the files of the page, which the build has written, compressed, beside the program. */
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { sendText } from '../http/answers.ts';
+
+/** Seen from `dist/program`, where this module runs. */
+const FOLDER = new URL('../console/', import.meta.url);
+
+const TYPES: ReadonlyMap<string, string> = new Map([
+  ['html', 'text/html'],
+  ['js', 'text/javascript'],
+  ['css', 'text/css'],
+  ['txt', 'text/plain'],
+]);
+
+export async function sendPageFile(
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const [, name = '', ending = ''] =
+    /^\/([\w-]+\.(\w+))$/.exec(path === '/' ? '/index.html' : path) ?? [];
+  const type = TYPES.get(ending);
+  const accepted = String(request.headers['accept-encoding']).split(/\s*,\s*/);
+  const encoding = ['br', 'gzip'].find((one) => accepted.includes(one));
+  const file = new URL(encoding === undefined ? name : `${name}.${encoding.slice(0, 2)}`, FOLDER);
+  const bytes = type === undefined ? undefined : await readFile(file).catch(() => undefined);
+  if (bytes === undefined) return sendText(response, 404, '404 page not found\n');
+  if (encoding !== undefined) response.setHeader('Content-Encoding', encoding);
+  // These have the hash of their content in their name.
+  if (ending === 'js' || ending === 'css')
+    response.setHeader('Cache-Control', 'max-age=31536000, immutable');
+  response
+    .setHeader('Content-Type', `${type}; charset=utf-8`)
+    .setHeader('Vary', 'Accept-Encoding')
+    .end(bytes);
+}

@@ -1,0 +1,150 @@
+/** The console of one member, put together. This module is loaded only if a URL asks for a console. */
+import type { Server as HttpServer } from 'node:http';
+import { defined } from '../../base/assert.ts';
+import type { Timer } from '../../base/ports/scheduler.ts';
+import {
+  type Call,
+  GrpcServer,
+  type GrpcServerPorts,
+  type RpcFailure,
+  type ServiceMethod,
+  type ServiceTable,
+} from '../../grpc/index.ts';
+import { ConsoleService } from '../../pb/generated/console.ts';
+import { behind } from '../api/access.ts';
+import type { OpenCalls } from '../api/open-calls.ts';
+import { JsonGateway } from '../http/json/json-gateway.ts';
+import { originOf } from '../net/connection-origin.ts';
+import { nodeGzip } from '../platform/node-gzip.ts';
+import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
+import { describeInAuditLog } from '../records/audit-log.ts';
+import { ChangeNotes, MARK_MS } from './change-notes.ts';
+import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
+import { consoleHttpServer, type Entrance } from './console-http.ts';
+import { consoleMethods } from './console-method.ts';
+import { Gate } from './gate.ts';
+import { KeyMethods } from './key-methods.ts';
+import { CONSOLE_ROUTES, READING } from './offered-methods.ts';
+import { RecordedSeries, SAMPLE_MS, type SeriesSources } from './recorded-series.ts';
+import { type SessionPorts, sessionMethod } from './session.ts';
+import { SnapshotDownloads } from './snapshot-downloads.ts';
+
+const READ_ONLY: RpcFailure = { code: 'PermissionDenied', message: 'this console is read-only' };
+const CLOSED: RpcFailure = {
+  code: 'PermissionDenied',
+  message: 'this console is closed to you while auth is off',
+};
+
+export type WebConsolePorts = SessionPorts &
+  ClusterMethodPorts &
+  SeriesSources &
+  Pick<GrpcServerPorts, 'counters' | 'record' | 'onHandlerError'> & {
+    /** etcd's services. */
+    readonly table: ServiceTable;
+    readonly calls: OpenCalls;
+    /** Brings the member's meters up to date. */
+    readonly collect: () => Promise<void>;
+  };
+
+export class WebConsole {
+  readonly http: HttpServer;
+  readonly #ports: WebConsolePorts;
+  readonly #notes = new ChangeNotes();
+  readonly #entrances: readonly [stranger: Entrance, trusted: Entrance];
+  readonly #timers: Timer[] = [];
+  /** Streams that only auth has let in. */
+  #ofStrangers: WeakSet<Call> | undefined;
+  #isClosed = false;
+
+  constructor(ports: WebConsolePorts) {
+    const { config, member, desk } = ports;
+    const methods = consoleMethods(ports.callers, ports.onHandlerError);
+    const downloads = new SnapshotDownloads(clock, desk.downloads);
+    const table = new Map([
+      ...ports.table,
+      ...new KeyMethods(member, this.#notes).entries(methods),
+      ...new ClusterMethods(ports).entries(methods),
+      methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => ({
+        ticket: downloads.ticketFor(call),
+      })),
+    ]);
+    const gate = new Gate(config);
+    this.#ports = ports;
+    this.#entrances = [this.#entrance(table, false), this.#entrance(table, true)];
+    this.http = consoleHttpServer({
+      gate,
+      downloads,
+      entranceFor: (visit) => this.#entrances[gate.trusts(visit) ? 1 : 0],
+    });
+    describeInAuditLog(ConsoleService);
+    member.observers.push({
+      applied: () => this.#endStrangers(),
+      replaced: () => this.#endStrangers(),
+    });
+    // Entries that a start applies again were not made now.
+    void member.published.then(() => this.#record());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers) timer.cancel();
+    for (const { grpc } of this.#entrances) grpc.close();
+  }
+
+  #entrance(all: ServiceTable, isTrusted: boolean): Entrance {
+    const { config, member } = this.#ports;
+    const table = new Map<string, ServiceMethod>([sessionMethod(this.#ports, isTrusted)]);
+    for (const { name, path } of CONSOLE_ROUTES.values()) {
+      const admit = (call: Call, goOn: () => void): void => {
+        if (!isTrusted && !member.auth.isEnabled) return call.fail(CLOSED);
+        if (config.console.access === 'read-only' && !READING.has(name))
+          return call.fail(READ_ONLY);
+        if (!isTrusted) (this.#ofStrangers ??= new WeakSet()).add(call);
+        goOn();
+      };
+      if (!table.has(path))
+        table.set(path, behind(admit, defined(all.get(path), `${path} is served`)));
+    }
+    const grpc = new GrpcServer(table, config, {
+      ...this.#ports,
+      clock,
+      scheduler,
+      gzip: nodeGzip,
+    });
+    const gateway = new JsonGateway(config, grpc, {
+      routes: CONSOLE_ROUTES,
+      callerOf: ({ socket }) => ({ ...originOf(socket), via: 'console' }),
+    });
+    return { grpc, gateway };
+  }
+
+  #endStrangers(): void {
+    const strangers = this.#ofStrangers;
+    if (strangers === undefined || this.#ports.member.auth.isEnabled) return;
+    this.#ofStrangers = undefined;
+    this.#ports.calls.endThose((call) => strangers.has(call), CLOSED);
+  }
+
+  #record(): void {
+    if (this.#isClosed) return;
+    const { member, desk, collect } = this.#ports;
+    const series = new RecordedSeries(this.#ports);
+    const mark = (): void => this.#notes.mark(member.store.currentRevision, clock.wallMs());
+    let seen = member.store.currentRevision;
+    member.observers.push({
+      applied: (request) => {
+        if (member.store.currentRevision !== seen)
+          this.#notes.note(++seen, request, clock.wallMs());
+      },
+      replaced: () => {
+        seen = member.store.currentRevision;
+      },
+    });
+    desk.series = series;
+    mark();
+    this.#timers.push(
+      scheduler.every(MARK_MS, mark),
+      scheduler.every(SAMPLE_MS, () => void collect().then(() => series.sample(clock.wallMs()))),
+    );
+  }
+}

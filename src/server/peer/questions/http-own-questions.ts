@@ -1,0 +1,50 @@
+/** Asks another member one of the questions that only members of ours answer. */
+import { messageOf } from '../../../base/error-text.ts';
+import type { ClusterId } from '../../../base/ids.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
+import { peerAnswer } from '../../client/peer-answer.ts';
+import { type ClusterMember, hexId } from '../../cluster/member.ts';
+
+export const OWN_PREFIX = '/etcd-ts/';
+
+export class HttpOwnQuestions {
+  readonly #headers: Readonly<Record<string, string>>;
+  readonly #agents: PeerAgents;
+
+  constructor(cluster: ClusterId, tls?: DialTls) {
+    this.#headers = { 'X-Etcd-Cluster-ID': hexId(cluster) };
+    this.#agents = new PeerAgents(tls);
+  }
+
+  /** Tries each URL of the member. Rejects with an RpcError that names it: Unimplemented for a real etcd. */
+  async ask(
+    member: ClusterMember,
+    name: string,
+    body: Uint8Array,
+    timeoutMs: number,
+  ): Promise<Uint8Array> {
+    const who = member.name || hexId(member.id);
+    const question = {
+      path: OWN_PREFIX + name,
+      method: 'POST',
+      headers: this.#headers,
+      body,
+      timeoutMs,
+    } as const;
+    let reason = '';
+    for (const peerURL of member.peerURLs) {
+      const answer = await peerAnswer({ ...question, peerURL }, this.#agents).catch(messageOf);
+      if (typeof answer === 'string') reason = answer;
+      else if (answer.status === 200) return new Uint8Array(answer.body);
+      else if (answer.status === 404)
+        throw new RpcError('Unimplemented', `${who} does not offer this to other members`);
+      else reason = answer.body.toString('utf8', 0, 200).trim();
+    }
+    throw new RpcError('Unavailable', `${who}: ${reason}`);
+  }
+
+  close(): void {
+    this.#agents.destroy();
+  }
+}
