@@ -1,25 +1,5 @@
-/** Second step of the build: joins the modules of the server into a few files. */
-import { readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { build } from 'esbuild';
+/** Second step of the build, after the compiler: `dist/program` and `dist/console`. */
+import { bundleConsole } from './console.ts';
+import { bundleProgram } from './program.ts';
 
-const dist = 'dist';
-const outdir = join(dist, 'program');
-const workers = readdirSync(join(dist, 'src'), { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('-worker.js'))
-  .map((path) => join(dist, 'src', path));
-
-rmSync(outdir, { recursive: true, force: true });
-// All in one folder: a module finds the program of its thread beside itself.
-await build({
-  entryPoints: [join(dist, 'bin/etcd-ts-main.js'), ...workers],
-  entryNames: '[name]',
-  outdir,
-  bundle: true,
-  splitting: true,
-  format: 'esm',
-  platform: 'node',
-  packages: 'external',
-  sourcemap: true,
-  sourcesContent: false,
-});
+await Promise.all([bundleProgram(), bundleConsole()]);

@@ -1,0 +1,77 @@
+/** Keys and values as people read and type them. */
+import { fromLatin1, latin1 } from '../../base/bytes.ts';
+import { utf8Bytes, utf8Characters, utf8Text } from '../../base/utf8.ts';
+
+/** Bytes as a string with one character for each: it compares, slices and serves as a key of maps. */
+export type Bytes = string;
+
+const ASCII = /^[ -~\n\t]*$/;
+/** Controls, characters that turn text round or have no width, and separators other than the space. */
+const UNSEEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
+
+export function bytesOf(text: string): Bytes {
+  return ASCII.test(text) ? text : latin1(utf8Bytes(text));
+}
+
+/** Undefined if the bytes are not UTF-8. */
+export function textOf(bytes: Bytes): string | undefined {
+  return ASCII.test(bytes) ? bytes : utf8Text(fromLatin1(bytes));
+}
+
+export function hexOf(byte: string): string {
+  return byte.charCodeAt(0).toString(16).padStart(2, '0');
+}
+
+function escaped(bytes: Bytes): string {
+  return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`);
+}
+
+/** Text in which nothing is hidden; tabs and line ends stay what they are. */
+export function visible(text: string): string {
+  return text.replace(UNSEEN, (one) =>
+    one === '\n' || one === '\t' ? one : escaped(bytesOf(one)),
+  );
+}
+
+/** A key on one line, which {@link typed} reads back to the same bytes. */
+export function shown(key: Bytes): string {
+  if (/^[ -[\]-~]*$/.test(key)) return key;
+  const parts = Array.from(utf8Characters(fromLatin1(key)), (part) =>
+    typeof part === 'number'
+      ? escaped(String.fromCharCode(part))
+      : part.replaceAll('\\', '\\\\').replace(UNSEEN, (one) => escaped(bytesOf(one))),
+  );
+  return parts.join('');
+}
+
+/** The key that somebody has typed: `\x00` is a byte, `\\` a backslash. */
+export function typed(text: string): Bytes {
+  return bytesOf(text).replace(/\\x([\da-f]{2})|\\\\/gi, (_, hex?: string) =>
+    hex === undefined ? '\\' : String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+}
+
+/** One word for bash, whatever the bytes are. */
+export function shellWord(bytes: Bytes): string {
+  if (/^[\w/.:=@+][\w/.:=@+,-]*$/.test(bytes)) return bytes;
+  return `$'${shown(bytes).replace(/['!]/g, escaped)}'`;
+}
+
+export function hexDump(bytes: Bytes): string {
+  const lines = (bytes.match(/.{1,16}/gs) ?? []).map((line, at) => {
+    const codes = line.replace(/./gs, (byte) => `${hexOf(byte)} `).padEnd(49);
+    return `${(16 * at).toString(16).padStart(6, '0')}  ${codes}${line.replace(/[^ -~]/g, '.')}`;
+  });
+  return lines.join('\n');
+}
+
+/** A member or lease as etcdctl prints it. */
+export function idText(id: bigint): string {
+  return BigInt.asUintN(64, id).toString(16);
+}
+
+/** Undefined for text that is no lease id. */
+export function leaseOf(text: string): bigint | undefined {
+  const digits = /^(?:0x)?([\da-f]{1,16})$/i.exec(text.trim())?.[1];
+  return digits === undefined ? undefined : BigInt.asIntN(64, BigInt(`0x${digits}`));
+}

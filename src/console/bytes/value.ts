@@ -1,0 +1,65 @@
+/** Finds out what a value is, and lays it out. */
+import { type Bytes, hexDump, textOf } from './text.ts';
+
+/** A longer value is laid out on request only. */
+export const FORMATTED_BYTES = 256 * 1024;
+
+export type ValueKind = 'kubernetes' | 'json' | 'yaml' | 'text' | 'binary';
+
+/** The text of a value; undefined if it is not for reading. */
+export function readable(value: Bytes): string | undefined {
+  const text = textOf(value);
+  return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;
+}
+
+export function isJson(text: string): boolean {
+  try {
+    return /^\s*[[{]/.test(text) && JSON.parse(text.trim()) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+export function isKubernetes(key: Bytes, value: Bytes): boolean {
+  if (value.startsWith('k8s\0') || value.startsWith('k8s:enc:')) return true;
+  return key.startsWith('/registry/') && /^\{"(?:apiVersion|kind)":/.test(value);
+}
+
+export function isSecret(key: Bytes, value: Bytes): boolean {
+  return (
+    isKubernetes(key, value) &&
+    (key.includes('/secrets/') || value.slice(0, 32).includes('\x06Secret'))
+  );
+}
+
+export function kindOf(key: Bytes, value: Bytes): ValueKind {
+  if (isKubernetes(key, value)) return 'kubernetes';
+  const text = readable(value);
+  if (text === undefined) return 'binary';
+  if (isJson(text)) return 'json';
+  return /^(?:#.*\n|---\n)*[\w.-]+:\s/.test(text.slice(0, 1000)) && text.includes('\n')
+    ? 'yaml'
+    : 'text';
+}
+
+/** Indents JSON token by token: parsing it would round long numbers, and reorder or drop names. */
+export function indented(json: string): string {
+  let depth = 0;
+  const line = (): string => `\n${'  '.repeat(Math.min(depth, 40))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
+    if (token === ':') return ': ';
+    if (token === '{' || token === '[') depth++;
+    if (token === '}' || token === ']') {
+      depth--;
+      return line() + token;
+    }
+    return /^[{[,]$/.test(token) ? token + line() : token.trim();
+  });
+}
+
+/** A value that is not Kubernetes', as it is best read. */
+export function laidOut(value: Bytes): string {
+  const text = readable(value);
+  if (text === undefined) return hexDump(value);
+  return isJson(text) ? indented(text) : text;
+}

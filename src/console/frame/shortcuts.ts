@@ -1,0 +1,53 @@
+/** Single letters. A control takes one by `data-key`: so only what is shown, and allowed, can be pressed. */
+import { go, PAGES, type PageName } from './route.ts';
+import { settings } from './settings.ts';
+
+/** The letter that follows `g`. */
+export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
+  cluster: 'c',
+  keys: 'k',
+  live: 'w',
+  leases: 'l',
+  access: 'a',
+  care: 'm',
+  charts: 'h',
+};
+
+let former = '';
+
+export function onShortcut(event: KeyboardEvent): void {
+  const { key, ctrlKey, metaKey, altKey } = event;
+  const before = former;
+  former = '';
+  if (document.querySelector('dialog[open]') !== null) return;
+  if ((ctrlKey || metaKey) && key === 'k') return press('Ctrl+K', event);
+  const isTyping = (event.target as Element).matches(
+    'input:not([type=checkbox]), textarea, select',
+  );
+  // AltGr, which some keyboards need for brackets, comes as Ctrl and Alt together.
+  if (isTyping || metaKey || ctrlKey !== altKey || settings.value.letters === 'off') return;
+  former = key;
+  const page = PAGES.find((one) => before === 'g' && PAGE_LETTERS[one] === key);
+  if (page === undefined) press(key, event);
+  else go(page);
+}
+
+function press(key: string, event: KeyboardEvent): void {
+  const control = [...document.querySelectorAll<HTMLElement>('[data-key]')].findLast(
+    ({ dataset }) => dataset['key'] === key,
+  );
+  if (control === undefined) return;
+  event.preventDefault();
+  control.focus();
+  control.click();
+}
+
+/** The place in a list that a key leads to; undefined for other keys. */
+export function moved(event: KeyboardEvent, at: number, length: number): number | undefined {
+  const step = { ArrowDown: 1, ArrowUp: -1, PageDown: 20, PageUp: -20, End: length, Home: -length }[
+    event.key
+  ];
+  if (step === undefined) return undefined;
+  event.preventDefault();
+  return Math.max(0, Math.min(length - 1, at + step));
+}

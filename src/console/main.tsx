@@ -1,0 +1,8 @@
+import { render } from 'preact';
+import { App } from './frame/app.tsx';
+import { settings } from './frame/settings.ts';
+import { onShortcut } from './frame/shortcuts.ts';
+import { speak } from './texts/texts.ts';
+
+addEventListener('keydown', onShortcut);
+void speak(settings.value.language).finally(() => render(<App />, document.body));

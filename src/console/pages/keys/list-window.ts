@@ -1,0 +1,108 @@
+/** The part of a list of any length that is on the screen, and the page of keys around it. */
+import { call } from '../../api/calls.ts';
+import type { Answered } from '../../api/wire.ts';
+import type { Bytes } from '../../bytes/text.ts';
+
+/** Browsers lay out nothing much higher; a longer list moves more than a row for each row scrolled. */
+const HEIGHT_MAX = 8_000_000;
+/** Rows that are loaded above the first one on the screen. */
+const LEAD = 60;
+
+export class ListWindow {
+  page: Answered<'Page'> | undefined;
+  error: unknown;
+  /** Position of the top of the screen, in rows; and of the row that has the focus. */
+  top = 0;
+  cursor = 0;
+  rowPx = 28;
+  /** Rows that fit on the screen. */
+  fit = 30;
+  readonly #prefix: Bytes;
+  readonly #draw: () => void;
+  #isLoading = false;
+  #isStale = false;
+
+  constructor(prefix: Bytes, draw: () => void) {
+    this.#prefix = prefix;
+    this.#draw = draw;
+  }
+
+  get total(): number {
+    return this.page?.total ?? 0;
+  }
+
+  get heightPx(): number {
+    return Math.min(this.total * this.rowPx, HEIGHT_MAX);
+  }
+
+  /** Pixels of scrolling for one row. */
+  get scale(): number {
+    return this.heightPx < HEIGHT_MAX
+      ? this.rowPx
+      : (HEIGHT_MAX - this.fit * this.rowPx) / (this.total - this.fit);
+  }
+
+  get positions(): number[] {
+    const first = Math.floor(this.top);
+    return Array.from(
+      { length: Math.min(Math.ceil(this.fit) + 1, this.total - first) },
+      (_, at) => first + at,
+    );
+  }
+
+  row(position: number): Answered<'Page'>['rows'][number] | undefined {
+    return this.page?.rows[position - this.page.position];
+  }
+
+  scrollTo(top: number): void {
+    this.#place(top);
+    if (this.positions.some((position) => this.row(position) === undefined)) void this.#load();
+  }
+
+  moveCursor(position: number): void {
+    this.cursor = position;
+    this.scrollTo(Math.max(position + 1 - this.fit, Math.min(this.top, position)));
+  }
+
+  /** Loads the page again. The key at the top stays there, whatever has come or gone above it. */
+  refresh(): Promise<void> {
+    this.#isStale = this.#isLoading;
+    return this.#load(this.top === 0 ? '' : this.row(Math.floor(this.top))?.key);
+  }
+
+  /** The first load: the list begins at `key`, if that is not on its first screen. */
+  async open(key: Bytes): Promise<void> {
+    await this.#load(key);
+    if (this.cursor < this.fit - 1) this.scrollTo(0);
+  }
+
+  #place(top: number): void {
+    this.top = Math.max(0, Math.min(top, this.total - this.fit));
+    this.#draw();
+  }
+
+  async #load(from = ''): Promise<void> {
+    if (this.#isLoading) return;
+    this.#isLoading = true;
+    const first = Math.floor(this.top);
+    let hasMoved = false;
+    try {
+      this.page = await call('Page', {
+        prefix: this.#prefix,
+        from,
+        position: (from === '' ? first : 0) - LEAD,
+      });
+      this.error = undefined;
+      hasMoved = Math.floor(this.top) !== first;
+      const shift = from === '' ? 0 : this.page.fromPosition - first;
+      this.top += shift;
+      this.cursor += shift;
+    } catch (error) {
+      this.error = error;
+    }
+    this.#isLoading = false;
+    this.#place(this.top);
+    if (this.#isStale) await this.refresh();
+    else if (hasMoved) this.scrollTo(this.top);
+  }
+}

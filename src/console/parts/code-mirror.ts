@@ -1,0 +1,67 @@
+/** The editor. In a shadow root it takes constructed style sheets, which the page's policy allows. */
+import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
+import { jsonLanguage } from '@codemirror/lang-json';
+import { yamlLanguage } from '@codemirror/lang-yaml';
+import { HighlightStyle, syntaxHighlighting } from '@codemirror/language';
+import { EditorState } from '@codemirror/state';
+import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
+import { tags } from '@lezer/highlight';
+import type { ValueKind } from '../bytes/value.ts';
+
+export interface EditorOptions {
+  readonly text: string;
+  readonly kind: ValueKind;
+  readonly label: string;
+  readonly hasFocus: boolean;
+  readonly onText: (text: string) => void;
+}
+
+const LOOKS = [
+  EditorView.theme({
+    '&': { height: '32vh' },
+    '&.cm-focused': { outline: 'none' },
+    '.cm-scroller': { fontFamily: 'var(--mono)' },
+    '.cm-content': { caretColor: 'var(--text)' },
+    '.cm-gutters': { background: 'var(--ground)', color: 'var(--quiet)', border: 'none' },
+  }),
+  syntaxHighlighting(
+    HighlightStyle.define([
+      { tag: tags.propertyName, color: 'var(--accent)' },
+      { tag: tags.string, color: 'var(--good)' },
+      { tag: tags.comment, color: 'var(--quiet)' },
+    ]),
+  ),
+];
+
+/** Returns what removes the editor. */
+export function mountEditor(
+  host: HTMLElement,
+  { text, kind, label, hasFocus, onText }: EditorOptions,
+): () => void {
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' });
+  const view = new EditorView({
+    root,
+    parent: root,
+    doc: text,
+    extensions: [
+      LOOKS,
+      lineNumbers(),
+      highlightSpecialChars(),
+      history(),
+      keymap.of([...standardKeymap, ...historyKeymap]),
+      kind === 'json' ? jsonLanguage : [],
+      kind === 'yaml' ? yamlLanguage : [],
+      // Line ends stay as the value has them.
+      EditorState.lineSeparator.of(
+        text.includes('\r\n') && !/(?<!\r)\n/.test(text) ? '\r\n' : '\n',
+      ),
+      EditorView.lineWrapping,
+      EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
+      EditorView.updateListener.of(
+        ({ docChanged, state }) => docChanged && onText(state.sliceDoc()),
+      ),
+    ],
+  });
+  if (hasFocus) view.focus();
+  return () => view.destroy();
+}

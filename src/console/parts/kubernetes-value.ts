@@ -1,0 +1,33 @@
+/** A Kubernetes object as the page shows it. Loaded, with its table, when the first one is opened. */
+import { kubernetesObject, yamlOf } from '../bytes/kubernetes.ts';
+import table from '../bytes/kubernetes-fields.json';
+import { type Bytes, bytesOf, shellWord } from '../bytes/text.ts';
+
+interface Named {
+  readonly kind?: string;
+  readonly name?: string;
+  readonly namespace?: string;
+  readonly ownerReferences?: readonly Named[];
+}
+
+export interface KubernetesView {
+  readonly yaml: string;
+  readonly title: string;
+  readonly owner: string | undefined;
+  readonly command: string;
+}
+
+export function kubernetesView(value: Bytes): KubernetesView | undefined {
+  const object = kubernetesObject(table, value);
+  if (object === undefined) return undefined;
+  const kind = String(object['kind']);
+  const { name = '', namespace, ownerReferences } = (object['metadata'] ?? {}) as Named;
+  const owner = ownerReferences?.[0];
+  const word = (text: unknown): string => shellWord(bytesOf(String(text)));
+  return {
+    yaml: yamlOf(object),
+    title: `${kind} ${name}`,
+    owner: owner && `${owner.kind} ${owner.name}`,
+    command: `kubectl edit ${word(`${kind.toLowerCase()}/${name}`)}${namespace === undefined ? '' : ` --namespace=${word(namespace)}`}`,
+  };
+}

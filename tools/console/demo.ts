@@ -1,0 +1,16 @@
+/** `npm run demo [-- PORT]` */
+import { startDemo } from './demo-member.ts';
+
+const url = `http://localhost:${process.argv[2] ?? 2382}`;
+const member = await startDemo(url).catch((error: Error) => {
+  console.error(
+    `${error.message.trim().split('\n').at(-1)}\nFor another port: npm run demo -- 2383`,
+  );
+  process.exit(1);
+});
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => void member.kill());
+console.log(`The console is at ${url}`);
+console.log(`The same keys: etcdctl --endpoints=${member.endpoint} get --prefix /shop/products/`);
+console.log('Ctrl+C ends the demo, and removes its data.');
+await member.exited;
+await member.dispose();

@@ -1,0 +1,43 @@
+/** Takes the pictures of `docs/console.md` from the demo; with a folder as argument, of all pages and widths. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { launchChromium } from '../../test/support/console/chromium.ts';
+import { freePort } from '../../test/support/processes.ts';
+import { startDemo } from './demo-member.ts';
+
+const [folder] = process.argv.slice(2);
+const DOCUMENTED = {
+  keys: 'keys//shop/products/tea',
+  kubernetes: 'keys//registry/pods/default/web',
+  cluster: 'cluster',
+};
+const ALL = {
+  ...DOCUMENTED,
+  list: 'keys',
+  live: 'live',
+  leases: 'leases',
+  access: 'access',
+  care: 'care',
+  charts: 'charts',
+};
+
+const url = `http://localhost:${await freePort()}`;
+const [member, browser] = await Promise.all([startDemo(url), launchChromium()]);
+try {
+  // Charts need a past.
+  await sleep(folder === undefined ? 60_000 : 0);
+  const page = await browser.newPage();
+  for (const [name, place] of Object.entries(folder === undefined ? DOCUMENTED : ALL)) {
+    await page.goto(`${url}/#/${place}`);
+    await sleep(1000);
+    for (const width of folder === undefined ? [1280] : [1440, 1024, 390]) {
+      await page.setViewportSize({ width, height: 760 });
+      for (const colorScheme of ['light', 'dark'] as const) {
+        await page.emulateMedia({ colorScheme });
+        const path = folder === undefined ? `docs/pictures/${name}` : `${folder}/${name}-${width}`;
+        await page.screenshot({ path: `${path}-${colorScheme}.png` });
+      }
+    }
+  }
+} finally {
+  await Promise.all([browser.close(), member.dispose()]);
+}
