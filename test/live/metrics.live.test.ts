@@ -118,7 +118,14 @@ describe('metrics: ours', () => {
       await scrape(member);
       const end = await someCalls(client);
       const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS];
-      assert.deepEqual(shapesOf(await scrape(member)), without({ ...SERVED, ...OWN }, later));
+      const ofThreads = 'ETCD_CONNECTION_THREADS' in process.env && {
+        etcd_ts_thread_connections: ['gauge', 'thread'],
+        etcd_ts_thread_reads_total: ['counter'],
+      };
+      assert.deepEqual(shapesOf(await scrape(member)), {
+        ...without({ ...SERVED, ...OWN }, later),
+        ...ofThreads,
+      });
       end();
     });
   });

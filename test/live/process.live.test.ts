@@ -220,7 +220,8 @@ describe('process: start', () => {
   }, async () => {
     await withMember({}, async (member) => {
       const untilMs = Date.now() + REST_MS_MAX;
-      while (residentBytes(member.pid) > REST_BYTES_MAX) {
+      const ofThreads = 20_000_000 * Number(process.env['ETCD_CONNECTION_THREADS'] ?? 0);
+      while (residentBytes(member.pid) > REST_BYTES_MAX + ofThreads) {
         assert.ok(Date.now() < untilMs, `${residentBytes(member.pid)} bytes`);
         await new Promise((resolve) => setTimeout(resolve, 500));
       }

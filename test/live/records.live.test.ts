@@ -45,7 +45,10 @@ describe('records of calls', () => {
         [['etcdserverpb.KV/Put', TRACE]],
       );
       const lines = readFileSync(audit, 'utf8');
-      assert.match(lines, /"call":"\/etcdserverpb.KV\/Put",.*"revision":2,"code":"OK"/);
+      assert.match(
+        lines,
+        /"call":"\/etcdserverpb.KV\/Put",.*"revision":2,"changed":true,"code":"OK"/,
+      );
       assert.match(lines, /"call":"\/etcdserverpb.KV\/Range"/);
       assert.match(member.log, /"msg":"apply request took too long".* put:<key:/);
       assert.match(member.log, /"msg":"request stats".*"response type":"\/etcdserverpb.KV\/Put"/);

@@ -32,7 +32,7 @@ export function simRelay(table: ServiceTable, { time, random }: SimThreadPorts):
       const delayMs = random.below(random.below(20) === 0 ? 200 : 3);
       time.after(delayMs, () => receive(queue.shift() as Uint8Array));
     };
-    return { scheduler: time, post };
+    return { clock: time, scheduler: time, post };
   };
   const core: RelayServer = new RelayServer(table, RELAYED_METADATA, {
     ...way((batch) => thread.receive(batch)),

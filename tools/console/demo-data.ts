@@ -68,7 +68,7 @@ function stored(kind: string, name: string, body: ByNumber) {
   return { key: `/registry/${kind.toLowerCase()}s/default/${name}`, value };
 }
 
-const tag = (at: number): string => createHash('sha1').update(String(at)).digest('hex').slice(0, 5);
+const tag = (at: number): string => createHash('sha1').update(String(at)).digest('hex').slice(0, 8);
 const pod = (name: string) =>
   stored('Pod', name, {
     2: { 2: { 1: 'web', 2: 'nginx:1.29', 6: { 3: 8080, 4: 'TCP' } }, 10: 'node-1' },
@@ -83,13 +83,19 @@ const basket = (at: number) => ({
   value: JSON.stringify({ items: 1 + (at % 7), total: 3 * (at % 31) }),
 });
 
+export function fillPods(api: JsonApi, count: number): Promise<void> {
+  return putAll(
+    api,
+    Array.from({ length: count }, (_, at) => pod(`web-7c9d-${tag(at)}`)),
+  );
+}
+
 /** Each user has its name as its password; auth stays off. Returns the lease of the services. */
-export async function fill(api: JsonApi, pods: number): Promise<string> {
+export async function fill(api: JsonApi): Promise<string> {
   await putAll(api, [
     pod('web'),
     stored('Secret', 'database', { 2: { 1: 'password', 2: 'made-up' }, 3: 'Opaque' }),
     stored('ConfigMap', 'web', { 2: { 1: 'LOG_LEVEL', 2: 'info' } }),
-    ...Array.from({ length: pods }, (_, at) => pod(`web-7c9d-${tag(at)}`)),
     ...Array.from({ length: 60 }, (_, at) => basket(at)),
     ...['coffee', 'cocoa', 'honey', 'mate', 'oolong', 'sugar'].map((name, at) =>
       product(name, 4 + at),

@@ -1,7 +1,7 @@
 /** One member with a console and lively data, in a temporary folder. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemberProcess } from '../../test/support/processes.ts';
-import { fill, jsonApi, stir } from './demo-data.ts';
+import { fill, fillPods, jsonApi, stir } from './demo-data.ts';
 
 export async function startDemo(consoleUrl: string): Promise<MemberProcess> {
   const flags = [
@@ -11,7 +11,17 @@ export async function startDemo(consoleUrl: string): Promise<MemberProcess> {
   ];
   const member = await MemberProcess.start({ kind: 'etcd-ts', name: 'm1', flags });
   const api = jsonApi(`http://${member.endpoint}`);
-  const lease = await fill(api, 20_000);
+  const prepare = async (): Promise<string> => {
+    await fillPods(api, 12_000);
+    // In the charts, these writes would dwarf all others for an hour.
+    await member.stop();
+    await member.restart();
+    return fill(api);
+  };
+  const lease = await prepare().catch(async (error: unknown) => {
+    await member.dispose();
+    throw error;
+  });
   const live = async (): Promise<void> => {
     for (let step = 0; member.isRunning; step++) {
       // A visitor may turn auth on, and off again.

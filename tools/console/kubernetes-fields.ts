@@ -1,5 +1,5 @@
 /**
- * Writes the console's table of Kubernetes fields: numbers and names, of the stable kinds. Arguments: the
+ * Writes the console's table of Kubernetes fields: numbers and names alone. Arguments: the
  * folders of the Go modules k8s.io/api and k8s.io/apimachinery.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -45,8 +45,7 @@ for (const module of process.argv.slice(2)) {
 }
 
 const types = [...structs.keys()].filter(
-  ({ fullName, fields }) =>
-    /\.v\d\.\w+$/.test(fullName) && fields['metadata']?.type.endsWith('ObjectMeta') === true,
+  ({ fields }) => fields['metadata']?.type.endsWith('ObjectMeta') === true,
 );
 const kinds = Object.fromEntries(
   types.map(({ fullName }, at) => [fullName.split('.').slice(-3).join('/'), at]),

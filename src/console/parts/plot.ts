@@ -34,6 +34,12 @@ export function mountPlot(host: HTMLElement, { lines, format }: Lines) {
       height: HEIGHT,
       ms: 1,
       cursor: { sync: { key: 'all' }, drag: { x: false }, y: false },
+      legend: {
+        markers: {
+          stroke: (_, at) => `var(--${COLOURS[(at - 1) % COLOURS.length]})`,
+          dash: (_, at) => ['dotted', 'solid', 'dashed'][at % 3] as 'solid',
+        },
+      },
       scales: { y: { range: (_, __, max) => [0, max * 1.1 || 1] } },
       axes: [
         { ...axis, size: 24, space: 100, values: (_, ticks) => ticks.map(clockTime) },
@@ -55,9 +61,12 @@ export function mountPlot(host: HTMLElement, { lines, format }: Lines) {
   );
   const sizes = new ResizeObserver(() => plot.setSize({ width: host.clientWidth, height: HEIGHT }));
   sizes.observe(host);
+  const scheme = matchMedia('(prefers-color-scheme: dark)');
+  scheme.onchange = () => plot.redraw();
   return {
     show: (next: Lines) => plot.setData([next.timesMs, ...next.lines.map(({ values }) => values)]),
     remove: (): void => {
+      scheme.onchange = null;
       sizes.disconnect();
       plot.destroy();
     },

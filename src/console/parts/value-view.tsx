@@ -59,7 +59,7 @@ function Kubernetes({ value }: { value: Bytes }) {
         ) : (
           <>
             <p>
-              <code>{visible(view.title)}</code>{' '}
+              <code class="tag">{visible(view.title)}</code>{' '}
               {view.owner !== undefined && t.ownedBy(visible(view.owner))}
             </p>
             <Text text={view.yaml} />

@@ -5,6 +5,7 @@ import type { ServiceMethod, ServiceTable } from '../call.ts';
 import { BatchWriter, type RecordTaker, Relayed, type RelayPort, readBatch } from './batch.ts';
 import type { RelayPlan } from './call-forwarder.ts';
 import type { RelayedCaller } from './caller-slots.ts';
+import { type FairTurnPorts, FairTurns } from './fair-turns.ts';
 import { RelayedCall, RelayedStream, type RelayScope } from './relayed-call.ts';
 
 export class RelayServer {
@@ -12,17 +13,19 @@ export class RelayServer {
   readonly plan: RelayPlan;
   readonly #methods: readonly { readonly path: string; readonly method: ServiceMethod }[];
   readonly #callers: RelayedCaller[] = [];
+  readonly #turns: FairTurns;
   readonly #scope: RelayScope;
 
   /** `metadata` names all that the handlers of `table` ask for. */
   constructor(
     table: ServiceTable,
     metadata: readonly string[],
-    ports: RelayPort & Pick<RelayScope, 'onHandlerError'>,
+    ports: RelayPort & FairTurnPorts & Pick<RelayScope, 'onHandlerError'>,
   ) {
     const { onHandlerError } = ports;
     const out = new BatchWriter(ports);
     this.#methods = [...table].map(([path, method]) => ({ path, method }));
+    this.#turns = new FairTurns(ports);
     this.#scope = { out, metadata, calls: [], lastMessage: undefined, onHandlerError };
     this.plan = { metadata, methods: [...table].map(([path, { kind }]) => [path, kind]) };
   }
@@ -60,10 +63,16 @@ export class RelayServer {
         ? new RelayedCall(scope, id, caller, path)
         : new RelayedStream(scope, id, caller, path);
     scope.calls[id] = call;
-    try {
-      method.handler(call as RelayedStream, request);
-    } catch (error) {
-      call.caught(error);
-    }
+    // Messages of a stream follow at once, and need its handler.
+    if (method.kind === 'bidi' || this.#turns.hasTime()) handle(method, call, request);
+    else this.#turns.wait(caller.peer, () => handle(method, call, request));
+  }
+}
+
+function handle(method: ServiceMethod, call: RelayedCall, request: Uint8Array): void {
+  try {
+    if (!call.cancelled) method.handler(call as RelayedStream, request);
+  } catch (error) {
+    call.caught(error);
   }
 }

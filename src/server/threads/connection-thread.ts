@@ -8,7 +8,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import { RelayServer, type ServiceTable } from '../../grpc/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/core-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
-import { realScheduler } from '../platform/real-ports.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { PortSocket } from './port-socket.ts';
 import { SocketSender } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
@@ -56,6 +56,7 @@ export class ConnectionThread {
   ) {
     this.#ports = ports;
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
+      clock: realClock,
       scheduler: realScheduler,
       post: (batch) => postBatch(this.#worker, batch),
       onHandlerError: ports.onHandlerError,

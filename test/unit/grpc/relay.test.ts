@@ -19,9 +19,10 @@ const BUSY = { code: 'ResourceExhausted', message: 'busy' } as const;
 function relayTo(method: ServiceMethod) {
   const queues: (() => void)[][] = [[], [], []];
   const scheduler = { defer: (task: () => void) => void queues[0]?.push(task) };
-  const seen = { errors: [] as unknown[], bytesBack: 0 };
+  const seen = { errors: [] as unknown[], bytesBack: 0, nowMs: 0 };
   const core: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
     scheduler,
+    clock: { monotonicMs: () => seen.nowMs, wallMs: () => 0 },
     post: (batch) => {
       seen.bytesBack += batch.length;
       queues[1]?.push(() => thread.receive(batch));
@@ -142,6 +143,22 @@ describe('a relay between threads', () => {
     relay.settle();
     for (const { sent } of calls) assert.deepEqual(sent, [message]);
     assert.ok(relay.seen.bytesBack < 2 * message.length);
+  });
+
+  it('a connection with 1000 dear calls -> another passes it, and those taken back never run', () => {
+    const order: string[] = [];
+    const relay = relayTo({
+      kind: 'unary',
+      handler: (call) => {
+        relay.seen.nowMs = order.push(call.peer);
+      },
+    });
+    const calls = Array.from({ length: 1000 }, () => relay.open(new FakeUnaryCall()));
+    relay.open(Object.assign(new FakeUnaryCall(), { peer: 'other' }));
+    for (const call of calls.slice(500)) call.cancel();
+    relay.settle();
+    assert.equal(order.length, 501);
+    assert.ok(order.slice(0, 20).includes('other'));
   });
 
   it('a handler that throws -> Internal, and it is reported', () => {

@@ -152,7 +152,9 @@ function Row({
     >
       <span role="gridcell">
         <i aria-hidden="true" />
-        <code>{shown((key.slice(folder.length) || key).slice(0, 500))}</code>
+        <code>
+          <bdo dir="ltr">{shown((key.slice(folder.length) || key).slice(-500))}</bdo>
+        </code>
         {row.lease !== 0n && <small>{t.lease}</small>}
       </span>
       <data role="gridcell">{row.size < 0 ? '–' : size(row.size)}</data>

@@ -63,7 +63,15 @@ describe('audit log', () => {
     assert.equal(written.length, 1);
     const common = { ts: AT, call: CALL.path, remote: CALL.peer, request: 'key:"k" value_size:7 ' };
     assert.deepEqual(lines(), [
-      { ...common, user: 'ann', 'common-name': 'machine', revision: 12, code: 'OK', took: '2.5ms' },
+      {
+        ...common,
+        user: 'ann',
+        'common-name': 'machine',
+        revision: 12,
+        changed: true,
+        code: 'OK',
+        took: '2.5ms',
+      },
       { ...common, code: failure.code, error: failure.message, took: '2.5ms' },
     ]);
   });

@@ -1,0 +1,317 @@
+/** All that has gone wrong in other consoles, tried on ours. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { on, once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { WebSocket } from 'ws';
+import type { MethodName } from '../../src/console/api/wire.ts';
+import { shown } from '../../src/console/bytes/text.ts';
+import { READING } from '../../src/server/console/offered-methods.ts';
+import { fill, putAll } from '../../tools/console/demo-data.ts';
+import { launchChromium } from '../support/console/chromium.ts';
+import { ConsoleMember, SCHEMA } from '../support/console/console-member.ts';
+import { Visitor } from '../support/console/visitor.ts';
+import { freePort } from '../support/processes.ts';
+import { Authority } from '../support/tls/certificates.ts';
+import { TlsFiles } from '../support/tls/tls-files.ts';
+
+const METHODS = Object.keys(SCHEMA.methods) as MethodName[];
+const STRANGER = { headers: { host: '192.0.2.1', origin: 'http://192.0.2.1' } };
+const MARKUP = [
+  '<script>window.hit=1</script>',
+  '"><img src=x onerror="window.hit=1">',
+  '<svg onload=window.hit=1>',
+  'javascript:window.hit=1',
+  '{"__proto__":"<iframe>"}',
+  'a\u202egpj.exe',
+  '%2F../#?in=@r1',
+  'k8s\0<b>',
+];
+
+async function nginx(
+  t: TestContext,
+  { process, url }: ConsoleMember,
+  port: number,
+  lines: string,
+): Promise<void> {
+  const path = join(process.folder, 'nginx.conf');
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((name) => `${name}_temp_path tmp;`)
+    .join('');
+  writeFileSync(
+    path,
+    `daemon off; master_process off; pid pid; events {} http { access_log off; ${temporary}
+    server { listen 127.0.0.1:${port}; location /etcd/ { proxy_pass ${url}/; ${lines} } } }`,
+  );
+  const child = spawn('nginx', ['-p', process.folder, '-e', 'errors', '-c', path], {
+    stdio: 'ignore',
+  });
+  t.after(() => child.kill());
+  while (
+    !(await fetch(`http://127.0.0.1:${port}/etcd/`).then(
+      () => true,
+      () => child.exitCode !== null,
+    ))
+  )
+    await sleep(50);
+}
+
+describe('the console against what went wrong elsewhere', () => {
+  it('CONSOLE-I1: every answer has a type and the policy, none CORS, a cookie or a stored byte', async (t) => {
+    const member = await ConsoleMember.start(t);
+    await member.api('kv/put', { key: 'k', value: MARKUP[0] });
+    const gets = [
+      '',
+      'k',
+      'NOTICES.txt',
+      'snapshot?ticket=<b>',
+      'v3/kv/range',
+      'metrics',
+      '../../package.json',
+      '..%2Fbin%2Fetcd-ts.js',
+    ];
+    const answers = await Promise.all([
+      ...gets.map((path) => member.ask(path)),
+      member.ask('v3/kv/range', {}, { key: 'aw==' }),
+    ]);
+    assert.deepEqual(
+      answers.map(({ status }) => status),
+      [200, 404, 200, 403, 501, 404, 404, 404, 200],
+    );
+    for (const { headers, text } of answers) {
+      assert.match(
+        String(headers['content-security-policy']),
+        /^default-src 'none'(?!.*unsafe).*frame-ancestors 'none'.*trusted-types 'none'$/,
+      );
+      assert.ok(headers['x-content-type-options'] === 'nosniff' && 'content-type' in headers);
+      assert.doesNotMatch(
+        Object.keys(headers).join() + text,
+        /access-control|set-cookie|window\.hit|<b>/,
+      );
+    }
+    const { ticket } = await member.call('Ticket', {});
+    assert.match(
+      String((await member.ask(`snapshot?ticket=${ticket}`)).headers['content-disposition']),
+      /^attachment/,
+    );
+    assert.equal((await member.ask(`snapshot?ticket=${ticket}`)).status, 403);
+    await assert.rejects(member.api('console/session'), /Not Found/);
+  });
+
+  it('a page of another origin, or of a name that resolves to us -> nothing is written, read or framed', async (t) => {
+    const member = await ConsoleMember.start(t);
+    const browser = await launchChromium();
+    t.after(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(`http://${member.process.endpoint}/version`);
+    const opened = await page.evaluate(`(async () => {
+      const asked = { method: 'POST', body: '{"success":[{"request_put":{"key":"aw=="}}]}', headers: { 'content-type': 'application/json' } };
+      for (const mode of ['cors', 'no-cors']) await fetch('${member.url}/v3/kv/txn', { ...asked, mode }).catch(() => 0);
+      await new Promise((onload) => document.body.append(Object.assign(document.createElement('iframe'), { src: '${member.url}', onload })));
+      const socket = new WebSocket('${member.url.replace('http', 'ws')}/v3/watch');
+      return new Promise((resolve) => { socket.onopen = socket.onerror = ({ type }) => resolve(type); });
+    })()`);
+    assert.deepEqual([opened, await member.stored('k')], ['error', undefined]);
+    assert.match(page.frames()[1]?.url() ?? '', /^chrome-error:/);
+    assert.equal((await page.goto(member.url.replace('127.0.0.1', 'rebound.test')))?.status(), 421);
+    await assert.rejects(
+      member.call('Session', {}, { headers: { 'content-type': 'text/plain' } }),
+      /415/,
+    );
+  });
+
+  it('CONSOLE-I2: a stranger -> nothing while auth is off, by roles while it is on, and no longer', async (t) => {
+    const member = await ConsoleMember.start(t);
+    await fill(member.api);
+    for (const name of METHODS.filter((one) => one !== 'Session'))
+      await assert.rejects(member.call(name, {}, STRANGER), /closed to you/, name);
+    await member.enableAuth();
+    const own = METHODS.filter(
+      (name) => name !== 'Session' && SCHEMA.methods[name]?.[0].includes('console') === true,
+    );
+    for (const name of own) await assert.rejects(member.call(name, {}), /user name is empty/, name);
+    assert.equal((await member.call('Session', {})).revision, 0);
+    const token = await member.tokenOf('monitor');
+    const as = { headers: { ...STRANGER.headers, authorization: token } };
+    assert.deepEqual((await member.call('Children', { separator: '/' }, as)).folders, [
+      { prefix: '/config/', keys: 2 },
+    ]);
+    assert.equal((await member.call('Page', { from: '\xff' }, as)).fromPosition, 2);
+    assert.equal((await member.call('Search', { text: '/' }, as)).hits.length, 2);
+    for (const name of [
+      'History',
+      'Sizes',
+      'Origin',
+      'Ticket',
+      'DefragmentMember',
+      'MakeLeader',
+    ] as const) {
+      await assert.rejects(
+        member.call(name, { key: '/shop/products/tea' }, as),
+        /permission denied/,
+        name,
+      );
+    }
+    const socket = new WebSocket(`${member.url}/v3/watch`, {
+      headers: { ...STRANGER.headers, cookie: `token=${token}` },
+    });
+    const messages = on(socket, 'message');
+    await once(socket, 'open');
+    socket.send(JSON.stringify({ create_request: { key: btoa('/config/x') } }));
+    assert.match(String((await messages.next()).value), /user name is empty/);
+    await member.api('auth/disable');
+    assert.match(String((await messages.next()).value), /closed to you/);
+  });
+
+  it('client ports ask for certificates -> this machine is a stranger, and a certificate is its user', async (t) => {
+    const [files, authority] = [new TlsFiles(), await Authority.make('ca')];
+    t.after(() => files.remove());
+    files.writePair(await authority.signServer());
+    files.write(files.caFile, authority.certificate);
+    const flags = [
+      `--cert-file=${files.certFile}`,
+      `--key-file=${files.keyFile}`,
+      `--trusted-ca-file=${files.caFile}`,
+      '--client-cert-auth',
+    ];
+    const member = await ConsoleMember.start(t, flags, { servesTls: true });
+    await fill(member.api);
+    const { certificate: cert, key } = await authority.sign({
+      commonName: 'monitor',
+      usages: ['client'],
+    });
+    const ca = authority.certificate;
+    await assert.rejects(member.call('Page', {}), /closed to you/);
+    await assert.rejects(member.call('Page', {}, { ca }));
+    assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 74);
+    await member.enableAuth();
+    assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 2);
+  });
+
+  it('nginx in front, with its defaults -> no data, not even with made-up headers', async (t) => {
+    const [member, port] = [await ConsoleMember.start(t), await freePort()];
+    await nginx(t, member, port, '');
+    assert.match((await member.ask('etcd/v3/console/page', { port }, {})).text, /closed to you/);
+    await Visitor.visit(t, { url: `http://ops.test:${port}/etcd` }, async (v) => {
+      await v.open();
+      await v.sees('--console-origins');
+    });
+  });
+
+  it('nginx as the manual has it, below a path -> closed without auth; with it, all works', async (t) => {
+    const port = await freePort();
+    const member = await ConsoleMember.start(t, [
+      `--console-origins=http://ops.test:${port}/etcd/`,
+    ]);
+    await fill(member.api);
+    await nginx(
+      t,
+      member,
+      port,
+      'proxy_http_version 1.1; proxy_set_header Host $host; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;',
+    );
+    await Visitor.visit(t, { url: `http://ops.test:${port}/etcd` }, async (v) => {
+      await v.open('live/@r5');
+      await v.sees('This console shows you no data');
+      await v.isAccessible();
+      await member.enableAuth();
+      await v.sees('This connection is not encrypted');
+      await v.logIn('checkout');
+      await v.sees('/shop/products/tea');
+    });
+  });
+
+  it('CONSOLE-I3: read-only -> the server refuses all that is not listed', async (t) => {
+    const member = await ConsoleMember.start(t, ['--console-access=read-only']);
+    for (const name of METHODS.filter((one) => !READING.has(one)))
+      await assert.rejects(member.call(name, {}), /read-only/, name);
+    for (const path of ['kv/put', 'lock/lock'])
+      assert.equal((await member.ask(`v3/${path}`, {}, {})).status, 404);
+    assert.equal((await member.call('Page', {}, STRANGER)).total, 0);
+    await Visitor.visit(t, member, async (v) => {
+      await v.open('keys');
+      await v.sees('read-only');
+      assert.equal(await v.role('button', 'New key').count(), 0);
+    });
+  });
+
+  it('200 hostile keys and values through every page -> text, and the tour calls nothing that writes', async (t) => {
+    const member = await ConsoleMember.start(t, [`--console-label=${MARKUP[1]}`]);
+    const rows = Array.from({ length: 200 }, (_, at) => ({
+      key: `${MARKUP[at % 8]}/${at}`,
+      value: MARKUP[(at >> 3) % 8] ?? '',
+    }));
+    const { ID: lease } = await member.api('lease/grant', { TTL: 600 });
+    await putAll(
+      member.api,
+      rows.map((row) => ({ ...row, lease })),
+    );
+    for (const name of MARKUP) await member.api('auth/user/add', { name, password: 'x' });
+    await Visitor.visit(t, member, async (v) => {
+      const called = new Set<string | undefined>();
+      v.page.on(
+        'request',
+        (request) =>
+          request.method() === 'POST' &&
+          called.add(
+            METHODS.find((name) => request.url().endsWith(SCHEMA.methods[name]?.[0] ?? '')),
+          ),
+      );
+      const isHarmless = async () =>
+        assert.equal(
+          await v.page.evaluate(
+            `window.hit ?? document.querySelector('body :is(script, img, iframe, b, [onload])') ?? document.body.textContent.includes('\u202e')`,
+          ),
+          false,
+        );
+      for (const place of ['cluster', 'keys', 'live/@r1', 'leases', 'access', 'care', 'charts']) {
+        await v.open(place);
+        await v.settled();
+        await isHarmless();
+      }
+      for (const { key } of rows) {
+        await v.page.evaluate(`location.hash = "#/keys/${encodeURIComponent(key)}"`);
+        await v.page
+          .locator('.detail', { hasText: shown(Buffer.from(key).toString('latin1')) })
+          .locator('.versions')
+          .waitFor();
+        await isHarmless();
+      }
+      assert.deepEqual(
+        [...called].filter((name) => !READING.has(name ?? '')),
+        [],
+      );
+    });
+  });
+
+  it('256 keys of one byte -> each is listed, selected and deleted, and comes back', async (t) => {
+    const member = await ConsoleMember.start(t);
+    const keys = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
+    await putAll(
+      member.api,
+      keys.map((key) => ({ key: Buffer.from(key, 'latin1'), value: Buffer.from(key, 'latin1') })),
+    );
+    await Visitor.visit(t, member, async (v) => {
+      await v.open('keys');
+      await v.role('grid').focus();
+      for (const key of keys) {
+        assert.equal(await v.page.locator('.cursor code').textContent(), shown(key));
+        for (const press of ['Space', 'ArrowDown']) await v.page.keyboard.press(press);
+      }
+      await v.press('Delete');
+      await v.type(/^Type/, '256');
+      await v.confirm('Delete');
+      await v.sees('No keys here yet.');
+      await v.press('Undo');
+      await v.role('columnheader', '256 keys').waitFor();
+    });
+    const { kvs } = await member.call('Range', { key: '\0', rangeEnd: '\0' });
+    assert.deepEqual(
+      kvs.map(({ key, value }) => key + value),
+      keys.map((key) => key + key),
+    );
+  });
+});

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { parse } from 'yaml';
+import { merged } from '../../../src/console/bytes/changes.ts';
+import { keyFileOf, readKeyFile } from '../../../src/console/bytes/key-file.ts';
+import { kubernetesObject, yamlOf } from '../../../src/console/bytes/kubernetes.ts';
+import { below, holds, partsOf } from '../../../src/console/bytes/ranges.ts';
+import { bytesOf, shellWord, shown, typed } from '../../../src/console/bytes/text.ts';
+import { indented } from '../../../src/console/bytes/value.ts';
+import { FEED_CHANGES_MAX, Feed } from '../../../src/console/pages/live/feed.ts';
+import { ROOT } from '../../support/processes.ts';
+
+const source = (path: string): string => readFileSync(`${ROOT}/src/console/${path}`, 'utf8');
+const bytes = fc.uint8Array().map((all) => String.fromCharCode(...all));
+
+describe('console: bytes', () => {
+  it('any key -> a line without hidden characters that reads back', () => {
+    fc.assert(
+      fc.property(
+        fc.oneof(bytes, fc.string({ unit: 'binary' }).map(bytesOf)),
+        (key) => typed(shown(key)) === key && !/\p{C}/u.test(shown(key)),
+      ),
+    );
+    assert.equal(shown(`${bytesOf('键\u202e')}\\x41\xff`), '键\\xe2\\x80\\xae\\\\x41\\xff');
+  });
+
+  it('a key in a command -> bash takes it as those bytes, and runs nothing', () => {
+    const key = "a'; echo $(echo b) `echo c` !\\\n\xff";
+    assert.equal(
+      execFileSync('bash', ['-c', `printf %s ${shellWord(key)}`], { encoding: 'latin1' }),
+      key,
+    );
+  });
+
+  it('a prefix -> exactly the keys that begin so, within what may be read', () => {
+    const word = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
+    fc.assert(
+      fc.property(
+        word,
+        word.filter((key) => key !== ''),
+        (prefix, key) => {
+          assert.equal(holds(below(prefix), key), key.startsWith(prefix));
+          const isIn = partsOf(prefix, [
+            { start: 'a', end: 'ab' },
+            { start: 'b', end: '' },
+          ]).some((part) => holds(part, key));
+          assert.equal(isIn, key.startsWith(prefix) && ((key >= 'a' && key < 'ab') || key >= 'b'));
+        },
+      ),
+      { numRuns: 2000 },
+    );
+  });
+
+  it('JSON is indented, and long numbers keep their digits', () => {
+    fc.assert(
+      fc.property(
+        fc.jsonValue(),
+        (value) => indented(JSON.stringify(value)) === JSON.stringify(value, undefined, 2),
+      ),
+    );
+    assert.equal(indented('[18446744073709551615,1.0]'), '[\n  18446744073709551615,\n  1.0\n]');
+  });
+
+  it('a merge keeps both edits, and marks lines that both have changed', () => {
+    const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'));
+    fc.assert(
+      fc.property(
+        text,
+        text,
+        (base, edit) => merged(base, edit, base) === edit && merged(base, base, edit) === edit,
+      ),
+    );
+    assert.equal(merged('a\nb\nc', 'A\nb\nc', 'a\nB\nc\nd'), 'A\nB\nc\nd');
+    assert.equal(merged('a\nb', 'a\nx', 'a\ny'), 'a\n<<<<<<<\nx\n=======\ny\n>>>>>>>');
+  });
+
+  it('a file of keys, with BOM and CRLF or in UTF-16 -> the same bytes; another file -> none', () => {
+    const rows = [{ key: '\0\xff', value: '' }];
+    const text = `\ufeff${keyFileOf(rows).replaceAll('\n', '\r\n')}`;
+    for (const file of [
+      Buffer.from(text),
+      Buffer.from(text, 'utf16le'),
+      Buffer.from(text, 'utf16le').swap16(),
+    ])
+      assert.deepEqual(readKeyFile(file), rows);
+    for (const other of ['', '[]', '{"kvs":[{"key":null}]}', '{"kvs":[{"key":"/a b!"}]}'])
+      assert.equal(readKeyFile(Buffer.from(other)), undefined);
+  });
+
+  it('YAML reads back as what it was made of', () => {
+    fc.assert(
+      fc.property(
+        fc.jsonValue(),
+        (value) => JSON.stringify(parse(yamlOf(value))) === JSON.stringify(value),
+      ),
+    );
+  });
+
+  it('a Kubernetes object that is cut or encrypted -> none; one of an unknown kind -> its metadata', () => {
+    const table = JSON.parse(source('bytes/kubernetes-fields.json'));
+    const value = 'k8s\0\n\x09\n\x02v1\x12\x03New\x12\x07\n\x03\n\x01x\x48\x05';
+    assert.equal(
+      yamlOf(kubernetesObject(table, value)),
+      'apiVersion: v1\nkind: New\nmetadata:\n  name: x\nfield9:\n- 5',
+    );
+    for (const bad of [value.slice(0, -1), 'k8s:enc:aescbc:v1:'])
+      assert.equal(kubernetesObject(table, bad), undefined);
+  });
+
+  it('a feed keeps FEED_CHANGES_MAX of the past, and counts a flood', () => {
+    const feed = new Feed(1);
+    const events = Array.from({ length: 7000 }, (_, at) => ({
+      type: 0,
+      kv: { key: 'k', modRevision: at + 1 },
+    }));
+    feed.take({ created: true, header: { revision: 6000 }, watchId: 0n, events } as never, 5000);
+    assert.deepEqual(
+      [feed.changes.length, feed.seen, feed.skipped, feed.next.get(0n)],
+      [FEED_CHANGES_MAX, 7000, 950, 7001],
+    );
+  });
+
+  it('each colour of text has a contrast of 4.5 on each ground, and edges one of 3', () => {
+    const luminance = (name: string, scheme: number): number => {
+      const hex =
+        new RegExp(`--${name}: light-dark\\(#(\\w+), #(\\w+)`).exec(source('colours.css'))?.[
+          scheme
+        ] ?? '';
+      const linear = [...Buffer.from(hex, 'hex')].map(
+        (byte) => ((byte / 255 + 0.055) / 1.055) ** 2.4,
+      );
+      return [0.2126, 0.7152, 0.0722].reduce(
+        (sum, weight, at) => sum + weight * (linear[at] ?? Number.NaN),
+        0.05,
+      );
+    };
+    for (const front of ['text', 'quiet', 'accent', 'good', 'warn', 'bad', 'edge']) {
+      for (const ground of [
+        'ground',
+        'surface',
+        'chosen',
+        'good-ground',
+        'warn-ground',
+        'bad-ground',
+      ]) {
+        const least = Math.min(
+          luminance(ground, 1) / luminance(front, 1),
+          luminance(front, 2) / luminance(ground, 2),
+        );
+        assert.ok(least >= (front === 'edge' ? 3 : 4.5), `${front} on ${ground}: ${least}`);
+      }
+    }
+  });
+});

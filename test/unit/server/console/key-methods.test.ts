@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { NOBODY } from '../../../../src/auth/index.ts';
+import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { KeyBrowser, KeyIndex, prefixSpan, ValueCache } from '../../../../src/mvcc/index.ts';
+import { HistoryRequest, HistoryResponse } from '../../../../src/pb/generated/console.ts';
+import { CompactionRequest, CompactionResponse } from '../../../../src/pb/index.ts';
+import { Callers } from '../../../../src/server/api/callers.ts';
+import { unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { auditedChange } from '../../../../src/server/console/audit-search.ts';
+import { ChangeNotes, NOTES_MAX } from '../../../../src/server/console/change-notes.ts';
+import { consoleMethods } from '../../../../src/server/console/console-method.ts';
+import { KeyMethods, VERSIONS_MAX } from '../../../../src/server/console/key-methods.ts';
+import {
+  children,
+  FOLDERS_MAX,
+  HITS_MAX,
+  search,
+} from '../../../../src/server/console/key-walks.ts';
+import { gainedQuantile } from '../../../../src/server/meters/gained-counts.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { temporaryFolder } from '../../../support/processes.ts';
+import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+import { answered, written } from '../../../support/server/requests.ts';
+
+function walkOver(keys: readonly string[], prefix = '') {
+  const index = new KeyIndex();
+  for (const [at, key] of keys.entries()) index.put(fromLatin1(key), at + 2, 0);
+  const browser = new KeyBrowser({ index, values: new ValueCache({ bytesMax: 1 << 20 }) });
+  return { spans: [prefixSpan(fromLatin1(prefix))], step: async () => browser };
+}
+
+async function folders(
+  keys: readonly string[],
+  prefix: string,
+  separator = '/',
+  from = EMPTY_BYTES,
+) {
+  const found = await children(
+    { prefix: fromLatin1(prefix), separator: fromLatin1(separator), from },
+    walkOver(keys, prefix),
+  );
+  return {
+    names: found.folders.map((one) => `${latin1(one.prefix)} ${one.keys}`),
+    next: found.next,
+  };
+}
+
+describe("the console's view of keys", () => {
+  it('folders -> counted, folded, by any separator', async () => {
+    const keys = ['/a', '/a/', '/a//x', '/a/b/c/1', '/a/b/c/2', '/d/e/f', 'x::y::z', '\xff/\xff'];
+    assert.deepEqual((await folders(keys, '')).names, ['/a/ 4', '/d/e/ 1', '\xff/ 1']);
+    assert.deepEqual((await folders(keys, '/a/')).names, ['/a// 1', '/a/b/c/ 2']);
+    assert.deepEqual((await folders(keys, '', '::')).names, ['x::y:: 1']);
+  });
+
+  it('more than FOLDERS_MAX folders, or HITS_MAX hits -> cut, and said so', async () => {
+    const keys = Array.from({ length: 1200 }, (_, at) => `${1000 + at}/k.*`);
+    const first = await folders(keys, '');
+    assert.equal(first.names.length, FOLDERS_MAX);
+    assert.equal((await folders(keys, '', '/', first.next)).names[0], '1500/ 1');
+    const found = (text: string) =>
+      search({ prefix: EMPTY_BYTES, text: fromLatin1(text), limit: 5000 }, walkOver(keys));
+    const { hits, more } = await found('.*');
+    assert.deepEqual(
+      [hits.length, more, await found('1.*')],
+      [HITS_MAX, true, { hits: [], more: false }],
+    );
+  });
+
+  it('history -> VERSIONS_MAX at a time, down to the one that a compaction has left', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    for (let at = 2; at <= 61; at++) await written(sim, at === 10 ? 'other' : 'k', `v${at}`);
+    await answered(
+      sim,
+      sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, { revision: 10, physical: false }),
+      CompactionResponse,
+    );
+    const methods = consoleMethods(
+      new Callers({ trustsCommonNames: false }, sim.member),
+      assert.ifError,
+    );
+    const table = new Map(new KeyMethods(sim.member, new ChangeNotes()).entries(methods));
+    const history = async (revision: number) => {
+      const call = new FakeUnaryCall();
+      unaryHandler(table, '/etcdts.Console/History')(
+        call,
+        HistoryRequest.encode({ key: fromLatin1('k'), revision }),
+      );
+      return (await answered(sim, call, HistoryResponse)).versions.map(({ value }) =>
+        latin1(value),
+      );
+    };
+    assert.equal((await history(0)).length, VERSIONS_MAX);
+    assert.deepEqual(await history(11), ['v11', 'v9']);
+  });
+
+  it('notes -> the newest NOTES_MAX, none across a gap, and marks for earlier times', () => {
+    const notes = new ChangeNotes();
+    const put = { id: 0n, kind: 'put', identity: NOBODY } as never;
+    notes.mark(1, 15);
+    for (let revision = 2; revision <= NOTES_MAX + 5; revision++)
+      notes.note(revision, put, 10 * revision);
+    assert.deepEqual(
+      [5, 6].map((revision) => notes.authorOf(revision, [])?.timeMs),
+      [undefined, 60],
+    );
+    assert.deepEqual(
+      [14, 59, 60, 1005].map((ms) => notes.revisionAt(ms)),
+      [0, 1, 6, 100],
+    );
+    notes.note(NOTES_MAX + 9, put, 0);
+    assert.equal(notes.authorOf(NOTES_MAX + 7, []), undefined);
+  });
+
+  it('a long audit log -> the line that made a revision, never one that only saw it', async (t) => {
+    const folder = temporaryFolder();
+    t.after(() => rmSync(folder, { recursive: true }));
+    const lines = Array.from({ length: 100_000 }, (_, at) =>
+      JSON.stringify({
+        user: `u${at}`,
+        revision: at >> 1,
+        changed: at % 4 === 3 || undefined,
+        code: 'OK',
+      }),
+    );
+    writeFileSync(`${folder}/audit`, lines.join('\n'));
+    const found = await Promise.all(
+      [1, 30_001, 49_999, 30_000].map((revision) => auditedChange(`${folder}/audit`, revision)),
+    );
+    assert.deepEqual(
+      found.map((line) => line?.user),
+      ['u3', 'u60003', 'u99999', undefined],
+    );
+  });
+
+  it('a quantile is one of what was gained', () => {
+    assert.equal(gainedQuantile(0.5, [1, 2], [100, 100, 100], [100, 110, 110]), 1.5);
+    assert.equal(gainedQuantile(0.5, [1, 2], [5, 5, 5], [5, 5, 5]), 0);
+  });
+});
