@@ -28,6 +28,8 @@ export interface Call {
   user: string | undefined;
   /** The kind of read, set by a handler that only reads; for records of the call only. */
   reads: 'range' | 'txn' | undefined;
+  /** Set for a caller whose bytes are limited; a handler that reads tells it how many it sends. */
+  charge?: (bytes: number) => void;
   /**
    * Whether the call ended without the handler: client gone, cancelled, out of time, or aborted.
    */

@@ -3,7 +3,6 @@
  * to Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
  */
 
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
@@ -11,13 +10,14 @@ import { writeStateInThread } from './backend/database-thread.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { ThreadSnapshot } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
+import { checkDisk } from './care/disk-check.ts';
+import { planRejoining } from './care/rejoin.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
 import { type Config, requestTimeoutMs } from './config/config.ts';
 import { urlTexts } from './config/member-url.ts';
 import type { NameResolver } from './config/name-resolver.ts';
 import { discover } from './discovery/discover.ts';
-import { openSignedTokens } from './logins/web-tokens.ts';
 import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
 import { askVersionsOf } from './member/duties/version-monitor.ts';
@@ -39,8 +39,11 @@ import { linuxFileLocks } from './platform/linux-file-locks.ts';
 import type { NamedLogger } from './platform/logging/logger.ts';
 import { NodeFileSystem } from './platform/node-file-system.ts';
 import { MainThreadProfiler } from './platform/profiler.ts';
+import { isDamagedData, putDataAside } from './platform/put-aside.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
+import { openLiveSettings } from './reload/live-settings.ts';
+import type { Reloadable } from './reload/reloader.ts';
 import { Serving } from './serving.ts';
 import { bootstrap } from './storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from './storage/bootstrap-plan.ts';
@@ -77,13 +80,23 @@ export class Server {
 
   /** Starts a member; resolves when it serves clients. Rejects with what stands in the way. */
   static async start(config: Config, logger: NamedLogger, names = dnsResolver): Promise<Server> {
-    const server = new Server(logger, names);
+    const first = new Server(logger, names);
     try {
-      await Promise.race([server.#start(config), server.failed]);
-      return server;
+      return await first.#started(config);
     } catch (error) {
-      await server.stop();
-      throw error;
+      if (!isDamagedData(error)) throw error;
+      // Nothing is touched before a majority has agreed to take the member back without it.
+      const plan = await first.#planRejoining(config).catch((refusal: unknown) => {
+        logger.error('failed to replace this member', { error: refusal });
+      });
+      if (plan === undefined) throw error;
+      logger.error('the data is damaged: put it aside, and joining anew', {
+        error,
+        paths: putDataAside(config),
+      });
+      const second = new Server(logger, names);
+      second.#bootstrapPlan = Promise.resolve(plan);
+      return second.#started(config);
     }
   }
 
@@ -97,6 +110,10 @@ export class Server {
     // Whoever awaits it hears of a failure; nobody awaiting it yet is no error of its own.
     this.failed.catch(() => undefined);
     this.#fail = fail;
+  }
+
+  get reloadable(): Reloadable | undefined {
+    return this.#serving;
   }
 
   announce(): void {
@@ -122,35 +139,46 @@ export class Server {
     });
   }
 
+  async #started(config: Config): Promise<Server> {
+    try {
+      await Promise.race([this.#start(config), this.failed]);
+      return this;
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
+  }
+
   async #start(config: Config): Promise<void> {
     this.#databaseStopMsMax = config.databaseStopMsMax;
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
-    const signedTokens = await openSignedTokens(config.tokens, {
-      clock: realClock,
-      logger: this.#logger.named('auth'),
-      readFile,
-    });
+    const settings = await openLiveSettings(config, this.#logger);
     if (config.hasProfiles) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
     const storage = await this.#openStorage(config);
     this.#questions = new HttpOwnQuestions(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
-    this.#serving = new Serving(config, {
+    this.#serving = new Serving(settings, {
       member: this.#member,
       transport,
-      signedTokens,
+      askPeers: askPeersOver(
+        defined(this.#remoteHashes, 'it is there when a member starts'),
+        this.#logger.named('care'),
+      ),
       questions: this.#questions,
       disk: this.#disk,
       profiler: this.#profiler,
       waitingTree: storage.waitingTree,
       logger: this.#logger,
     });
-    const { handlers } = this.#serving;
+    const { handlers, care } = this.#serving;
+    care.backups?.log.remember(storage.entries);
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     await this.#serving.openConsole(this.#ports);
     await this.#member.published;
+    await care.start();
     await this.#ports.serveClients(handlers);
   }
 
@@ -188,6 +216,9 @@ export class Server {
       'log-entries': storage.entries.length,
       'snapshot-index': storage.snapshot.index,
     });
+    const { slowDiskMs } = config.care;
+    const logFolder = resolve(config.walDir || `${config.dataDir}/member/wal`);
+    if (slowDiskMs > 0) checkDisk(logFolder, slowDiskMs, { files, logger, clock: realClock });
     return storage;
   }
 
@@ -238,7 +269,7 @@ export class Server {
 
   /** Compares what a member has from its former life with what the others have, if asked to. */
   async #inspect(config: Config, { isNew }: OpenedStorage, state: MemberState): Promise<void> {
-    if (isNew || !config.initialCorruptCheck) return;
+    if (isNew || !config.initialCorruptCheck || config.care.repairIntervalMs > 0) return;
     const logger = this.#logger.named('member');
     const remote = defined(this.#remoteHashes, 'it is there when a member starts');
     try {
@@ -264,12 +295,30 @@ export class Server {
 
   /** Made once: other members are asked for it. */
   #plan(config: Config): Promise<BootstrapPlan> {
-    this.#bootstrapPlan ??= planBootstrap(config, {
+    this.#bootstrapPlan ??= this.#planRejoining(config).then(
+      (plan) =>
+        plan ??
+        planBootstrap(config, {
+          names: this.#names,
+          remote: this.#remote,
+          discover: (service, own) => discover(service, own, this.#logger.named('discovery')),
+        }),
+    );
+    return this.#bootstrapPlan;
+  }
+
+  async #planRejoining(config: Config): Promise<BootstrapPlan | undefined> {
+    if (config.care.repairIntervalMs === 0) return undefined;
+    return planRejoining(config, {
       names: this.#names,
       remote: this.#remote,
-      discover: (service, own) => discover(service, own, this.#logger.named('discovery')),
-    });
-    return this.#bootstrapPlan;
+      scheduler: realScheduler,
+      logger: this.#logger.named('care'),
+      askIn: (cluster) => {
+        this.#questions = new HttpOwnQuestions(cluster, this.#dialTls);
+        return this.#questions.askText;
+      },
+    }).finally(() => this.#questions?.close());
   }
 
   /** The connections to the other members, made when the member asks for them. */

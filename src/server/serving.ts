@@ -3,14 +3,17 @@ import { CallCounters, type ServiceTable } from '../grpc/index.ts';
 import type { Row } from '../v2/index.ts';
 import { Callers } from './api/callers.ts';
 import { ClientRequests } from './api/client-requests.ts';
+import { Limits } from './api/limits/limits.ts';
 import { LeaderWatch, OpenCalls } from './api/open-calls.ts';
 import { withCoreMethods } from './api/relayed/core-methods.ts';
+import { failureOf } from './api/rpc-errors.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
+import { Care } from './care/care.ts';
 import type { Config } from './config/config.ts';
 import type { MemberDesk } from './console/member-desk.ts';
 import type { WebConsole } from './console/web-console.ts';
-import type { VersionView } from './http/answers.ts';
+import { sendText, type VersionView } from './http/answers.ts';
 import { memberHealth } from './http/health.ts';
 import { HttpAccess } from './http/http-access.ts';
 import { clientHttpServer } from './http/http-server.ts';
@@ -19,8 +22,10 @@ import { monitoringHandler } from './http/monitoring-routes.ts';
 import { type OpenedV2, openV2 } from './http/v2/open-v2.ts';
 import { V2Refusal } from './http/v2/v2-refusal.ts';
 import { KnownPasswords } from './logins/passwords.ts';
-import type { SignedTokens } from './logins/signed-tokens.ts';
+import { NO_LOGINS, type SignedTokens } from './logins/signed-tokens.ts';
+import type { AskPeers } from './member/corruption/peer-hashes.ts';
 import type { Member } from './member/member.ts';
+import { careSeries, limitSeries, type ReloadMeters, reloadSeries } from './metrics/care-series.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { memberMetrics } from './metrics/member-metrics.ts';
 import type { MemberListeners, PortHandlers } from './net/member-listeners.ts';
@@ -32,8 +37,12 @@ import { AuditFile } from './platform/logging/audit-file.ts';
 import type { NamedLogger } from './platform/logging/logger.ts';
 import { PasswordThreads } from './platform/password-threads.ts';
 import type { MainThreadProfiler } from './platform/profiler.ts';
+import { putStateAside } from './platform/put-aside.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
+import { openStore } from './platform/stores/open-store.ts';
 import { type CallRecords, openCallRecords } from './records/call-records.ts';
+import type { LiveSettings } from './reload/live-settings.ts';
+import type { Reloadable } from './reload/reloader.ts';
 import { ConnectionThreads } from './threads/connection-threads.ts';
 
 export interface ServingParts {
@@ -41,56 +50,63 @@ export interface ServingParts {
   readonly transport: HttpPeerTransport;
   readonly questions: HttpOwnQuestions;
   readonly disk: DiskMeters;
-  readonly signedTokens: SignedTokens | undefined;
+  readonly askPeers: AskPeers;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the first API that a real etcd has left. */
   readonly waitingTree: readonly Row[];
   readonly logger: NamedLogger;
 }
 
-export class Serving {
+export class Serving implements Reloadable {
+  settings: LiveSettings;
+  readonly reloads: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
+  readonly care: Care;
   readonly handlers: PortHandlers;
   readonly #config: Config;
   readonly #parts: ServingParts;
   readonly #calls = new OpenCalls();
   readonly #requests = new ClientRequests();
   readonly #counters: CallCounters;
-  readonly #audit: AuditFile | undefined;
+  readonly #limits: Limits;
   readonly #records: CallRecords;
   readonly #passwords: PasswordThreads;
   readonly #table: ServiceTable;
   readonly #threads: ConnectionThreads;
   readonly #leaderWatch: LeaderWatch;
-  readonly #v2: OpenedV2 | undefined;
+  readonly #known: KnownPasswords;
   readonly #callers: Callers;
+  #audit: AuditFile | undefined;
+  #v2: OpenedV2 | undefined;
   #desk: Promise<MemberDesk> | undefined;
   #console: WebConsole | undefined;
 
   /** Throws the system's error when the file of the audit log cannot be opened. */
-  constructor(config: Config, parts: ServingParts) {
+  constructor(settings: LiveSettings, parts: ServingParts) {
+    const { config } = settings;
     const { member } = parts;
     const { meters } = member;
     const logger = parts.logger.named('rpc');
     const writeAudit = (lines: string): void => this.#audit?.write(lines);
+    this.settings = settings;
     this.#config = config;
     this.#parts = parts;
     this.#counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
-    this.#audit =
-      config.auditLog && new AuditFile(config.auditLog.path, config.auditLog.rotation, logger);
     this.#records = openCallRecords(config, { logger, meters, writeAudit });
     this.#passwords = new PasswordThreads({ cost: config.bcryptCost });
-    const passwords = new KnownPasswords(this.#passwords);
-    const options = serviceOptions(config, parts.signedTokens);
+    this.#known = new KnownPasswords(this.#passwords);
+    const options = serviceOptions(config, this.#signedTokens());
     this.#callers = new Callers(options, member);
-    this.#table = serviceTable(options, {
+    const table = serviceTable(options, {
       member,
-      passwords,
+      passwords: this.#known,
       scheduler: realScheduler,
       random: realRandom,
       calls: this.#calls,
       requests: this.#requests,
       streams: this.#records.streams,
     });
+    this.#limits = new Limits({ member, logger, callers: this.#callers, scheduler: realScheduler });
+    this.#table = readsFilesAgain(config) ? this.#limits.around(table) : table;
     this.#threads = new ConnectionThreads(config, {
       member,
       meters,
@@ -102,12 +118,66 @@ export class Serving {
       onHandlerError: this.#onHandlerError,
       fatal: (error) => member.fatal(error),
     });
+    this.use(settings);
     this.#leaderWatch = new LeaderWatch(
       { electionTimeoutMs: config.electionTicks * config.heartbeatIntervalMs },
       { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
     );
-    this.#v2 = config.hasV2 ? this.#openV2(passwords) : undefined;
+    this.#v2 = this.#openV2(parts.waitingTree);
+    this.care = this.#openCare();
     this.handlers = this.#handlers();
+  }
+
+  use(settings: LiveSettings): void {
+    const { member, logger } = this.#parts;
+    const { config, limits } = settings;
+    const former = this.#audit;
+    this.#audit =
+      config.auditLog &&
+      new AuditFile(config.auditLog.path, config.auditLog.rotation, logger.named('rpc'));
+    void former?.close();
+    this.settings = settings;
+    logger.setLevel(config.logLevel);
+    member.quota.bytes = config.quotaBackendBytes;
+    this.#limits.use(limits);
+    this.#records.use(config);
+    this.#threads.use(config);
+  }
+
+  /** Those of the settings as they are at each use. */
+  #signedTokens(): SignedTokens | undefined {
+    const now = (): SignedTokens => this.settings.signedTokens ?? NO_LOGINS;
+    if (this.#config.tokens.kind !== 'jwt') return this.settings.signedTokens;
+    return {
+      find: (token, done) => now().find(token, done),
+      sign: (identity) => now().sign(identity),
+    };
+  }
+
+  #openCare(): Care {
+    const { member, transport, questions, disk, askPeers, logger } = this.#parts;
+    return new Care(this.#config.care, {
+      member,
+      askPeers,
+      openStore,
+      peers: transport,
+      ask: questions.askText,
+      syncs: disk.wal.syncSeconds,
+      scheduler: realScheduler,
+      logger: logger.named('care'),
+      putAside: (state) => putStateAside(this.#config, state),
+      onServing: (serves) => {
+        this.#calls.endThose(() => !serves, failureOf('API_REPAIRING'));
+        // The tree of the first API is a copy of the state, and as wrong.
+        this.#v2?.stop();
+        this.#v2 = serves ? this.#openV2([]) : undefined;
+      },
+    });
+  }
+
+  async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
+    const text = await this.care.answer(name, Buffer.from(body).toString());
+    return text === undefined ? (await this.#openDesk()).answer(name, body) : Buffer.from(text);
   }
 
   /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */
@@ -146,7 +216,12 @@ export class Serving {
   /** To be called when the ports are closed; resolves when all records are written. */
   async close(): Promise<void> {
     this.#console?.close();
-    await Promise.all([this.#records.close(), this.#audit?.close(), this.#passwords.close()]);
+    await Promise.all([
+      this.care.stop(),
+      this.#records.close(),
+      this.#audit?.close(),
+      this.#passwords.close(),
+    ]);
   }
 
   #handlers(): PortHandlers {
@@ -165,7 +240,15 @@ export class Serving {
         requests: this.#requests,
         peers: transport.meters,
         features: config.gatedFeatures,
-        more: [threads.metrics],
+        more: [
+          threads.metrics,
+          { series: careSeries(this.care) },
+          {
+            series: readsFilesAgain(config)
+              ? [limitSeries(this.#limits), ...reloadSeries(this.reloads)]
+              : [],
+          },
+        ],
       }),
     };
     const calls = config.logLevel === 'debug' ? { table, counters } : undefined;
@@ -178,7 +261,7 @@ export class Serving {
       http: (grpc) =>
         clientHttpServer({
           access: new HttpAccess(config, () => member.auth),
-          v2: this.#v2?.api ?? new V2Refusal(logger.named('http')),
+          v2: config.hasV2 ? { answer: this.#answerV2 } : new V2Refusal(logger.named('http')),
           gateway: config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined,
           ...monitoring,
           version,
@@ -187,7 +270,7 @@ export class Serving {
       metricsHttp: monitoringHandler(monitoring),
       peerHttp: peerHttpHandler({
         transport,
-        answerOwn: async (name, body) => (await this.#openDesk()).answer(name, body),
+        answerOwn: (name, body) => this.#answerOwn(name, body),
         snapshots: member.snapshots,
         services: memberServices(member, version),
         clock: realClock,
@@ -198,8 +281,14 @@ export class Serving {
     };
   }
 
-  #openV2(passwords: KnownPasswords): OpenedV2 {
-    const { member, transport, waitingTree } = this.#parts;
+  readonly #answerV2: OpenedV2['api']['answer'] = (request, response) => {
+    if (this.#v2 === undefined) sendText(response, 503, `${failureOf('API_REPAIRING').message}\n`);
+    else this.#v2.api.answer(request, response);
+  };
+
+  #openV2(waitingTree: readonly Row[]): OpenedV2 | undefined {
+    if (!this.#config.hasV2) return undefined;
+    const { member, transport } = this.#parts;
     const logger = this.#parts.logger.named('v2');
     if (this.#config.compactionRetention === undefined) {
       logger.warn('writes of the v2 API fill the quota with history unless it is compacted', {
@@ -208,7 +297,7 @@ export class Serving {
     }
     return openV2({
       member,
-      passwords,
+      passwords: this.#known,
       waitingTree,
       logger,
       peers: transport.meters,
@@ -223,6 +312,10 @@ export class Serving {
     this.#parts.logger.error('a request handler failed', { path, error });
     if (error instanceof InvariantError) this.#parts.member.fatal(error);
   };
+}
+
+function readsFilesAgain({ care }: Config): boolean {
+  return care.reloads || care.limitsFile !== '';
 }
 
 function serviceOptions(config: Config, signedTokens: SignedTokens | undefined): ServiceOptions {

@@ -1,6 +1,8 @@
 /** `npm run sim`: runs simulations of whole clusters by seed, and prints what they came to. */
+
 import { parseArgs } from 'node:util';
 import { simulateAuth } from './cluster/auth-simulation.ts';
+import { simulateCare } from './cluster/care-simulation.ts';
 import { Figures } from './cluster/figures.ts';
 import { simulate } from './cluster/simulation.ts';
 
@@ -13,6 +15,7 @@ const { values } = parseArgs({
     threads: { type: 'string', default: '0' },
     compare: { type: 'boolean', default: false },
     auth: { type: 'boolean', default: false },
+    care: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -23,6 +26,9 @@ const count = Number(values.seeds);
 const members = values.members === undefined ? undefined : Number(values.members);
 const threads = Number(values.threads);
 const print = values.trace ? (line: string): void => console.log(line) : undefined;
+
+const run: typeof simulate =
+  (values.care && simulateCare) || (values.auth && simulateAuth) || simulate;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -37,14 +43,12 @@ const startMs = performance.now();
 for (let seed = first; seed < first + count; seed++) {
   current = seed;
   try {
-    const report = values.auth
-      ? await simulateAuth({ seed, print, threads })
-      : await simulate({ seed, members, print, threads, comparesStates: values.compare });
+    const report = await run({ seed, members, print, threads, comparesStates: values.compare });
     figures.addAll(report.figures);
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = `${values.compare ? ' --compare' : ''}${values.auth ? ' --auth' : ''}`;
+    const kind = `${values.compare ? ' --compare' : ''}${values.auth ? ' --auth' : ''}${values.care ? ' --care' : ''}`;
     console.error(
       `seed ${seed} failed; rerun: npm run sim -- --seed ${seed}${kind} --threads ${threads} --trace`,
     );

@@ -43,6 +43,9 @@ export class SimLogWriter implements LogWriter {
   isStalled = false;
   /** So much longer each half takes, up to the sync and from there: a slow disk. */
   slownessMs = 0;
+  /** Deliveries that have ended, and the seconds that they took. */
+  readonly syncs = { count: 0, sum: 0 };
+  #spentMs = 0;
   readonly #ports: SimLogWriterPorts;
   readonly #pending: Pending[] = [];
   #isWorking = false;
@@ -92,6 +95,7 @@ export class SimLogWriter implements LogWriter {
     this.#isWorking = true;
     const { scheduler, random } = this.#ports;
     const delayMs = random.below(WORK_DELAY_MS + this.slownessMs);
+    this.#spentMs = delayMs;
     scheduler.after(delayMs, () => this.#work());
   }
 
@@ -113,6 +117,7 @@ export class SimLogWriter implements LogWriter {
     });
     if (failure === 'power-loss') return;
     const delayMs = random.below(ANSWER_DELAY_MS + this.slownessMs);
+    this.#spentMs += delayMs;
     scheduler.after(delayMs, () => this.#answer(completed, failure));
   }
 
@@ -121,6 +126,8 @@ export class SimLogWriter implements LogWriter {
       this.#ports.onDone?.(command);
       done();
     }
+    this.syncs.count++;
+    this.syncs.sum += this.#spentMs / 1000;
     this.#isWorking = false;
     if (failure !== undefined) {
       this.#failure = failure;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Bucket } from '../../src/base/ports/backend.ts';
+import { type Backend, Bucket } from '../../src/base/ports/backend.ts';
 import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
 import { openStateDir } from '../../src/server/backend/state-dir.ts';
 import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
@@ -16,7 +16,14 @@ export interface Alteration {
 /** In the state of a member of ours. */
 export async function alterOurs(dataDir: string, alteration: Alteration): Promise<void> {
   const path = join(dataDir, 'member', 'kv');
-  const backend = await openStateDir(path, new NodeFileSystem(), PackedBackend.open);
+  await alterBackend(
+    await openStateDir(path, new NodeFileSystem(), PackedBackend.open),
+    alteration,
+  );
+}
+
+/** Closes the backend. */
+export async function alterBackend(backend: Backend, alteration: Alteration): Promise<void> {
   try {
     const batch = backend.batch();
     const cursor = backend.scan({ bucket: Bucket.key });

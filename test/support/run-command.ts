@@ -26,6 +26,7 @@ export function recordingHost(argv: readonly string[]): {
     stopSignal: () => Promise.resolve('SIGTERM'),
     sleep: () => new Promise(() => {}),
     notify: undefined,
+    onHangup: () => undefined,
     onCrash: () => {},
   };
   return { host, out: () => out, err: () => err };

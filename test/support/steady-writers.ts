@@ -54,6 +54,16 @@ export class SteadyWriters {
     return Math.max(...times.slice(1).map((at, before) => at - (times[before] ?? at)));
   }
 
+  get figures(): string {
+    const times = this.#answered
+      .map(({ startedAtMs, answeredAtMs }) => answeredAtMs - startedAtMs)
+      .sort((a, b) => a - b);
+    const [p50, p99] = [0.5, 0.99].map((share) =>
+      times[Math.floor(share * times.length)]?.toFixed(1),
+    );
+    return `${times.length} of ${this.#puts} puts answered, p50 ${p50} ms, p99 ${p99} ms, longest gap ${Math.round(this.longestGapMs)} ms`;
+  }
+
   /** Waits for what is still running, which may take a member's request time-out. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);

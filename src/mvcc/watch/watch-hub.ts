@@ -92,7 +92,9 @@ export class WatchHub implements ChangeSink {
    */
   restored(history: History): void {
     const revision = history.currentRevision;
-    assert(revision >= this.#groups.revision, 'watch hub: the store went back');
+    // A wrong state may have been further; its watchers were ended.
+    const isForward = revision >= this.#groups.revision || this.#streams.size === 0;
+    assert(isForward, 'watch hub: the store went back');
     this.#history = history;
     this.#groups.jump(revision, this.#watchers());
   }

@@ -1061,6 +1061,8 @@ export function writeKeyVersion(m: KeyVersion, w: Writer): void {
 export interface HistoryResponse {
   versions: KeyVersion[];
   more: boolean;
+  /** The revision of the version behind the first of these; 0 for none. */
+  newer: number;
 }
 
 export const HistoryResponse: MessageCodec<HistoryResponse> = {
@@ -1068,6 +1070,7 @@ export const HistoryResponse: MessageCodec<HistoryResponse> = {
   fields: [
     { protoName: 'versions', name: 'versions', number: 1, kind: 'message', presence: 'repeated', message: () => KeyVersion },
     { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'newer', name: 'newer', number: 3, kind: 'int64', presence: 'implicit', counter: true },
   ],
   create: (partial) => Object.assign(newHistoryResponse(), partial),
   decode: (bytes) => HistoryResponse.decodeFrom(new Reader(bytes)),
@@ -1085,10 +1088,10 @@ export const HistoryResponse: MessageCodec<HistoryResponse> = {
 };
 
 export function newHistoryResponse(): HistoryResponse {
-  return { versions: [], more: false };
+  return { versions: [], more: false, newer: 0 };
 }
 
-const HistoryResponse_NUMBERS: readonly number[] = [1, 2];
+const HistoryResponse_NUMBERS: readonly number[] = [1, 2, 3];
 
 export function mergeHistoryResponse(m: HistoryResponse, r: Reader): void {
   while (!r.done) {
@@ -1106,6 +1109,10 @@ export function mergeHistoryResponse(m: HistoryResponse, r: Reader): void {
         m.more = r.bool();
         break;
       }
+      case 24: {
+        m.newer = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, HistoryResponse_NUMBERS);
     }
@@ -1113,6 +1120,10 @@ export function mergeHistoryResponse(m: HistoryResponse, r: Reader): void {
 }
 
 export function writeHistoryResponse(m: HistoryResponse, w: Writer): void {
+  if (m.newer !== 0) {
+    w.int64Counter(m.newer);
+    w.tag(24);
+  }
   if (m.more) {
     w.bool(m.more);
     w.tag(16);

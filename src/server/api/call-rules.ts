@@ -3,6 +3,7 @@
  * the cluster has decided on its version; this member may answer, even if it is a learner; the
  * client's version is readable, and is counted; there is a leader if the client insists on one.
  */
+
 import {
   type Call,
   RpcError,
@@ -13,6 +14,7 @@ import {
 import { RangeRequest } from '../../pb/index.ts';
 import { NO_MEMBER } from '../../raft/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { Concerns } from '../member/concerns.ts';
 import type { RaftStatus } from '../member/member-view.ts';
 import type { CallKind, ClientRequests } from './client-requests.ts';
 import { decoded } from './decoded-request.ts';
@@ -23,6 +25,7 @@ export interface CallRulePorts {
   readonly member: {
     readonly cluster: Pick<Cluster, 'version' | 'isLearner'>;
     readonly raft: Pick<RaftStatus, 'leader'>;
+    readonly concerns: Readonly<Concerns>;
   };
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
@@ -102,6 +105,8 @@ class CallRules {
     const { requests, member } = this.#ports;
     const { cluster, raft } = member;
     if (cluster.version === undefined) return failureOf('API_NOT_CAPABLE');
+    if (member.concerns.state !== undefined && !SERVED_IN_REPAIR.test(path))
+      return failureOf('API_REPAIRING');
     if (cluster.isLearner && !learnerServes(path, request)) return failureOf('API_NOT_FOR_LEARNER');
     const isCounted = requests.count(kind, call.metadata('client-api-version'));
     if (!isCounted) return failureOf('API_CLIENT_VERSION');
@@ -110,6 +115,9 @@ class CallRules {
       : undefined;
   }
 }
+
+/** Calls that tell about a member, which one with a wrong state still answers. */
+const SERVED_IN_REPAIR = /\/(?:Status|HashKV|MemberList)$/;
 
 function needsLeader(call: Call): boolean {
   return call.metadata('hasleader') === 'true';

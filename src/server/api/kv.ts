@@ -155,8 +155,10 @@ class KvService {
     call.reads = how.request.kind === 'txn' ? 'txn' : 'range';
     const settle = (result: OrMvccError<Response>): void => {
       if (call.cancelled) return;
-      if (result instanceof MvccError) call.fail(rpcFailure(result));
-      else call.reply(how.encode(this.#complete(result)));
+      if (result instanceof MvccError) return call.fail(rpcFailure(result));
+      const response = how.encode(this.#complete(result));
+      call.charge?.([response].flat().reduce((sum, { length }) => sum + length, 0));
+      call.reply(response);
     };
     const read = (identity: Identity): void => {
       const refusal = keyRefusal(how.request, identity, this.#member);

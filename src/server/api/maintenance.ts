@@ -1,6 +1,7 @@
 /**
  * The Maintenance service: status, hashes, defragmentation and leadership of a member, and alarms.
  */
+
 import type { Identity } from '../../auth/index.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import { MvccError, type OrMvccError } from '../../mvcc/index.ts';
@@ -25,6 +26,7 @@ import {
 } from '../../pb/index.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { GRAVE_CONCERNS } from '../member/concerns.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, type ServiceEntry, unary } from './decoded-request.ts';
@@ -140,7 +142,11 @@ function status(member: MemberView): StatusResponse {
     raftIndex: raft.committedIndex,
     raftTerm: raft.term,
     raftAppliedIndex: raft.appliedIndex,
-    errors: [...noLeader, ...alarms.list(AlarmType.NONE).map(alarmText)],
+    errors: [
+      ...noLeader,
+      ...alarms.list(AlarmType.NONE).map(alarmText),
+      ...GRAVE_CONCERNS.flatMap((name) => member.concerns[name] ?? []),
+    ],
     isLearner: cluster.isLearner,
     storageVersion: cluster.storageVersion ?? '',
     dbSizeQuota: quota.bytes,

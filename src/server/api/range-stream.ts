@@ -49,7 +49,11 @@ export function rangeStreamMethod(
 async function send(call: ServerStreamCall, chunks: RangeChunks): Promise<void> {
   const sender = new PacedSender(call);
   await chunks.begin();
-  while (!chunks.areOver && !call.cancelled) await sender.send([await chunks.next()]);
+  while (!chunks.areOver && !call.cancelled) {
+    const chunk = await chunks.next();
+    call.charge?.(chunk.length);
+    await sender.send([chunk]);
+  }
   call.end();
 }
 

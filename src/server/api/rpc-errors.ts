@@ -25,6 +25,7 @@ export type ApiErrorCode =
   | 'API_BAD_DOWNGRADE_TARGET'
   | 'API_NO_CLUSTER_VERSION'
   | 'API_DOWNGRADING'
+  | 'API_REPAIRING'
   | 'API_RESERVED_KEYS';
 export type MappedCode =
   | MvccErrorCode
@@ -159,6 +160,7 @@ const TABLE: Record<MappedCode, Row> = {
     'etcdserver: cluster version not found during downgrade',
   ],
   API_DOWNGRADING: ['FailedPrecondition', 'etcdserver: cluster has a downgrade job in progress'],
+  API_REPAIRING: ['Unavailable', 'etcdserver: this member is repairing its state'],
   API_RESERVED_KEYS: [
     'FailedPrecondition',
     'etcdserver: keys that begin with _etcd-ts/v2/ are those of the v2 API',

@@ -29,6 +29,8 @@ export interface CommandHost {
   readonly hasTerminal: boolean;
   /** Resolves at the first SIGINT or SIGTERM; a second one ends the process at once. */
   readonly stopSignal: () => Promise<StopSignal>;
+  /** Has SIGHUP call `listener`, instead of ending the process. */
+  readonly onHangup: (listener: () => void) => void;
   readonly sleep: (ms: number) => Promise<void>;
   /** Tells systemd a state, and never rejects; undefined when systemd has not started us. */
   readonly notify: ((state: ServiceState) => Promise<Notified>) | undefined;
@@ -58,6 +60,7 @@ export function processHost(): CommandHost {
     printError: (text) => process.stderr.write(text),
     hasTerminal: process.stderr.isTTY === true,
     stopSignal,
+    onHangup: (listener) => process.on('SIGHUP', listener),
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     notify:
       socket === ''

@@ -2,11 +2,13 @@
  * Runs a server until a signal or a failure ends it: logs both, tells the service manager, and says
  * how the process has to end.
  */
+
 import type { LogFields } from '../../base/ports/logger.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { LogLevel } from '../config/log-options.ts';
 import { withoutPasswords } from '../config/secrets.ts';
 import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
+import type { Reloadable } from '../reload/reloader.ts';
 import type { CommandHost, Ending } from './command-host.ts';
 
 /** A member or a proxy that has started. */
@@ -15,6 +17,8 @@ export interface RunningServer {
   readonly failed: Promise<never>;
   /** Logs that clients are served. */
   announce?(): void;
+  /** Takes new settings; only a member has it. */
+  readonly reloadable?: Reloadable | undefined;
   stop(): Promise<void>;
 }
 

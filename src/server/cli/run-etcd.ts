@@ -1,8 +1,10 @@
 /** The `etcd-ts` command: reads the configuration, opens the log, runs a member or a subcommand. */
+
 import { ConfigError } from '../config/errors.ts';
 import { type Invocation, loadConfig, type RunInvocation } from '../config/load-config.ts';
 import { buildText } from '../platform/build-facts.ts';
 import { type NamedLogger, openLogger } from '../platform/logging/logger.ts';
+import { Reloader } from '../reload/reloader.ts';
 import type { CommandHost, Ending } from './command-host.ts';
 import { completionSubcommand } from './completion.ts';
 import { defaultLogger, type RunningServer, runDaemon } from './daemon.ts';
@@ -55,8 +57,9 @@ async function readInvocation(host: CommandHost): Promise<Invocation | { code: n
 async function run(
   host: CommandHost,
   startServer: StartServer,
-  { config, settings, notices }: RunInvocation,
+  invocation: RunInvocation,
 ): Promise<Ending> {
+  const { config, settings, notices } = invocation;
   let logger: NamedLogger;
   try {
     logger = await openLogger(config);
@@ -64,12 +67,18 @@ async function run(
     defaultLogger(host).fatal('failed to verify flags', { error });
     return { code: 1 };
   }
-  const start = (): Promise<RunningServer> => {
+  const reloader = new Reloader(invocation, () => loadConfig(host), logger);
+  if (config.care.reloads) host.onHangup(() => reloader.reload('SIGHUP'));
+  const start = async (): Promise<RunningServer> => {
     for (const { level, message, fields } of notices) logger[level](message, fields);
     logStart(logger, config, settings);
-    return startMemberOrProxy(config, logger, startServer);
+    const server = await startMemberOrProxy(config, logger, startServer);
+    if (server.reloadable !== undefined) reloader.start(server.reloadable);
+    return server;
   };
   const about = closingFields(config);
   const writingMsMax = config.databaseStopMsMax;
-  return runDaemon(host, logger, { what: 'etcd server', about, start, writingMsMax });
+  return runDaemon(host, logger, { what: 'etcd server', about, start, writingMsMax }).finally(() =>
+    reloader.stop(),
+  );
 }

@@ -14,7 +14,8 @@ import { withLockTimeout } from './etcdutl/lock-timeout.ts';
 import { printerOf } from './etcdutl/printer.ts';
 import { ProgressLine } from './etcdutl/progress.ts';
 
-type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'>;
+type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
+  Partial<Pick<CommandHost, 'environment'>>;
 
 const SUCCESS: Ending = { code: 0 };
 
@@ -84,6 +85,7 @@ async function run(
     await command.run?.({
       args: flags.args,
       flags: flags.values,
+      environment: host.environment ?? {},
       ports: withLockTimeout({ ...ports, files }, flags.values.ms('timeout'), logger),
       logger,
       print: (text) => {

@@ -53,6 +53,16 @@ export function checkMayPromote(view: QuorumView): void {
   checkStarted(startedOf(voters) + 1, voters.length + 1);
 }
 
+/** Why a member must not be removed and another one added in its place; undefined when it may. */
+export function replacementRefusal({ id }: ClusterMember, view: QuorumView): string | undefined {
+  if (id === view.cluster.localId || view.peers.activeSince(id) !== undefined)
+    return 'it is still running';
+  const voters = votersOf(view);
+  const [healthy, needed] = [connectedOf(voters, view), majority(voters.length)];
+  if (healthy >= needed) return undefined;
+  return `${healthy} of ${voters.length} voters are healthy, and the quorum is ${needed}`;
+}
+
 function votersOf({ cluster }: QuorumView): ClusterMember[] {
   return cluster.members.filter(({ isLearner }) => !isLearner);
 }

@@ -1,6 +1,7 @@
 /** The configuration of one member, which the rest of the server reads. */
 
 import type { CheckpointMode } from '../../lease/index.ts';
+import { type CareConfig, careConfig } from './care-config.ts';
 import { type CompactionRetention, compactionRetention } from './compaction-retention.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery-config.ts';
 import {
@@ -149,6 +150,7 @@ export interface Config {
   readonly watchProgressNotifyIntervalMs: number;
   /** Whether the API is served as JSON, too. */
   readonly hasJsonGateway: boolean;
+  readonly care: CareConfig;
   readonly console: {
     /** Empty for no console. */
     readonly urls: readonly MemberUrl[];
@@ -237,6 +239,7 @@ export function buildConfig(settings: Settings, defaultHost: string | undefined)
     ...limits(values),
     ...web(values),
     ...checkLogOptions(values),
+    care: careConfig(values),
     tracing: tracingConfig(values),
     flagsSet: [...given].sort(),
   };

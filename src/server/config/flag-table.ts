@@ -5,6 +5,7 @@
 import { defined } from '../../base/assert.ts';
 import type { FeatureGate } from './feature-gates.ts';
 import type { Flag } from './flag.ts';
+import { CARE_FLAGS } from './flags/care.ts';
 import { CLUSTERING_FLAGS } from './flags/clustering.ts';
 import { CONSOLE_FLAGS } from './flags/console.ts';
 import { FORMER_FLAGS, type FormerFlagName, LOG_OUTPUT } from './flags/former.ts';
@@ -23,6 +24,7 @@ export const FLAGS = {
   ...AUTH_FLAGS,
   ...MONITORING_FLAGS,
   ...CONSOLE_FLAGS,
+  ...CARE_FLAGS,
   ...LOGGING_FLAGS,
   ...TUNING_FLAGS,
   ...V2_FLAGS,
@@ -47,6 +49,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
   Auth: AUTH_FLAGS,
   Monitoring: MONITORING_FLAGS,
   Console: CONSOLE_FLAGS,
+  'Self-care': CARE_FLAGS,
   Logging: LOGGING_FLAGS,
   Tuning: TUNING_FLAGS,
   'First API': V2_FLAGS,

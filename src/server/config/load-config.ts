@@ -36,6 +36,8 @@ export interface RunInvocation {
   readonly asks: 'run';
   readonly config: Config;
   readonly settings: SettingTexts;
+  /** Path of the configuration file; empty without one. */
+  readonly file: string;
   readonly notices: readonly Notice[];
 }
 
@@ -53,6 +55,7 @@ export async function loadConfig(sources: ConfigSources): Promise<Invocation> {
   return {
     asks: 'run',
     config: built.config,
+    file: filePath(sources, given),
     settings: settingTexts(settings.values),
     notices: [...notices, ...present.notices, ...settings.notices, ...unbuilt, ...built.notices],
   };
@@ -66,12 +69,15 @@ interface SourcedFlags {
 
 const FILE_FLAG = 'config-file';
 
-async function readSources(sources: ConfigSources, given: Arguments): Promise<SourcedFlags> {
+function filePath({ environment }: ConfigSources, given: Arguments): string {
   const fromFlag = lastValue(given, FILE_FLAG);
-  const path =
-    typeof fromFlag === 'string' && fromFlag !== ''
-      ? fromFlag
-      : (sources.environment[environmentName(FILE_FLAG)] ?? '');
+  return typeof fromFlag === 'string' && fromFlag !== ''
+    ? fromFlag
+    : (environment[environmentName(FILE_FLAG)] ?? '');
+}
+
+async function readSources(sources: ConfigSources, given: Arguments): Promise<SourcedFlags> {
+  const path = filePath(sources, given);
   if (path !== '') {
     const { assignments, notices } = await readConfigFile(contentOf(sources, path));
     return {

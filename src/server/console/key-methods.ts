@@ -119,7 +119,12 @@ export class KeyMethods {
       const floor = store.compactRevision;
       const revision = upTo < floor ? undefined : store.browser.changeAt(key, upTo);
       const isFull = versions.length === VERSIONS_MAX || bytes >= VERSIONS_BYTES;
-      if (revision === undefined || isFull) return { versions, more: revision !== undefined };
+      if (revision === undefined || isFull)
+        return {
+          versions,
+          more: revision !== undefined,
+          newer: this.#changeAfter(key, newest || Infinity),
+        };
       const [row] = await store.valuesAt([{ key, revision: Math.max(revision, floor) }]);
       const { value, lease } = KeyValue.decode(row ?? EMPTY_BYTES);
       const author = this.#notes.authorOf(revision, cluster.members);
@@ -127,6 +132,19 @@ export class KeyMethods {
       bytes += value.length;
       upTo = revision - 1;
     }
+  }
+
+  /** The first change of a key behind a revision, by bisection; 0 for none. */
+  #changeAfter(key: Uint8Array, revision: number): number {
+    const { browser, currentRevision, compactRevision } = this.#member.store;
+    let found = 0;
+    for (let low = Math.max(revision + 1, compactRevision), high = currentRevision; low <= high; ) {
+      const middle = Math.floor((low + high) / 2);
+      const change = browser.changeAt(key, middle) ?? 0;
+      if (change > revision) [found, high] = [change, change - 1];
+      else low = middle + 1;
+    }
+    return found;
   }
 
   #keptSizes(): Promise<SizesResponse> {

@@ -1,5 +1,7 @@
 /** `/livez` and `/readyz`: named checks, which the answer lists when one fails, in etcd's words. */
+
 import { AlarmType } from '../../pb/index.ts';
+import type { GRAVE_CONCERNS } from '../member/concerns.ts';
 import { sendText } from './answers.ts';
 import type { HealthProbe } from './health.ts';
 import type { Exchange } from './routes.ts';
@@ -8,7 +10,8 @@ export type CheckName =
   | 'data_corruption'
   | 'serializable_read'
   | 'linearizable_read'
-  | 'non_learner';
+  | 'non_learner'
+  | (typeof GRAVE_CONCERNS)[number];
 
 /** The checks of a member that lives (`livez`) and of one that is ready for clients (`readyz`). */
 export const CHECKS = {
@@ -63,6 +66,9 @@ async function failureOf(name: CheckName, probe: HealthProbe): Promise<string | 
       return new Promise((done) => probe.read(true, done));
     case 'linearizable_read':
       return new Promise((done) => probe.read(false, done));
+    case 'space':
+    case 'state':
+      return probe.concerns?.[name];
     case 'non_learner':
       return probe.isLearner ? 'not supported for learner' : undefined;
   }

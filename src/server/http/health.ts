@@ -1,10 +1,12 @@
 /** `/health`: looks at alarms, then for a leader, then reads a key, in etcd's order and words. */
+
 import type { ServerResponse } from 'node:http';
 import type { Logger } from '../../base/ports/logger.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { type AlarmMember, AlarmType, RangeRequest } from '../../pb/index.ts';
 import { measuredRange } from '../api/kv.ts';
 import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
+import type { Concerns } from '../member/concerns.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { HealthMeters } from '../meters/health-meters.ts';
 import { sendText } from './answers.ts';
@@ -15,6 +17,7 @@ export interface HealthProbe {
   readonly hasLeader: boolean;
   readonly isLearner: boolean;
   readonly alarms: readonly AlarmMember[];
+  readonly concerns?: Readonly<Concerns>;
   readonly meters: HealthMeters;
   /** Gets a line for every answer but a healthy one. */
   readonly logger: Logger;
@@ -37,6 +40,7 @@ export function memberHealth(member: MemberView, logger: Logger): HealthProbe {
     get alarms() {
       return member.alarms.list(AlarmType.NONE);
     },
+    concerns: member.concerns,
     meters: member.meters.health,
     logger,
     read(serializable, done) {
@@ -58,6 +62,7 @@ export function answerHealth({ query, response }: Exchange, probe: HealthProbe):
   const serializable = query.get('serializable') === 'true';
   const reason =
     alarmReason(probe.alarms, new Set(query.getAll('exclude'))) ??
+    (serializable ? undefined : probe.concerns?.state) ??
     (serializable || probe.hasLeader ? undefined : 'RAFT NO LEADER');
   if (reason !== undefined) {
     unhealthy(response, probe, reason);
@@ -88,9 +93,14 @@ function alarmName(type: AlarmType): string {
   }
 }
 
-function healthy(response: ServerResponse, { meters }: HealthProbe): void {
+function healthy(response: ServerResponse, { meters, concerns = {} }: HealthProbe): void {
   meters.successes++;
-  const body = healthJson('true', '');
+  const body = healthJson(
+    'true',
+    Object.values(concerns)
+      .filter((text) => text !== undefined)
+      .join('; '),
+  );
   response.setHeader('Content-Type', 'text/plain; charset=utf-8');
   response.setHeader('Content-Length', Buffer.byteLength(body));
   response.end(body);

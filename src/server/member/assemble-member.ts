@@ -151,6 +151,10 @@ function logParts(
     quota,
     events: applyEvents(member, confChanges, options),
     onRoom: wake,
+    onApplied: (entry) => {
+      for (const observer of member.observers) observer.entry?.(entry);
+    },
+    isWrong: () => member.concerns.state !== undefined,
     onReplaced: () => member.stateReplaced(),
   });
   const removal = new Removal(times, { scheduler, end: (error) => member.end(error) });
@@ -227,7 +231,7 @@ function applyEvents(
   return {
     applied: (request, outcome, sinceMs) => {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
-      for (const observer of member.observers) observer.applied(request);
+      for (const observer of member.observers) observer.applied?.(request);
       if (MAY_BE_HEARD_OF_LATER.has(request.kind)) return;
       member.shared.changed();
       member.raft.tellCommit();

@@ -1,4 +1,5 @@
 /** The member as the services see it that run in it (`src/server/api`). */
+
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -11,6 +12,7 @@ import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { Concerns } from './concerns.ts';
 import type { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
 import type { WaitingRead } from './node/reads.ts';
 import type { LeaderDesk } from './peers/leader-requests.ts';
@@ -36,6 +38,7 @@ export interface MemberView {
   readonly alarms: Alarms;
   readonly auth: AuthStore;
   readonly raft: RaftStatus;
+  readonly concerns: Readonly<Concerns>;
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;

@@ -1,4 +1,5 @@
 /** One running member: how it starts and ends, and what the rest of the server sees of it. */
+
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
 import type { LeaseId, MemberId } from '../../base/ids.ts';
@@ -7,7 +8,7 @@ import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import type { Lessor } from '../../lease/index.ts';
 import type { Store, WatchHub } from '../../mvcc/index.ts';
-import type { Message } from '../../pb/index.ts';
+import type { Entry, Message } from '../../pb/index.ts';
 import type { Row } from '../../v2/index.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
 import type { Alarms } from '../cluster/alarms.ts';
@@ -17,6 +18,7 @@ import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
 import { forget } from '../storage/waiting-tree.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
+import type { Concerns } from './concerns.ts';
 import type { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
 import type { MemberDuties } from './duties/member-duties.ts';
 import type { Beginning, MemberOptions, MemberPorts } from './member-options.ts';
@@ -45,9 +47,11 @@ import type { WatchCatchUp } from './state/watch-catch-up.ts';
 /** Sees the state change, and changes nothing of it. */
 export interface StateObserver {
   /** A request was applied; its client has no answer yet. */
-  applied(request: LoggedRequest): void;
+  applied?(request: LoggedRequest): void;
+  /** An entry of any kind was applied. */
+  entry?(entry: Entry): void;
   /** A snapshot of another member has taken the place of the state. */
-  replaced(): void;
+  replaced?(): void;
 }
 
 export class Member implements MemberView {
@@ -63,6 +67,7 @@ export class Member implements MemberView {
   readonly duties: MemberDuties;
   readonly leaseCheckpoints: LeaseCheckpoints;
   readonly shared: SharedState = new SharedState(this);
+  readonly concerns: Concerns = {};
   readonly observers: StateObserver[] = [];
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
@@ -237,7 +242,7 @@ export class Member implements MemberView {
   /** To be called when a snapshot of another member has taken the place of this one's state. */
   stateReplaced(): void {
     this.shared.replaced();
-    for (const observer of this.observers) observer.replaced();
+    for (const observer of this.observers) observer.replaced?.();
     this.peers.changed();
     this.#parts.publisher.stateReplaced();
   }

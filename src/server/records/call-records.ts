@@ -17,8 +17,10 @@ import { Tracing } from './tracing.ts';
 
 export interface CallRecords {
   readonly record: CallRecorder;
-  /** Hears of streams while they are open; undefined without an audit log. */
-  readonly streams: StreamRecords | undefined;
+  /** Hears of streams while they are open. */
+  readonly streams: StreamRecords;
+  /** Takes the level of the log, and whether there is an audit log, from a reloaded configuration. */
+  use(config: Config): void;
   /** Called when no more calls are served; resolves when everything is written. */
   close(): Promise<void>;
 }
@@ -36,17 +38,20 @@ export interface CallRecordPorts {
 export function openCallRecords(config: Config, ports: CallRecordPorts): CallRecords {
   const { logger, meters, writeAudit } = ports;
   const clock = realClock;
-  const slow = slowRequests(
-    {
-      applyMs: config.warningApplyDurationMs,
-      requestMs: config.warningUnaryRequestDurationMs,
-      isDebugging: config.logLevel === 'debug',
-      linesMax: ports.slowLinesMax,
-    },
-    { clock, scheduler: logTimers, logger, reads: meters.ranges },
-  );
+  const slowAt = ({ logLevel }: Config): CallRecorder =>
+    slowRequests(
+      {
+        applyMs: config.warningApplyDurationMs,
+        requestMs: config.warningUnaryRequestDurationMs,
+        isDebugging: logLevel === 'debug',
+        linesMax: ports.slowLinesMax,
+      },
+      { clock, scheduler: logTimers, logger, reads: meters.ranges },
+    );
   const measure = readDurations(meters.requests);
-  const audit = config.auditLog && auditLog({ clock, write: writeAudit });
+  const lines = auditLog({ clock, write: writeAudit });
+  let slow = slowAt(config);
+  let audit = config.auditLog && lines;
   const tracing = config.tracing && openTracing(config.tracing, logger);
   return {
     record: (calls, endMs) => {
@@ -55,7 +60,14 @@ export function openCallRecords(config: Config, ports: CallRecordPorts): CallRec
       audit?.record(calls, endMs);
       tracing?.record(calls, endMs);
     },
-    streams: audit,
+    streams: {
+      opened: (call, path) => audit?.opened(call, path),
+      watched: (call, request, refusal) => audit?.watched(call, request, refusal),
+    },
+    use: (next) => {
+      slow = slowAt(next);
+      audit = next.auditLog && lines;
+    },
     close: async () => {
       await tracing?.close();
     },

@@ -139,7 +139,7 @@ function inOrder(members: readonly InitialMember[], token: string): InitialMembe
   return [...members].sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
 }
 
-function othersUrls({ own, members }: InitialCluster): string[] {
+export function othersUrls({ own, members }: InitialCluster): string[] {
   return members
     .filter(({ name }) => name !== own.name)
     .flatMap(({ peerUrls }) => urlTexts(peerUrls))

@@ -25,7 +25,7 @@ export interface ConnectionThreadsPorts
 }
 
 export class ConnectionThreads implements ClientThreads {
-  readonly #config: Config;
+  #config: Config;
   readonly #ports: ConnectionThreadsPorts;
   readonly #count: number;
   #threads: readonly ConnectionThread[] = [];
@@ -59,6 +59,11 @@ export class ConnectionThreads implements ClientThreads {
       .reduce((best, thread) => (thread.connections < best.connections ? thread : best))
       .take(socket, point);
     return true;
+  }
+
+  use(config: Config): void {
+    this.#config = config;
+    for (const thread of this.#threads) thread.tell({ kind: 'reload', config });
   }
 
   stopAccepting(): void {

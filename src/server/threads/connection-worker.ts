@@ -102,6 +102,8 @@ function obey(message: ToThread): void {
     case 'count':
       // Calls that have ended in this turn are measured at its end.
       return scheduler.defer(tellCounts);
+    case 'reload':
+      return records.use(message.config);
     case 'stop-accepting':
       return ports.stopAccepting();
     case 'close':

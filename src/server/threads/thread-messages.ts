@@ -27,6 +27,7 @@ export interface ConnectionThreadData {
 
 export type ToThread =
   | { readonly kind: 'count' }
+  | { readonly kind: 'reload'; readonly config: Config }
   | { readonly kind: 'stop-accepting' }
   | { readonly kind: 'close'; readonly graceMs: number };
 

@@ -21,6 +21,7 @@ interface Durable {
 
 export class PromiseMonitor {
   readonly #failed: (text: string) => void;
+  readonly #members = new Set<bigint>();
   readonly #durable = new Map<SimMachine, Durable>();
 
   constructor(failed: (text: string) => void) {
@@ -28,11 +29,13 @@ export class PromiseMonitor {
   }
 
   /** A member goes on from what was `opened`. */
-  started(machine: SimMachine, { hardState, entries, snapshot }: OpenedStorage): void {
+  started(machine: SimMachine, { member, hardState, entries, snapshot }: OpenedStorage): void {
     const { term, vote } = hardState;
     const lastIndex = entries.at(-1)?.index ?? snapshot.index;
     const found = { term, vote, lastIndex };
-    const before = this.#durable.get(machine);
+    // A machine whose disk was wiped may come back as another member, which has promised nothing.
+    const before = this.#members.has(member) ? this.#durable.get(machine) : undefined;
+    this.#members.add(member);
     if (before !== undefined && !isKept(before, found)) {
       const text = `${machine.name} finds ${held(found)}, its disk had ${held(before)}`;
       this.#failed(`durable: ${text}`);

@@ -15,7 +15,7 @@ import { promisesSettled, SimTime } from '../sim-time.ts';
 import { type PrintLine, SimTrace } from '../sim-trace.ts';
 import { PromiseMonitor } from './promise-monitor.ts';
 import { SafetyMonitor } from './safety-monitor.ts';
-import { SimMachine } from './sim-machine.ts';
+import { type SimCare, SimMachine } from './sim-machine.ts';
 import { SimulationError } from './simulation-error.ts';
 
 /** What runs draw of the options of all members. */
@@ -26,7 +26,7 @@ type DrawnOptions = Pick<
   Partial<
     Pick<
       MemberOptions,
-      'corruptCheckIntervalMs' | 'compactHashCheckIntervalMs' | 'leaseCheckpoints'
+      'corruptCheckIntervalMs' | 'compactHashCheckIntervalMs' | 'leaseCheckpoints' | 'quotaBytes'
     >
   >;
 
@@ -35,6 +35,7 @@ export interface SimClusterOptions {
   /** Connection threads of each member. */
   readonly threads?: number | undefined;
   readonly members: DrawnOptions;
+  readonly care?: SimCare;
 }
 
 export interface SimClusterEvents {
@@ -185,6 +186,7 @@ export class SimCluster {
       network: this.network,
       host,
       threads: this.#options.threads,
+      care: this.#options.care,
       control: this.control,
       random: this.random.fork(),
       options: this.#memberOptions(host.name),

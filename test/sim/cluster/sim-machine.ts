@@ -1,13 +1,19 @@
 /**
  * A machine of a simulated cluster: disks, clocks, a place on the network, and the member that runs
- * on it, life after life. What is on its disks it never loses as a whole.
+ * on it, life after life.
  */
+
 import { defined } from '../../../src/base/assert.ts';
 import { CodedError } from '../../../src/base/coded-error.ts';
 import { FileError, type FileErrorCode } from '../../../src/base/ports/file-system.ts';
 import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Message } from '../../../src/pb/index.ts';
+import type { BackupStore } from '../../../src/server/care/backup/store.ts';
+import { Care } from '../../../src/server/care/care.ts';
+import { planRejoining } from '../../../src/server/care/rejoin.ts';
+import type { CareConfig } from '../../../src/server/config/care-config.ts';
 import type { Config } from '../../../src/server/config/config.ts';
+import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
 import { askVersionsOf } from '../../../src/server/member/duties/version-monitor.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import {
@@ -49,7 +55,14 @@ export interface MachineEvents {
   failed(text: string, error: unknown): void;
 }
 
+/** For members that look after themselves. */
+export interface SimCare {
+  readonly config: CareConfig;
+  readonly openStore: (time: ProcessTime) => BackupStore;
+}
+
 export interface MachinePorts {
+  readonly care?: SimCare | undefined;
   readonly network: SimNetwork;
   readonly host: Host;
   /** What goes on when nothing runs here. */
@@ -80,6 +93,8 @@ export class SimMachine {
   /** Its life has ended by itself, but its disks are not let go of yet. */
   #isEnding = false;
   #isPublished = false;
+  /** Asked once in a life. */
+  #rejoining: Promise<BootstrapPlan | undefined> | undefined;
 
   constructor(peerUrl: string, ports: MachinePorts) {
     this.name = ports.host.name;
@@ -102,6 +117,10 @@ export class SimMachine {
     return defined(this.#process, 'a process runs');
   }
 
+  get care(): Care | undefined {
+    return this.host.care;
+  }
+
   /** It serves clients. */
   get isPublished(): boolean {
     return this.#isPublished;
@@ -112,6 +131,7 @@ export class SimMachine {
     const { host, random, options, events } = this.#ports;
     this.#note('boots');
     this.lives++;
+    this.#rejoining = undefined;
     const process: MemberProcess = new MemberProcess(options, {
       threads: this.#ports.threads,
       disks: this.disks,
@@ -147,6 +167,7 @@ export class SimMachine {
     const stopping = async (): Promise<void> => {
       await member.handOver();
       process.calls.endAll();
+      if (this.care !== undefined) await this.care.stop();
       await this.host.transport?.stop();
       await member.stop();
     };
@@ -235,11 +256,34 @@ export class SimMachine {
         return member.cluster.storageVersion;
       },
     });
+    host.care = this.#careOf(process, questions);
+    host.care?.backups?.log.remember(storage.entries);
     await member.published;
+    if (host.care !== undefined) await host.care.start();
     this.#isPublished = true;
     this.#note('serves');
     const onHandlerError = (error: unknown): void => member.fatal(error);
     host.serving = { table: process.services, connections: new Set(), onHandlerError };
+  }
+
+  #careOf({ member, log, calls }: MemberProcess, questions: PeerQuestions): Care | undefined {
+    const { care, host } = this.#ports;
+    const logger = this.#logger();
+    return (
+      care &&
+      new Care(care.config, {
+        member,
+        logger,
+        peers: defined(host.transport, 'it is connected'),
+        ask: questions.askText,
+        askPeers: askPeersOver(questions, logger),
+        scheduler: host.time,
+        syncs: log.syncs,
+        openStore: () => care.openStore(host.time),
+        putAside: () => Promise.resolve('nowhere'),
+        onServing: () => calls.endAll(),
+      })
+    );
   }
 
   #connect(process: MemberProcess, opened: OpenedStorage, ends: PeerEnds): SimPeerTransport {
@@ -266,7 +310,18 @@ export class SimMachine {
     const { network, host, options, config } = this.#ports;
     const remote = new PeerQuestions(network, host, requestTimeoutOf(options));
     const discover = (): Promise<never> => Promise.reject(new TypeError('nobody asks for it'));
-    return planBootstrap(await config(), { names: NO_NAMES, remote, discover });
+    const ports = {
+      names: NO_NAMES,
+      remote,
+      discover,
+      scheduler: host.time,
+      logger: this.#logger(),
+      askIn: () => remote.askText,
+    };
+    const flags = await config();
+    if (this.#ports.care === undefined) return planBootstrap(flags, ports);
+    this.#rejoining ??= planRejoining(flags, ports);
+    return (await this.#rejoining) ?? planBootstrap(flags, ports);
   }
 
   /** The life ends by itself, soon: what runs now runs to its end. */

@@ -2,6 +2,7 @@
 
 import type { LeaseId, MemberId } from '../../../src/base/ids.ts';
 import type { LeaseInfo } from '../../../src/lease/index.ts';
+import type { Ask } from '../../../src/server/care/chore.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import { ETCD_VERSION } from '../../../src/server/cluster/release.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
@@ -80,6 +81,13 @@ export class PeerQuestions implements LeaderRequests, RemoteCluster, RemoteHashe
       return hashes.hashAt(asked.revision);
     });
   }
+
+  readonly askText: Ask = ({ peerURLs }, question, text) =>
+    this.#ask(
+      peerURLs,
+      3000,
+      async (_, { care }) => (await care?.answer(question, text)) ?? Promise.reject(unusable()),
+    );
 
   #askLeader<T>(peerURLs: readonly string[], answer: Answer<T>): Promise<T> {
     return this.#ask(peerURLs, this.#timeoutMs, answer);

@@ -3,6 +3,7 @@
  * and may be cut. What arrives does so in a task of the receiver: one that is paused gets it
  * later, one that has ended never.
  */
+import type { Care } from '../../../src/server/care/care.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -19,6 +20,7 @@ export class Host {
   /** Undefined while nothing listens. */
   transport: SimPeerTransport | undefined;
   services: PeerServices | undefined;
+  care: Care | undefined;
   serving: ServingMember | undefined;
 
   constructor(name: string, number: number, time: ProcessTime) {
@@ -31,6 +33,7 @@ export class Host {
   close(): void {
     this.transport = undefined;
     this.services = undefined;
+    this.care = undefined;
     this.serving = undefined;
   }
 }

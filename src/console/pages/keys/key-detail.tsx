@@ -31,6 +31,8 @@ interface Past {
   readonly newest: Version | undefined;
   readonly versions: readonly Version[];
   readonly more: boolean;
+  /** The revision of the version behind the first of them; 0 for none. */
+  readonly newer: number;
 }
 
 const valueIn = (version: Version | undefined): Bytes | undefined =>
@@ -38,19 +40,19 @@ const valueIn = (version: Version | undefined): Bytes | undefined =>
 
 /** Has the version at `wanted` and the one before it: among the newest, or else from there on. */
 async function pastOf(key: Bytes, wanted: number, stop: AbortSignal): Promise<Past> {
-  let { versions, more } = await call('History', { key }, stop);
+  let { versions, more, newer } = await call('History', { key }, stop);
   const [newest] = versions;
   const reached = (): number =>
     versions.filter(({ revision }) => wanted === 0 || revision <= wanted).length;
   if (more && reached() === 0)
-    ({ versions, more } = await call('History', { key, revision: wanted }, stop));
-  if (!more || reached() > 1) return { newest, versions, more };
+    ({ versions, more, newer } = await call('History', { key, revision: wanted }, stop));
+  if (!more || reached() > 1) return { newest, versions, more, newer };
   const older = await call(
     'History',
     { key, revision: (versions.at(-1)?.revision ?? 0) - 1 },
     stop,
   );
-  return { newest, versions: [...versions, ...older.versions], more: older.more };
+  return { newest, versions: [...versions, ...older.versions], more: older.more, newer };
 }
 
 function authorship({ author, isDelete }: Version, before?: Version): string {
@@ -217,11 +219,11 @@ function Actions({
 function History({
   name,
   folder,
-  past: { versions, more },
+  past: { versions, more, newer },
   at,
 }: KeyProps & { past: Past; at: number }) {
   const show = (number: number | undefined): void => {
-    const revision = versions[number ?? -1]?.revision;
+    const revision = number === -1 && newer > 0 ? newer : versions[number ?? -1]?.revision;
     if (revision === undefined) return;
     go('keys', { item: name, folder, revision });
     document.getElementById(`version-${number}`)?.scrollIntoView({ block: 'nearest' });

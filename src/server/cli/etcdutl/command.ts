@@ -24,6 +24,7 @@ export interface Command extends CommandOutline {
 export interface CommandCall {
   readonly args: readonly string[];
   readonly flags: CommandFlagValues;
+  readonly environment: Readonly<Record<string, string | undefined>>;
   readonly ports: OfflinePorts;
   readonly logger: NamedLogger;
   readonly print: (text: string) => void;

@@ -8,11 +8,14 @@ import type { Command } from './command.ts';
 import { completionCommand } from './completion.ts';
 import { defragCommand } from './defrag.ts';
 import { hashkvCommand } from './hashkv.ts';
+import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
 import { FORMATS } from './printer.ts';
+import { restoreCommand } from './restore.ts';
 import { snapshotRestoreCommand } from './snapshot-restore.ts';
 import { snapshotSaveCommand } from './snapshot-save.ts';
 import { snapshotStatusCommand } from './snapshot-status.ts';
+import { undoCommand } from './undo.ts';
 
 export const GLOBAL_FLAGS: readonly CommandFlag[] = [
   {
@@ -36,6 +39,14 @@ const snapshot: Command = {
   about: 'Manages etcd node snapshots',
   flags: [],
   commands: [snapshotRestoreCommand, snapshotSaveCommand, snapshotStatusCommand],
+};
+
+const member: Command = {
+  name: 'member',
+  takes: '',
+  about: 'Manages the members of a running cluster',
+  flags: [],
+  commands: [memberReplaceCommand],
 };
 
 const help: Command = {
@@ -71,8 +82,11 @@ export const ROOT: Command = {
     defragCommand,
     hashkvCommand,
     help,
+    member,
     migrateCommand,
+    restoreCommand,
     snapshot,
+    undoCommand,
     version,
   ],
 };

@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { checkedCluster, parseInitialCluster } from '../../config/initial-cluster.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
-import { restoreSnapshot } from '../../offline/restore-snapshot.ts';
+import { type RestoreOptions, restoreSnapshot } from '../../offline/restore-snapshot.ts';
 import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
 
-const FLAGS: readonly CommandFlag[] = [
+/** Say which member of which new cluster a data directory is made for. */
+export const NEW_MEMBER_FLAGS: readonly CommandFlag[] = [
   { name: 'data-dir', type: 'string', about: 'Path to the output data directory' },
   {
     name: 'wal-dir',
@@ -37,17 +38,6 @@ const FLAGS: readonly CommandFlag[] = [
     defaultText: 'default',
   },
   {
-    name: 'skip-hash-check',
-    type: 'bool',
-    about: 'Ignore snapshot integrity hash value (required if copied from data directory)',
-  },
-  {
-    name: 'initial-memory-map-size',
-    type: 'uint',
-    about: 'Accepted without effect: no file is mapped into memory',
-    defaultText: '10737418240',
-  },
-  {
     name: 'bump-revision',
     type: 'uint',
     about: 'How much to increase the latest revision after restore',
@@ -64,7 +54,20 @@ export const snapshotRestoreCommand: Command = {
   name: 'restore',
   takes: ' <filename> --data-dir {output dir} [options] [flags]',
   about: 'Restores an etcd member snapshot to an etcd directory',
-  flags: FLAGS,
+  flags: [
+    ...NEW_MEMBER_FLAGS,
+    {
+      name: 'skip-hash-check',
+      type: 'bool',
+      about: 'Ignore snapshot integrity hash value (required if copied from data directory)',
+    },
+    {
+      name: 'initial-memory-map-size',
+      type: 'uint',
+      about: 'Accepted without effect: no file is mapped into memory',
+      defaultText: '10737418240',
+    },
+  ],
   commands: [],
   run,
 };
@@ -75,6 +78,21 @@ async function run({ args, flags, ports, logger }: CommandCall): Promise<void> {
     const text = 'snapshot restore requires exactly one argument';
     throw new CommandError(text, ExitCode.badArguments);
   }
+  const options = await restoreOptions({ flags, ports }, path);
+  const logFields = {
+    ...options.logFields,
+    'initial-memory-map-size': flags.number('initial-memory-map-size'),
+  };
+  await restoreSnapshot(
+    { ...options, logFields, skipsDigest: flags.isSet('skip-hash-check') },
+    { files: ports.files, logger },
+  );
+}
+
+export async function restoreOptions(
+  { flags, ports }: Pick<CommandCall, 'flags' | 'ports'>,
+  path: string,
+): Promise<RestoreOptions> {
   const bumpsRevision = flags.number('bump-revision');
   if (bumpsRevision > 0 !== flags.isSet('mark-compacted')) {
     const text = '--mark-compacted required if --revision-bump > 0';
@@ -83,23 +101,21 @@ async function run({ args, flags, ports, logger }: CommandCall): Promise<void> {
   const name = flags.text('name');
   const dataDir = flags.text('data-dir') || `${name}.etcd`;
   const walDir = flags.text('wal-dir') || undefined;
-  const options = {
+  return {
     path,
     dataDir,
     walDir,
     cluster: await clusterOf({ flags, ports }),
     token: flags.text('initial-cluster-token'),
-    skipsDigest: flags.isSet('skip-hash-check'),
+    skipsDigest: false,
     bumpsRevision,
     logFields: {
       path,
       'wal-dir': walDir ?? join(dataDir, 'member', 'wal'),
       'data-dir': dataDir,
       'snap-dir': join(dataDir, 'member', 'snap'),
-      'initial-memory-map-size': flags.number('initial-memory-map-size'),
     },
   };
-  await restoreSnapshot(options, { files: ports.files, logger });
 }
 
 function clusterOf({ flags, ports }: Pick<CommandCall, 'flags' | 'ports'>) {

@@ -6,8 +6,10 @@
  * when the next prefix begins, the sums of the last one are final. Of the prefixes within a prefix
  * only the largest few are kept, so memory is bounded whatever the keys are.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { printableBytes } from '../../../base/printable-bytes.ts';
 
 /** Number of prefixes in the result, at most. */
 export const PREFIXES_MAX = 10;
@@ -25,6 +27,10 @@ export interface PrefixShare {
   readonly isRest: boolean;
   readonly keys: number;
   readonly bytes: number;
+}
+
+export function prefixText({ prefix, isRest }: PrefixShare): string {
+  return printableBytes(prefix) + (isRest ? '* (others)' : '');
 }
 
 /** A prefix, with the largest prefixes within it that are one `/` longer. */

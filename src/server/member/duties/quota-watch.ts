@@ -5,9 +5,8 @@
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import { printableBytes } from '../../../base/printable-bytes.ts';
 import type { MemberView } from '../member-view.ts';
-import { LargestPrefixes, type PrefixShare } from './largest-prefixes.ts';
+import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
 
 /** Sizes of the state at which a warning is due, in percent of the quota. */
 export const WARNING_PERCENTS = [80, 95] as const;
@@ -100,9 +99,9 @@ function sizeFields({ totalBytes, inUseBytes }: MemberView['size'], quotaBytes: 
   };
 }
 
-function prefixFields({ prefix, isRest, keys, bytes }: PrefixShare): LogFields {
-  const text = printableBytes(prefix);
-  return { prefix: isRest ? `${text}* (others)` : text, keys, bytes, size: humanBytes(bytes) };
+function prefixFields(share: PrefixShare): LogFields {
+  const { keys, bytes } = share;
+  return { prefix: prefixText(share), keys, bytes, size: humanBytes(bytes) };
 }
 
 function hint(

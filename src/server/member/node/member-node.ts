@@ -4,6 +4,7 @@
  * once. While that syncs, the next batch forms here, and all that has queued is written with one
  * sync.
  */
+
 import { defined } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import {
@@ -30,6 +31,7 @@ import {
   readContextId,
   type WaitingRead,
 } from './reads.ts';
+import { StateRenewal } from './state-renewal.ts';
 import { WaitingEntries, type WaitingRequest } from './waiting-entries.ts';
 
 /**
@@ -50,6 +52,7 @@ export type RaftStatusView = Pick<
   | 'transferee'
   | 'commitIndex'
   | 'appliedIndex'
+  | 'persistedIndex'
   | 'confState'
   | 'progressOf'
 >;
@@ -61,6 +64,7 @@ export class MemberNode {
   leaderSinceMs = 0;
   /** Monotonic time since when the leader is known. */
   leaderKnownSinceMs = 0;
+  readonly renewal: StateRenewal;
   readonly #ports: MemberNodePorts;
   readonly #requestTimeoutMs: number;
   readonly #reads: LinearizableReads;
@@ -90,6 +94,7 @@ export class MemberNode {
     this.#ports = ports;
     this.#requestTimeoutMs = options.requestTimeoutMs;
     this.#reads = new LinearizableReads(options.requestTimeoutMs, ports.logger);
+    this.renewal = new StateRenewal({ ...ports, wake: () => this.wake() });
     this.#late = new LateMessages(ports.transport);
     this.#heartbeats = new HeartbeatPace(options.tickMs, ports);
     this.#commitNews = new CommitNews({ ...ports, wake: () => this.wake() });
@@ -183,9 +188,11 @@ export class MemberNode {
   received(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     for (const message of messages) {
-      if (message.type !== MessageType.MsgSnap || this.#hasState(message)) {
-        this.#received.push(message);
+      if (message.type === MessageType.MsgSnap) {
+        if (!this.#hasState(message)) continue;
+        this.renewal.received(message);
       }
+      this.#received.push(message);
     }
     this.wake();
   }
@@ -209,6 +216,7 @@ export class MemberNode {
    * lost.
    */
   snapshotSent(id: MemberId, isSaved: boolean): void {
+    this.renewal.sent(id);
     this.#ports.raft.reportSnapshot(id, isSaved);
     this.wake();
   }
@@ -318,6 +326,7 @@ export class MemberNode {
     while (this.#hasReady) this.#handle(raft.ready());
     this.#commitNews.look();
     this.#applySlice();
+    this.renewal.look();
     if (this.#hasNews) {
       this.#hasNews = false;
       while (this.#hasReady) this.#handle(raft.ready());
@@ -434,6 +443,7 @@ export class MemberNode {
 
   get #canApply(): boolean {
     const { entries, raft } = this.#ports;
+    if (raft.appliedIndex >= this.renewal.lastAllowed) return false;
     return entries().hasRoom && !raft.isInstalling && !this.#isStopped;
   }
 

@@ -9,7 +9,7 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
-import type { Message } from '../../../pb/index.ts';
+import type { Entry, Message } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { measuredExchange, measuredSyncs } from '../../meters/measured-snapshots.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
@@ -28,7 +28,7 @@ import { StateMachine, type StateMachinePorts } from './state-machine.ts';
 import { WatchCatchUp } from './watch-catch-up.ts';
 
 export interface CurrentStatePorts
-  extends Omit<StateMachinePorts, 'state' | 'onApplied'>,
+  extends Omit<StateMachinePorts, 'state'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
   readonly clock: Clock;
   readonly snapshotStorage?: SnapshotStorage | undefined;
@@ -36,6 +36,8 @@ export interface CurrentStatePorts
    * Called when a snapshot of another member has taken the place of the state, in the same turn.
    */
   readonly onReplaced: () => void;
+  /** Whether the state is known to be wrong: then no other member gets it. */
+  readonly isWrong: () => boolean;
 }
 
 /** Brings the state to other members, and theirs to this one. */
@@ -79,7 +81,7 @@ export class CurrentState {
     this.snapshots = stateTransfer(ports.snapshotStorage, {
       ...ports,
       meters,
-      stateSnapshot: () => this.snapshot(),
+      stateSnapshot: () => (ports.isWrong() ? refuse() : this.snapshot()),
       appliedIndex: () => ports.raft.appliedIndex,
       restore: (staged) => restore(staged, this.#machine.state),
       replace: (next, index) => this.#replace(next, index),
@@ -128,7 +130,10 @@ export class CurrentState {
 
   #newMachine(state: MemberState, snapshotIndex: LogIndex): StateMachine {
     const { batchIntervalMs, snapshots } = this.#options;
-    const onApplied = (): void => this.catchUp.kick();
+    const onApplied = (entry: Entry): void => {
+      this.catchUp.kick();
+      this.#ports.onApplied(entry);
+    };
     return new StateMachine(
       { batchIntervalMs, snapshots, snapshotIndex },
       { ...this.#ports, state, onApplied },
@@ -182,5 +187,5 @@ function stateTransfer(
 const NO_SNAPSHOTS: SnapshotExchange<Message> = { open: refuse, save: refuse };
 
 function refuse(): Promise<never> {
-  return Promise.reject(new ServerError('SERVER_UNHEALTHY', 'this member keeps no snapshots'));
+  return Promise.reject(new ServerError('SERVER_UNHEALTHY', 'this member exchanges no snapshots'));
 }

@@ -22,8 +22,8 @@ export interface QuotaMember {
 }
 
 export class Quota implements SpaceCheck {
-  /** Negative for no quota. */
-  readonly bytes: number;
+  /** Negative for no quota. A reload may change it. */
+  bytes: number;
   readonly #member: QuotaMember;
   readonly #logger: Logger;
 

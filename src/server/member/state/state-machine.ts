@@ -37,7 +37,7 @@ export interface StateMachinePorts {
   /** Called when there is room again after {@link EntrySink.hasRoom} was false. */
   readonly onRoom: () => void;
   /** Called after each applied entry, which may have left watchers behind. */
-  readonly onApplied: () => void;
+  readonly onApplied: (entry: Entry) => void;
   /** Makes snapshots in another thread; without it they are made here, a few rows a turn. */
   readonly takeSnapshot?: TakeSnapshot | undefined;
   /** Called when the disk fails or there is a bug; never after {@link StateMachine.halt}. */
@@ -83,7 +83,7 @@ export class StateMachine implements EntrySink {
       const { index, term } = entry;
       this.#snapshots.make({ index, term, confState: raft.confState });
     }
-    onApplied();
+    onApplied(entry);
   }
 
   /** Has a log snapshot made with the entry that is being applied, or with the next one. */

@@ -3,7 +3,9 @@
  * grow, while the server runs. Each handshake looks whether they have; that takes some
  * microseconds, so it is done synchronously.
  */
+
 import { readFileSync, statSync } from 'node:fs';
+import { stampOf } from '../../platform/file-stamp.ts';
 import { TlsError } from './tls-error.ts';
 
 /** The largest file that is read; a larger one is refused with TLS_FILE. */
@@ -45,17 +47,6 @@ export class ReloadedFiles<T> {
     } catch (error) {
       return { error };
     }
-  }
-}
-
-/** Text that differs when the file has changed. */
-function stampOf(path: string): string {
-  try {
-    const { dev, ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
-    return `${dev}:${ino}:${size}:${mtimeNs}:${ctimeNs}`;
-  } catch {
-    // The reason is told when the file is read.
-    return 'unreadable';
   }
 }
 

@@ -2,8 +2,10 @@
  * Writes the state of a stopped member of ours to a snapshot file: a database with its SHA-256
  * behind it, as `etcdctl snapshot save` writes it for a running member.
  */
+
 import { createHash } from 'node:crypto';
-import type { FileHandle } from '../../../base/ports/file-system.ts';
+import type { Backend } from '../../../base/ports/backend.ts';
+import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
 import { backendSource } from '../../snapshot/backend-source.ts';
 import { writeDatabase } from '../../snapshot/write-database.ts';
 import { OfflineError } from '../errors.ts';
@@ -46,22 +48,31 @@ export async function saveSnapshot(
     const part = `${file}.part`;
     const { files } = ports;
     if (files.stat(part) !== undefined) files.remove(part);
-    const handle = files.open(part, 'create');
-    try {
-      await writeDatabase(backendSource(storage.backend), new Map(), handle);
-      appendDigest(handle);
-    } catch (error) {
-      files.remove(part);
-      throw error;
-    } finally {
-      handle.close();
-    }
+    await writeSnapshotFile(storage.backend, part, files);
     files.rename(part, file);
     files.syncDirectory(file.slice(0, file.lastIndexOf('/')) || '/');
     const sizeBytes = files.stat(file)?.sizeBytes ?? 0;
     return { index: place.index, unsure: unsure.length, sizeBytes };
   } finally {
     await storage.backend.close();
+  }
+}
+
+/** Writes a new file; nothing of it is left when this rejects. */
+export async function writeSnapshotFile(
+  backend: Backend,
+  path: string,
+  files: FileSystem,
+): Promise<void> {
+  const handle = files.open(path, 'create');
+  try {
+    await writeDatabase(backendSource(backend), new Map(), handle);
+    appendDigest(handle);
+  } catch (error) {
+    files.remove(path);
+    throw error;
+  } finally {
+    handle.close();
   }
 }
 

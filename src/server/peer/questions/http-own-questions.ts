@@ -1,12 +1,16 @@
 /** Asks another member one of the questions that only members of ours answer. */
+
 import { messageOf } from '../../../base/error-text.ts';
 import type { ClusterId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
+import type { Ask } from '../../care/chore.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { peerAnswer } from '../../client/peer-answer.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 
 export const OWN_PREFIX = '/etcd-ts/';
+
+const TEXT_TIMEOUT_MS = 3000;
 
 export class HttpOwnQuestions {
   readonly #headers: Readonly<Record<string, string>>;
@@ -43,6 +47,9 @@ export class HttpOwnQuestions {
     }
     throw new RpcError('Unavailable', `${who}: ${reason}`);
   }
+
+  readonly askText: Ask = async (member, question, text) =>
+    Buffer.from(await this.ask(member, question, Buffer.from(text), TEXT_TIMEOUT_MS)).toString();
 
   close(): void {
     this.#agents.destroy();

@@ -24,6 +24,8 @@ export type LogSink = (line: string) => void;
 export interface NamedLogger extends Logger {
   /** The logger of a part of the server: its lines have `caller` in the field of that name. */
   named(caller: string): NamedLogger;
+  /** Holds for all parts. */
+  setLevel(level: LogLevel): void;
 }
 
 export interface LogStyle {
@@ -54,8 +56,7 @@ export function makeLogger(
     style.format === 'console' ? (line) => sink(consoleLine(line)) : (line) => sink(line);
   const root = pino(
     {
-      // We log nothing as dpanic or panic: of the levels from there on, `fatal` is what is left.
-      level: style.level === 'dpanic' || style.level === 'panic' ? 'fatal' : style.level,
+      level: pinoLevel(style.level),
       base: null,
       messageKey: 'msg',
       timestamp: () => `,"ts":"${zapTime(now())}"`,
@@ -64,6 +65,11 @@ export function makeLogger(
     { write },
   );
   return new ProcessLogger(root, 'etcd-ts');
+}
+
+/** We log nothing as dpanic or panic: of the levels from there on, `fatal` is what is left. */
+function pinoLevel(level: LogLevel): string {
+  return level === 'dpanic' || level === 'panic' ? 'fatal' : level;
 }
 
 class ProcessLogger extends BoundedLog implements NamedLogger {
@@ -77,6 +83,10 @@ class ProcessLogger extends BoundedLog implements NamedLogger {
 
   named(caller: string): NamedLogger {
     return new ProcessLogger(this.#root, caller);
+  }
+
+  setLevel(level: LogLevel): void {
+    this.#root.level = pinoLevel(level);
   }
 
   /** The process may end right after this line: it and all before it are written at once. */

@@ -142,6 +142,18 @@ const V2_FLAGS: Readonly<Record<string, string>> = {
 /** Flags that etcd has not. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   'audit-log-path': '',
+  'backup-url': '',
+  'backup-interval': '6h0m0s',
+  'backup-log-interval': '10s',
+  'backup-retention': '168h0m0s',
+  'auto-reclaim-space': 'false',
+  'auto-reclaim-retention': '5m0s',
+  'auto-promote-learners': 'false',
+  'absent-member-time': '0s',
+  'auto-repair-interval': '0s',
+  'slow-disk-threshold': '0s',
+  'limits-file': '',
+  'auto-reload': 'false',
   'listen-console-urls': '',
   'console-access': 'auto',
   'console-label': '',

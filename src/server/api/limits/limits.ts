@@ -1,0 +1,175 @@
+/** Holds calls against the rules of `--limits-file`, and refuses those of a caller who is over one. */
+import type { Identity } from '../../../auth/index.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { CodedError } from '../../../base/coded-error.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import type { BidiCall, Call, ServiceMethod, ServiceTable } from '../../../grpc/index.ts';
+import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
+import { keyRefusal } from '../../apply/key-permissions.ts';
+import type { LimitRule } from '../../config/limits-file.ts';
+import type { Member } from '../../member/member.ts';
+import { type Callers, certifiedName } from '../callers.ts';
+import { failureOf } from '../rpc-errors.ts';
+import { Allowance, type Excess } from './allowance.ts';
+import { isRange, type Keys, keyRequestOf, keysOf, keysVisited, touches } from './demand.ts';
+
+/** Renewals of leases, logins, and all that an operator needs in trouble, are never limited. */
+const LIMITED =
+  /KV\/(?!Compact)|Watch\/|Lease\/Lease(?:Grant|TimeToLive|Leases)|Lock\/Lock|Election\/(?!Resign)/;
+/** A refusal is held back so long: a client that asks again at once would else cost more than one that is served. */
+const HOLD_MS = 250;
+export const HELD_REFUSALS_MAX = 10_000;
+/** Callers that one rule tells apart; beyond it the one that came first begins anew. */
+export const ALLOWANCES_MAX = 10_000;
+const REMINDER_MS = 10_000;
+
+export interface LimitsPorts {
+  readonly member: Member;
+  readonly callers: Callers;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+interface Limit {
+  readonly rule: LimitRule;
+  readonly span: KeySpan | undefined;
+  readonly allowances: Map<string, Allowance>;
+  refusals: number;
+  toldMs: number;
+}
+
+export class Limits {
+  readonly #ports: LimitsPorts;
+  #limits = new Map<string, Limit>();
+  #held = 0;
+
+  constructor(ports: LimitsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Refused calls by the name of the rule. */
+  get refusals(): Record<string, number> {
+    return Object.fromEntries([...this.#limits].map(([name, { refusals }]) => [name, refusals]));
+  }
+
+  /** Puts these rules in the place of all former ones; nobody has used anything under them. */
+  use(rules: readonly LimitRule[]): void {
+    const limitOf = (rule: LimitRule): Limit => ({
+      rule,
+      span: rule.prefix === undefined ? undefined : prefixSpan(utf8Bytes(rule.prefix)),
+      allowances: new Map(),
+      refusals: this.#limits.get(rule.name)?.refusals ?? 0,
+      toldMs: -Infinity,
+    });
+    this.#limits = new Map(rules.map((rule) => [rule.name, limitOf(rule)]));
+    this.#ports.member.shared.withhold('limits', rules.length > 0);
+  }
+
+  around(table: ServiceTable): ServiceTable {
+    return new Map(
+      [...table].map(([path, method]) => [
+        path,
+        LIMITED.test(path) ? this.#around(path, method) : method,
+      ]),
+    );
+  }
+
+  #around(path: string, { kind, handler }: ServiceMethod): ServiceMethod {
+    const handle = handler as (call: Call, request: Uint8Array) => void;
+    const limited = (call: Call, request = EMPTY_BYTES): void => {
+      if (this.#limits.size === 0) return handle(call, request);
+      // A token may take a while, and no message must come before its handler listens.
+      const stream = kind === 'bidi' ? (call as BidiCall) : undefined;
+      stream?.pause();
+      this.#ports.callers.find(call, (identity) => {
+        if (call.cancelled) return;
+        if (!(identity instanceof CodedError) && !this.#admits(call, identity, path, request))
+          return;
+        handle(call, request);
+        stream?.resume();
+      });
+    };
+    return { kind, handler: limited };
+  }
+
+  #admits(call: Call, identity: Identity, path: string, request: Uint8Array): boolean {
+    const { member } = this.#ports;
+    const wanted = keyRequestOf(path, request);
+    // Whoever may not use a prefix does not use up its limit, either.
+    const keys =
+      wanted === undefined || keyRefusal(wanted, identity, member) !== undefined
+        ? []
+        : keysOf(wanted);
+    const ranges = keys.filter(isRange);
+    const nowMs = member.clock.monotonicMs();
+    const allowances: Allowance[] = [];
+    for (const limit of this.#limits.values()) {
+      const allowance = allowanceOf(limit, identity.username, certifiedName(call) ?? '', keys);
+      const excess = allowance?.excess(nowMs, ranges.length > 0);
+      if (excess !== undefined) return this.#refuse(call, limit, excess);
+      if (allowance !== undefined) allowances.push(allowance);
+    }
+    if (allowances.length === 0) return true;
+    const amounts = {
+      requests: () => 1,
+      bytes: () => request.length,
+      'range-keys': () => ranges.reduce((sum, range) => sum + keysVisited(range, member.store), 0),
+    };
+    for (const allowance of allowances) allowance.spend(nowMs, (measure) => amounts[measure]());
+    call.charge = (bytes) => {
+      for (const one of allowances)
+        one.spend(member.clock.monotonicMs(), (measure) => (measure === 'bytes' ? bytes : 0));
+    };
+    return true;
+  }
+
+  #refuse(call: Call, limit: Limit, { measure, perSecond, waitMs }: Excess): false {
+    const { member, scheduler, logger } = this.#ports;
+    const reason = `${limit.rule.name} allows ${perSecond} ${measure} a second`;
+    const holdMs =
+      this.#held < HELD_REFUSALS_MAX ? Math.min(HOLD_MS, (call.timeoutMs ?? Infinity) / 2) : 0;
+    const { code, message } = failureOf('SERVER_TOO_MANY_REQUESTS');
+    const failure = {
+      code,
+      message: `${message}: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`,
+    };
+    limit.refusals++;
+    if (member.clock.monotonicMs() >= limit.toldMs + REMINDER_MS) {
+      limit.toldMs = member.clock.monotonicMs();
+      logger.warn('refusing calls that are over a limit', {
+        reason,
+        user: call.user,
+        remote: call.peer,
+        refusals: limit.refusals,
+      });
+    }
+    this.#held++;
+    scheduler.after(holdMs, () => {
+      this.#held--;
+      call.fail(failure);
+    });
+    return false;
+  }
+}
+
+/** Undefined when the rule does not hold for this call. */
+function allowanceOf(
+  { rule, span, allowances }: Limit,
+  user: string,
+  name: string,
+  keys: readonly Keys[],
+): Allowance | undefined {
+  if (!matches(rule.user, user) || !matches(rule.commonName, name)) return undefined;
+  if (span !== undefined && !keys.some((some) => touches(some, span))) return undefined;
+  const caller = `${rule.user === '*' ? user : ''}\0${rule.commonName === '*' ? name : ''}`;
+  const allowance = allowances.get(caller) ?? new Allowance(rule);
+  allowances.set(caller, allowance);
+  if (allowances.size > ALLOWANCES_MAX) allowances.delete(allowances.keys().next().value ?? '');
+  return allowance;
+}
+
+function matches(wanted: string | undefined, name: string): boolean {
+  return wanted === undefined || wanted === name || (wanted === '*' && name !== '');
+}

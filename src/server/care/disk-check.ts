@@ -1,0 +1,49 @@
+/** Measures the disk of the log at the start, and says what the figure means. */
+import { goDurationText } from '../../base/go-duration.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+
+const SYNCS = 21;
+const CHECK_MS = 500;
+/** Syncs up to this time go unnoticed beside the network. */
+const GOOD_MS = 10;
+
+interface DiskCheckPorts {
+  readonly files: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Throws FileError. */
+export function checkDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts): void {
+  const times = syncTimes(`${folder}/disk-check.tmp`, ports).sort((a, b) => a - b);
+  const ms = Math.max(times[times.length >> 1] ?? 0, 0.001);
+  const rate = `one client gets at most ${Math.ceil(1000 / ms)} writes a second`;
+  const verdict =
+    (ms >= thresholdMs && 'too slow to lead; give the log an SSD of its own (--wal-dir)') ||
+    (ms > GOOD_MS && 'enough for light use, slow for Kubernetes') ||
+    'quick enough for any use';
+  const fields = { folder, 'sync-takes': goDurationText(ms), meaning: `${verdict}: ${rate}` };
+  ports.logger[ms > GOOD_MS ? 'warn' : 'info']('measured the disk of the log', fields);
+}
+
+function syncTimes(path: string, { files, clock }: DiskCheckPorts): number[] {
+  if (files.stat(path) !== undefined) files.remove(path);
+  const file = files.open(path, 'create');
+  const page = new Uint8Array(4096).fill(1);
+  const endMs = clock.monotonicMs() + CHECK_MS;
+  const times: number[] = [];
+  try {
+    while (times.length < SYNCS && clock.monotonicMs() < endMs) {
+      const sinceMs = clock.monotonicMs();
+      file.write(page, times.length * page.length);
+      file.dataSync();
+      times.push(clock.monotonicMs() - sinceMs);
+    }
+    return times;
+  } finally {
+    file.close();
+    files.remove(path);
+  }
+}

@@ -1,0 +1,55 @@
+/** The flags of commands that talk to a running cluster: etcdctl's, with its `ETCDCTL_` variables. */
+import { clientDialTls } from '../../client/dial-tls.ts';
+import { Session } from '../../client/session.ts';
+import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
+import type { CommandCall } from './command.ts';
+
+export const CLIENT_FLAGS: readonly CommandFlag[] = [
+  {
+    name: 'endpoints',
+    type: 'string',
+    about: 'Members of the running cluster, with commas',
+    defaultText: '127.0.0.1:2379',
+  },
+  { name: 'cacert', type: 'string', about: 'File of the authorities to trust' },
+  { name: 'cert', type: 'string', about: 'File of the certificate to show' },
+  { name: 'key', type: 'string', about: 'File of its key' },
+  { name: 'user', type: 'string', about: 'Login, as name:password, or a name with --password' },
+  { name: 'password', type: 'string', about: 'Password of --user' },
+  { name: 'dial-timeout', type: 'duration', about: 'Time to connect', defaultText: '2s' },
+  { name: 'command-timeout', type: 'duration', about: 'Time for each call', defaultText: '1m0s' },
+];
+
+export async function withSession(
+  { flags, environment, logger }: CommandCall,
+  use: (session: Session) => Promise<void>,
+): Promise<void> {
+  const text = (name: string): string =>
+    (flags.isGiven(name) ? undefined : environment[`ETCDCTL_${name.toUpperCase()}`]) ??
+    flags.text(name);
+  const [trustedCaFile, certFile, keyFile] = [text('cacert'), text('cert'), text('key')];
+  if ((certFile === '') !== (keyFile === ''))
+    throw new CommandError('--cert and --key go together', ExitCode.badArguments);
+  const shown = certFile === '' ? undefined : { certFile, keyFile };
+  const tls = { shown, trustedCaFile, serverName: '', verifiesServer: true };
+  const session = new Session({
+    endpoints: text('endpoints').split(','),
+    tls: trustedCaFile + certFile === '' ? undefined : await clientDialTls(tls, logger),
+    user: userOf(text('user'), text('password')),
+    dialTimeoutMs: flags.ms('dial-timeout'),
+    timeoutMs: flags.ms('command-timeout'),
+  });
+  await use(session).finally(() => session.close());
+}
+
+function userOf(name: string, password: string): Session['options']['user'] {
+  if (name === '') return undefined;
+  if (password !== '') return { name, password };
+  const colon = name.indexOf(':');
+  if (colon < 0)
+    throw new CommandError(
+      '--user needs a password: name:password, --password or ETCDCTL_PASSWORD',
+      ExitCode.badArguments,
+    );
+  return { name: name.slice(0, colon), password: name.slice(colon + 1) };
+}

@@ -1,0 +1,47 @@
+import type { Session } from '../../client/session.ts';
+import { hexId } from '../../cluster/member.ts';
+import { parseMemberUrl } from '../../config/member-url.ts';
+import { replaceMember } from '../../rescue/replace-member.ts';
+import { CLIENT_FLAGS, withSession } from './client-flags.ts';
+import { type Command, type CommandCall, exactly } from './command.ts';
+
+export const memberReplaceCommand: Command = {
+  name: 'replace',
+  takes: ' <name or id> [flags]',
+  about: 'Removes a dead member and adds a new one in its place',
+  flags: [
+    { name: 'name', type: 'string', about: 'Name of the new member, if it has another' },
+    { name: 'peer-urls', type: 'strings', about: 'Peer URLs of the new member, if it has others' },
+    ...CLIENT_FLAGS,
+  ],
+  commands: [],
+  refuses: exactly(1),
+  run: (call) => withSession(call, (session) => replace(call, session)),
+};
+
+async function replace(
+  { args: [member = ''], flags, ports, print }: CommandCall,
+  session: Session,
+): Promise<void> {
+  const peerURLs = flags.texts('peer-urls').map((url) => parseMemberUrl(url.trim()).text);
+  const {
+    former,
+    added = former,
+    others,
+  } = await replaceMember(session, { member, peerURLs }, ports.pause);
+  const name = flags.text('name') || former.name || hexId(added.ID);
+  const all = [...others, { ...added, name }].flatMap((one) =>
+    one.peerURLs.map((url) => `${one.name || hexId(one.ID)}=${url}`),
+  );
+  const variables = {
+    NAME: name,
+    INITIAL_CLUSTER: all.sort().join(),
+    INITIAL_ADVERTISE_PEER_URLS: added.peerURLs.join(),
+    INITIAL_CLUSTER_STATE: 'existing',
+  };
+  print(
+    `# Member ${hexId(added.ID)} has replaced ${hexId(former.ID)}. Start it on an empty data directory with:\n`,
+  );
+  for (const [variable, value] of Object.entries(variables))
+    print(`ETCD_${variable}="${value.replace(/["$`\\]/g, '\\$&')}"\n`);
+}

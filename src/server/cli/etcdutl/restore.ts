@@ -1,0 +1,128 @@
+import { randomUUID } from 'node:crypto';
+import { resolve } from 'node:path';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import { MvccError } from '../../../mvcc/index.ts';
+import { catalogOf, endOf } from '../../care/backup/catalog.ts';
+import { backupPlace } from '../../config/backup-url.ts';
+import { ownHash } from '../../member/corruption/peer-hashes.ts';
+import type { MemberState } from '../../member/state/member-state.ts';
+import { writeSnapshotFile } from '../../offline/export/save-snapshot.ts';
+import { restoreSnapshot } from '../../offline/restore-snapshot.ts';
+import { checkFree } from '../../offline/write-data-dir.ts';
+import { openStore } from '../../platform/stores/open-store.ts';
+import { keysUnder } from '../../rescue/differences.ts';
+import { PastState } from '../../rescue/past-state.ts';
+import { momentText, planRestore, seriesText } from '../../rescue/restore-plan.ts';
+import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { BRING_BACK_FLAGS, bringBack } from './bring-back.ts';
+import { CLIENT_FLAGS, withSession } from './client-flags.ts';
+import { type Command, type CommandCall, exactly } from './command.ts';
+import { targetOf } from './restore-target.ts';
+import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
+
+export const restoreCommand: Command = {
+  name: 'restore',
+  takes: ' --backup-url {url} {--data-dir {dir} | --prefix {prefix} | --trial | --list} [flags]',
+  about: 'Brings back any moment of a backup that members wrote',
+  flags: [
+    { name: 'backup-url', type: 'string', about: "The members' --backup-url", isRequired: true },
+    { name: 'to-revision', type: 'uint', about: 'Revision to restore, in place of the newest' },
+    {
+      name: 'to-time',
+      type: 'string',
+      about: 'Time to restore: 2026-03-01T09:30:00Z, or 15m for so long ago',
+    },
+    { name: 'series', type: 'string', about: 'Use only series whose name begins so' },
+    { name: 'list', type: 'bool', about: 'Print the moments that the backup has' },
+    { name: 'trial', type: 'bool', about: 'Restore, print the result, and keep nothing' },
+    { name: 'prefix', type: 'string', about: 'Bring these keys back into a running cluster' },
+    {
+      name: 'work-dir',
+      type: 'string',
+      about: 'Folder with room for the state twice',
+      defaultText: '.',
+    },
+    ...NEW_MEMBER_FLAGS,
+    ...BRING_BACK_FLAGS,
+    ...CLIENT_FLAGS,
+  ],
+  commands: [],
+  refuses: exactly(0),
+  run,
+};
+
+async function run(call: CommandCall): Promise<void> {
+  const { flags, ports, logger, print } = call;
+  const modes = [
+    flags.isGiven('data-dir'),
+    flags.isGiven('prefix'),
+    flags.isSet('trial'),
+    flags.isSet('list'),
+  ];
+  if (modes.filter(Boolean).length !== 1) {
+    throw new CommandError(
+      'give one of --data-dir, --prefix, --trial and --list',
+      ExitCode.badArguments,
+    );
+  }
+  const target = targetOf(flags, ports.clock.wallMs());
+  const folder = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
+  const use = await useOf(call, folder);
+  const backup = openStore(backupPlace(flags.text('backup-url')));
+  try {
+    const all = catalogOf(await backup.list()).filter(({ name }) =>
+      name.startsWith(flags.text('series')),
+    );
+    if (flags.isSet('list') && all.length > 0)
+      return print(all.map((series) => `${seriesText(series)}\n`).join(''));
+    const plan = planRestore(all, target);
+    if (target.atMs !== Infinity && target.atMs > (endOf(plan.series)?.atMs ?? 0)) {
+      logger.warn(
+        'the series ends before that time: later writes, if there were any, are not in it',
+        { series: seriesText(plan.series) },
+      );
+    }
+    await new PastState(plan, { ...ports, backup, logger }).lend(folder, async (state, moment) => {
+      const { hash } = await ownHash(state.store);
+      print(
+        `The state of ${momentText(moment)} has ${state.store.keyCount} keys and the hash ${hash}.\n`,
+      );
+      await use?.(state);
+    });
+  } finally {
+    backup.close();
+  }
+}
+
+/** Checks the flags that say where the state goes, before anything is fetched. */
+async function useOf(
+  call: CommandCall,
+  folder: string,
+): Promise<((state: MemberState) => Promise<void>) | undefined> {
+  const {
+    flags,
+    ports: { files },
+    logger,
+  } = call;
+  if (flags.isGiven('prefix')) return (state) => intoCluster(call, state);
+  if (!flags.isGiven('data-dir')) return undefined;
+  const options = await restoreOptions(call, `${folder}/moment.db`);
+  checkFree(options, files);
+  if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
+    throw new CommandError('--work-dir must lie outside of --data-dir', ExitCode.badArguments);
+  }
+  return async ({ backend }) => {
+    await writeSnapshotFile(backend, options.path, files);
+    await restoreSnapshot(options, { files, logger });
+  };
+}
+
+function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {
+  const prefix = utf8Bytes(call.flags.text('prefix'));
+  const past = keysUnder(prefix, 0, async (request) => {
+    const found = await store.range(request);
+    if (found instanceof MvccError) throw found;
+    return found;
+  });
+  return withSession(call, (session) => bringBack(call, session, prefix, past));
+}

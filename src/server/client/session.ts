@@ -1,0 +1,80 @@
+/** Typed calls to a cluster in the name of one user, for commands. */
+import { RpcError } from '../../grpc/index.ts';
+import { AuthService, type MethodDescriptor } from '../../pb/index.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { ClusterClient, type ClusterClientOptions } from './cluster-client.ts';
+import type { CallEvents, RemoteCall } from './remote-call.ts';
+
+export interface SessionOptions extends ClusterClientOptions {
+  readonly user: { readonly name: string; readonly password: string } | undefined;
+  readonly timeoutMs: number;
+}
+
+const TOKEN_IS_OLD = /invalid auth token|revision of auth store is old/;
+
+export class Session {
+  readonly options: SessionOptions;
+  readonly #client: ClusterClient;
+  #metadata: Record<string, string> | undefined;
+
+  /** Throws CLIENT_ENDPOINT. */
+  constructor(options: SessionOptions) {
+    this.options = options;
+    this.#client = new ClusterClient(options, { clock: realClock, scheduler: realScheduler });
+  }
+
+  /** Rejects with RpcError. Logs in again when the token has ended. */
+  async call<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    fields: NoInfer<Partial<Request>>,
+  ): Promise<Response> {
+    this.#metadata ??= await this.#logIn();
+    try {
+      return await this.#call(method, fields, this.#metadata);
+    } catch (error) {
+      if (!(error instanceof RpcError && TOKEN_IS_OLD.test(error.message))) throw error;
+      this.#metadata = await this.#logIn();
+      return this.#call(method, fields, this.#metadata);
+    }
+  }
+
+  /** Opens a stream with the token of the last call. */
+  open(path: string, events: CallEvents): RemoteCall {
+    return this.#client.open(
+      path,
+      { metadata: this.#metadata ?? {}, timeoutMs: this.options.timeoutMs },
+      events,
+    );
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  async #call<Request, Response>(
+    { path, request, response }: MethodDescriptor<Request, Response>,
+    fields: Partial<Request>,
+    metadata: Record<string, string>,
+  ): Promise<Response> {
+    const { timeoutMs } = this.options;
+    return response.decode(
+      await this.#client.call(path, request.encode(request.create(fields)), {
+        metadata,
+        timeoutMs,
+      }),
+    );
+  }
+
+  async #logIn(): Promise<Record<string, string>> {
+    const { user } = this.options;
+    try {
+      return user === undefined
+        ? {}
+        : { token: (await this.#call(AuthService.methods.Authenticate, user, {})).token };
+    } catch (error) {
+      if (error instanceof RpcError && /authentication is not enabled/.test(error.message))
+        return {};
+      throw error;
+    }
+  }
+}

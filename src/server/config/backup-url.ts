@@ -1,0 +1,44 @@
+/** Reads `--backup-url`: a path, `file:///path`, or `s3://bucket/prefix?endpoint=…&region=…`. */
+import { unescape as unescaped } from 'node:querystring';
+import { ConfigError } from './errors.ts';
+
+export interface BucketPlace {
+  readonly bucket: string;
+  /** Empty, or with a slash at its end. */
+  readonly prefix: string;
+  readonly endpoint: string | undefined;
+  readonly region: string | undefined;
+}
+
+export type BackupPlace = { readonly folder: string } | BucketPlace;
+
+/** Throws CONFIG_INVALID, with a text that does not repeat the URL: it may hold a secret. */
+export function backupPlace(given: string): BackupPlace {
+  const text = given.trim();
+  if (text !== '' && !/^[a-z][\w+.-]*:\//i.test(text)) return { folder: text };
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol === 'file:' && url.host === '') return { folder: unescaped(url.pathname) };
+  if (url?.protocol === 's3:' && url.host !== '' && url.port === '') return bucketPlace(url);
+  throw invalid('give a folder, file:///folder, or s3://bucket/prefix?endpoint=https://host:port');
+}
+
+function bucketPlace({ username, host, pathname, searchParams }: URL): BucketPlace {
+  const { endpoint, region, ...others } = Object.fromEntries(searchParams);
+  const [unknown] = Object.keys(others);
+  if (username !== '' || endpoint?.includes('@') === true) {
+    throw invalid('keys belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL');
+  }
+  if (unknown !== undefined)
+    throw invalid(`there is no parameter ${unknown}, only endpoint and region`);
+  if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint))) {
+    throw invalid('the endpoint must be a URL with http:// or https://');
+  }
+  const folders = unescaped(pathname)
+    .split('/')
+    .filter((name) => name !== '');
+  return { bucket: host, prefix: folders.map((name) => `${name}/`).join(''), endpoint, region };
+}
+
+function invalid(reason: string): ConfigError {
+  return new ConfigError('CONFIG_INVALID', `--backup-url: ${reason}`);
+}

@@ -1,0 +1,111 @@
+/** A state to which entries are applied without a member: by the code that one uses, and in the same batches. */
+import { NO_TOKENS } from '../../auth/index.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { ChangeSink } from '../../mvcc/index.ts';
+import type { ConfState, Entry } from '../../pb/index.ts';
+import { configurationOf, confStateOf, withChange } from '../../raft/index.ts';
+import { Applier, type ApplyEvents } from '../apply/applier.ts';
+import type { ConfChangeTarget } from '../apply/conf-changes.ts';
+import { type MemberState, restoreMemberState } from '../member/state/member-state.ts';
+import type { OpenedStorage } from '../storage/open-storage.ts';
+
+export interface OfflineStatePorts {
+  readonly logger: Logger;
+  readonly yieldTurn: () => Promise<void>;
+}
+
+type StoredState = Pick<OpenedStorage, 'backend' | 'meta' | 'member' | 'cluster' | 'confState'>;
+
+/**
+ * Seconds to which etcd raises shorter TTLs unless its ticks are configured. The member may have
+ * run with another value, which is stored nowhere.
+ */
+const LEASE_TTL_S_MIN = 2;
+/** Entries applied in one turn of the event loop. */
+const SLICE_ENTRIES = 100;
+
+const nothing = (): void => undefined;
+
+const NO_WATCHERS: ChangeSink = { interest: () => 'none', committed: nothing, compacted: nothing };
+
+/** Ignores the outcomes of entries: no client waits for them here. */
+const NOBODY: ApplyEvents = {
+  applied: nothing,
+  settled: nothing,
+  outgrown: nothing,
+  termStarted: nothing,
+  reconfigured: nothing,
+  versionSet: nothing,
+  removed: nothing,
+};
+
+export class OfflineState implements ConfChangeTarget {
+  readonly state: MemberState;
+  /** Who votes after the last applied entry. */
+  confState: ConfState;
+  readonly #ports: OfflineStatePorts;
+  readonly #failures: readonly unknown[];
+
+  /** Rejects with what a start rejects with. */
+  static async open(stored: StoredState, ports: OfflineStatePorts): Promise<OfflineState> {
+    const { backend, meta, member: local, cluster, confState } = stored;
+    const { logger, yieldTurn } = ports;
+    const failures: unknown[] = [];
+    const options = {
+      // The leader has checked the number of learners before these entries were committed.
+      cluster: { cluster, local, learnersMax: Infinity },
+      leaseTtlSMin: LEASE_TTL_S_MIN,
+      compactionBatchLimit: 1000,
+      batchOperationsMax: 10_000,
+    };
+    const state = await restoreMemberState(options, meta, {
+      backend,
+      logger,
+      yieldTurn,
+      hub: NO_WATCHERS,
+      tokens: NO_TOKENS,
+      compactionPause: yieldTurn,
+      compactions: { began: nothing, slice: (_part, work) => work(), ended: nothing },
+      fatal: (error) => failures.push(error),
+    });
+    return new OfflineState(state, confState, failures, ports);
+  }
+
+  private constructor(
+    state: MemberState,
+    confState: ConfState,
+    failures: unknown[],
+    ports: OfflineStatePorts,
+  ) {
+    this.state = state;
+    this.confState = confState;
+    this.#failures = failures;
+    this.#ports = ports;
+  }
+
+  async apply(entries: Iterable<Entry> | AsyncIterable<Entry>): Promise<void> {
+    const { state } = this;
+    const { buffer } = state;
+    const { logger, yieldTurn } = this.#ports;
+    const quota = { hasRoomFor: (): boolean => true };
+    const applier = new Applier({ state, buffer, raft: this, quota, events: NOBODY, logger });
+    let count = 0;
+    for await (const entry of entries) {
+      applier.apply(entry, 0);
+      if (buffer.isFull) await buffer.flush();
+      if (++count % SLICE_ENTRIES === 0) await yieldTurn();
+    }
+  }
+
+  applyConfChange(change: Parameters<ConfChangeTarget['applyConfChange']>[0]): ConfState {
+    this.confState = confStateOf(withChange(configurationOf(this.confState), change));
+    return this.confState;
+  }
+
+  /** Writes all that was applied to the backend, which stays open. */
+  async close(): Promise<void> {
+    await this.state.store.close();
+    await this.state.buffer.flush();
+    if (this.#failures.length > 0) throw this.#failures[0];
+  }
+}

@@ -1,0 +1,92 @@
+/** A backup in a bucket of S3, or of a server that speaks its protocol. */
+import { Readable } from 'node:stream';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+} from '@aws-sdk/client-s3';
+import { Upload } from '@aws-sdk/lib-storage';
+import type { BackupStore, Chunks } from '../../care/backup/store.ts';
+import type { BucketPlace } from '../../config/backup-url.ts';
+
+/** With S3's 10 000 parts a snapshot may have 156 GiB. */
+const PART_BYTES = 16 * 1024 * 1024;
+const CONNECT_MS = 5000;
+const SILENCE_MS = 30_000;
+
+export class BucketStore implements BackupStore {
+  readonly #client: S3Client;
+  readonly #place: BucketPlace;
+
+  constructor(place: BucketPlace) {
+    const { env } = process;
+    const endpoint = place.endpoint ?? env['AWS_ENDPOINT_URL_S3'] ?? env['AWS_ENDPOINT_URL'];
+    // The client would write a text of its own between the lines of the log.
+    env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
+    this.#place = place;
+    this.#client = new S3Client({
+      ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
+      region: place.region ?? env['AWS_REGION'] ?? env['AWS_DEFAULT_REGION'] ?? 'us-east-1',
+      followRegionRedirects: true,
+      // Many servers do not know the newer checksums, and each file is sealed and read back.
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+      requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS },
+    });
+  }
+
+  async list(): Promise<string[]> {
+    const { bucket, prefix } = this.#place;
+    const names: string[] = [];
+    for await (const page of paginateListObjectsV2(
+      { client: this.#client },
+      { Bucket: bucket, Prefix: prefix },
+    )) {
+      for (const { Key = '' } of page.Contents ?? []) names.push(Key.slice(prefix.length));
+    }
+    return names;
+  }
+
+  async write(name: string, content: Chunks): Promise<void> {
+    const params = { ...this.#object(name), Body: Readable.from(copies(content)) };
+    const closed = new Promise((resolve) => params.Body.once('close', resolve));
+    try {
+      await new Upload({ client: this.#client, params, partSize: PART_BYTES, queueSize: 2 }).done();
+    } finally {
+      // The caller closes the source next, of which nothing may be awaited then.
+      params.Body.destroy();
+      await closed;
+    }
+  }
+
+  async *read(name: string): AsyncIterable<Uint8Array> {
+    const body = (await this.#client.send(new GetObjectCommand(this.#object(name))))
+      .Body as Readable;
+    const silence = setTimeout(() => body.destroy(), SILENCE_MS);
+    try {
+      for await (const chunk of body) {
+        silence.refresh();
+        yield chunk as Uint8Array;
+      }
+    } finally {
+      clearTimeout(silence);
+    }
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#client.send(new DeleteObjectCommand(this.#object(name)));
+  }
+
+  close(): void {
+    this.#client.destroy();
+  }
+
+  #object(name: string) {
+    return { Bucket: this.#place.bucket, Key: this.#place.prefix + name };
+  }
+}
+
+async function* copies(content: Chunks): AsyncIterable<Buffer> {
+  for await (const chunk of content) yield Buffer.from(chunk);
+}

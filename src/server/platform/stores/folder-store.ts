@@ -1,0 +1,80 @@
+/** A backup in a folder, which may be a network's. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { BackupStore, Chunks } from '../../care/backup/store.ts';
+
+/** Files that are being written; one that has not grown for a day is what a crash left. */
+const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
+const ABANDONED_MS = 86_400_000;
+
+export class FolderStore implements BackupStore {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  async list(): Promise<string[]> {
+    const series = (await namesIn(this.#folder)).filter((name) =>
+      /^[\da-f]+-\d+-[\dT.]+Z$/.test(name),
+    );
+    const listed = series.map(async (one) =>
+      (await namesIn(join(this.#folder, one))).map((name) => `${one}/${name}`),
+    );
+    return (await Promise.all(listed)).flat();
+  }
+
+  async write(name: string, content: Chunks): Promise<void> {
+    const path = join(this.#folder, name);
+    const unfinished = join(this.#folder, `unfinished-${randomUUID()}`);
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await this.#removeAbandoned();
+    try {
+      await writeFile(unfinished, content, { mode: 0o600 });
+      await sync(unfinished);
+      await rename(unfinished, path);
+    } finally {
+      await rm(unfinished, { force: true });
+    }
+    await sync(dirname(path));
+    await sync(this.#folder);
+  }
+
+  read(name: string): AsyncIterable<Uint8Array> {
+    return createReadStream(join(this.#folder, name));
+  }
+
+  async remove(name: string): Promise<void> {
+    const path = join(this.#folder, name);
+    await rm(path, { force: true });
+    // Succeeds with the last file of a series.
+    await rmdir(dirname(path)).catch(() => undefined);
+  }
+
+  close(): void {
+    // Nothing stays open between calls.
+  }
+
+  async #removeAbandoned(): Promise<void> {
+    for (const name of (await namesIn(this.#folder)).filter((one) => UNFINISHED.test(one))) {
+      const path = join(this.#folder, name);
+      const found = await stat(path).catch(() => undefined);
+      if (found !== undefined && found.mtimeMs < Date.now() - ABANDONED_MS)
+        await rm(path, { force: true });
+    }
+  }
+}
+
+function namesIn(folder: string): Promise<string[]> {
+  return readdir(folder).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+}
+
+async function sync(path: string): Promise<void> {
+  const file = await open(path);
+  await file.sync().finally(() => file.close());
+}

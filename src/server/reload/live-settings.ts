@@ -1,0 +1,61 @@
+/** The settings that a running member can change, and the files behind them. */
+import { readFile } from 'node:fs/promises';
+import { messageOf } from '../../base/error-text.ts';
+import type { Config } from '../config/config.ts';
+import { ConfigError } from '../config/errors.ts';
+import { FLAG_NAMES, type FlagName } from '../config/flag-table.ts';
+import { type LimitRule, readLimits } from '../config/limits-file.ts';
+import type { RunInvocation } from '../config/load-config.ts';
+import type { SignedTokens } from '../logins/signed-tokens.ts';
+import { openSignedTokens } from '../logins/web-tokens.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
+import { realClock } from '../platform/real-ports.ts';
+
+export interface LiveSettings {
+  readonly config: Config;
+  readonly signedTokens: SignedTokens | undefined;
+  readonly limits: readonly LimitRule[];
+}
+
+/** Reads the files that a configuration names; rejects when one is of no use. */
+export async function openLiveSettings(config: Config, logger: NamedLogger): Promise<LiveSettings> {
+  const ports = { clock: realClock, logger: logger.named('auth'), readFile };
+  return {
+    config,
+    signedTokens: await openSignedTokens(config.tokens, ports),
+    limits: await limitsOf(config),
+  };
+}
+
+export async function limitsOf({ care: { limitsFile } }: Config): Promise<LimitRule[]> {
+  try {
+    return limitsFile === '' ? [] : await readLimits(await readFile(limitsFile));
+  } catch (error) {
+    throw new ConfigError('CONFIG_FILE', `--limits-file ${limitsFile}: ${messageOf(error)}`);
+  }
+}
+
+/** The configuration of the start, with all of `next` that can change. */
+export function liveConfig(first: Config, next: Config): Config {
+  const { logLevel, quotaBackendBytes, auditLog } = next;
+  const tokens = next.tokens.kind === first.tokens.kind ? next.tokens : first.tokens;
+  return {
+    ...first,
+    logLevel,
+    quotaBackendBytes,
+    auditLog,
+    tokens,
+    care: { ...first.care, limitsFile: next.care.limitsFile },
+  };
+}
+
+export function changedFlags(before: RunInvocation, next: RunInvocation): FlagName[] {
+  return FLAG_NAMES.filter((name) => before.settings[name] !== next.settings[name]);
+}
+
+export function needsRestart(name: FlagName, first: Config, next: Config): boolean {
+  if (name === 'auth-token') return first.tokens.kind !== next.tokens.kind;
+  // The audit log takes it at once, the files of the log do not.
+  if (name === 'log-rotation-config-json') return first.logRotation !== undefined;
+  return !['log-level', 'quota-backend-bytes', 'audit-log-path', 'limits-file'].includes(name);
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads settings again while the member runs: the limits when their file changes; with `--auto-reload` all
+ * that can change, and on SIGHUP too. Either all new settings hold, or all former ones.
+ */
+
+import type { Timer } from '../../base/ports/scheduler.ts';
+import { ConfigError } from '../config/errors.ts';
+import type { Invocation, RunInvocation } from '../config/load-config.ts';
+import type { ReloadMeters } from '../metrics/care-series.ts';
+import { stampOf } from '../platform/file-stamp.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
+import { realScheduler } from '../platform/real-ports.ts';
+import {
+  changedFlags,
+  type LiveSettings,
+  limitsOf,
+  liveConfig,
+  needsRestart,
+  openLiveSettings,
+} from './live-settings.ts';
+
+/** A file is read when it has been the same at two looks: so a writer has time to finish. */
+const LOOK_MS = 500;
+
+export interface Reloadable {
+  readonly settings: LiveSettings;
+  readonly reloads: ReloadMeters;
+  /** Has changed nothing when it throws. */
+  use(settings: LiveSettings): void;
+}
+
+export class Reloader {
+  readonly #first: RunInvocation;
+  readonly #load: () => Promise<Invocation>;
+  readonly #logger: NamedLogger;
+  #last: RunInvocation;
+  #target: Reloadable | undefined;
+  #timer: Timer | undefined;
+  #line: Promise<void> = Promise.resolve();
+  #stamps: { read: string; seen: string };
+
+  constructor(first: RunInvocation, load: () => Promise<Invocation>, logger: NamedLogger) {
+    this.#first = first;
+    this.#last = first;
+    this.#load = load;
+    this.#logger = logger;
+    this.#stamps = { read: this.#stamp(), seen: '' };
+  }
+
+  start(target: Reloadable): void {
+    this.#target = target;
+    if (this.#stamps.read !== '') this.#timer = realScheduler.every(LOOK_MS, () => this.#look());
+  }
+
+  stop(): void {
+    this.#target = undefined;
+    this.#timer?.cancel();
+  }
+
+  reload(cause: string): void {
+    const target = this.#target;
+    if (target === undefined) return;
+    this.#stamps.read = this.#stamp();
+    this.#line = this.#line
+      .then(() => this.#reload(target, cause))
+      .catch((error: unknown) => {
+        target.reloads.results.failed++;
+        this.#logger.error('failed to reload; all settings stay as they are', { cause, error });
+      });
+  }
+
+  #stamp(): string {
+    const { tokens, care } = this.#last.config;
+    const keys = tokens.kind === 'jwt' ? [tokens.jwt.publicKeyPath, tokens.jwt.privateKeyPath] : [];
+    const paths = [
+      care.limitsFile,
+      ...(this.#first.config.care.reloads ? [this.#first.file, ...keys] : []),
+    ];
+    return paths
+      .filter((path) => path !== '')
+      .map(stampOf)
+      .join();
+  }
+
+  #look(): void {
+    const stamp = this.#stamp();
+    if (stamp === this.#stamps.seen && stamp !== this.#stamps.read)
+      this.reload('a file has changed');
+    this.#stamps.seen = stamp;
+  }
+
+  async #reload(target: Reloadable, cause: string): Promise<void> {
+    const first = this.#first;
+    const { reloads } = first.config.care;
+    const next = reloads ? await this.#load() : first;
+    if (next.asks !== 'run') return;
+    if (next.config.care.reloads !== reloads) {
+      // So a file that is empty, or half written, does not bring back all defaults.
+      throw new ConfigError(
+        'CONFIG_FILE',
+        'the configuration no longer has auto-reload: that takes a restart',
+      );
+    }
+    const settings = reloads
+      ? await openLiveSettings(liveConfig(first.config, next.config), this.#logger)
+      : { ...target.settings, limits: await limitsOf(first.config) };
+    if (this.#target === undefined) return;
+    target.use(settings);
+    const waiting = changedFlags(first, next).filter((name) =>
+      needsRestart(name, first.config, next.config),
+    );
+    const changed = changedFlags(this.#last, next).filter(
+      (name) => !needsRestart(name, first.config, next.config),
+    );
+    this.#last = next;
+    target.reloads.results.applied++;
+    target.reloads.waiting = waiting;
+    const values = Object.fromEntries(changed.map((name) => [name, next.settings[name]]));
+    this.#logger.info('reloaded the settings', {
+      cause,
+      changed: values,
+      limits: settings.limits.length,
+    });
+    if (waiting.length > 0)
+      this.#logger.warn('changed settings need a restart', { settings: waiting });
+  }
+}

@@ -1,0 +1,29 @@
+/** The place of a backup in memory. */
+import { concatBytes, copyBytes } from '../../src/base/bytes.ts';
+import type { BackupStore } from '../../src/server/care/backup/store.ts';
+import { CareError } from '../../src/server/care/chore.ts';
+
+/** `step` stands before each call and behind each write: it may take time, or fail. */
+export function memoryStore(
+  files: Map<string, Uint8Array>,
+  step = () => Promise.resolve(),
+): BackupStore {
+  return {
+    list: () => step().then(() => [...files.keys()]),
+    remove: (name) => step().then(() => void files.delete(name)),
+    close: () => undefined,
+    async write(name, content) {
+      const chunks = [];
+      await step();
+      for await (const chunk of content) chunks.push(copyBytes(chunk));
+      files.set(name, concatBytes(chunks));
+      await step();
+    },
+    async *read(name) {
+      await step();
+      const bytes = files.get(name);
+      if (bytes === undefined) throw new CareError('BACKUP_STORE', `there is no ${name}`);
+      yield* [bytes.subarray(0, -5), bytes.subarray(-5)];
+    },
+  };
+}

@@ -1,0 +1,51 @@
+/** Small things that the live tests of a cluster which looks after itself share. */
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LiveCluster } from './live-cluster.ts';
+import { ETCD_TS, type MemberProcess, realTool, run } from './processes.ts';
+
+export async function clusterWith(
+  t: TestContext,
+  size: number,
+  ...flags: string[]
+): Promise<LiveCluster> {
+  const cluster = await LiveCluster.start(size, { flags });
+  t.after(() => cluster.dispose());
+  return cluster;
+}
+
+/** Waits until a text matches. */
+export async function comes(pattern: RegExp, read: () => string | Promise<string>): Promise<void> {
+  for (const endMs = Date.now() + 45_000; Date.now() < endMs; await sleep(50)) {
+    if (pattern.test(await read())) return;
+  }
+  assert.fail(`${pattern} never came in:\n${(await read()).slice(-4000)}`);
+}
+
+/** Status and body. */
+export function page({ endpoint }: MemberProcess, path: string): Promise<string> {
+  return fetch(`http://${endpoint}${path}`).then(
+    async (answer) => `${answer.status} ${await answer.text()}`,
+    String,
+  );
+}
+
+/** All that etcdctl prints. */
+export async function ctl({ endpoint }: MemberProcess, ...args: string[]): Promise<string> {
+  const { stdout, stderr } = await run(realTool('etcdctl') ?? 'etcdctl', [
+    `--endpoints=${endpoint}`,
+    '--command-timeout=20s',
+    ...args,
+  ]);
+  return stdout + stderr;
+}
+
+/** The exit code, and all that etcdutl-ts prints. */
+export async function utl(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(process.execPath, [
+    ETCD_TS.replace(/etcd-ts\.js$/, 'etcdutl-ts.js'),
+    ...args,
+  ]);
+  return `${code} ${stdout}${stderr}`;
+}

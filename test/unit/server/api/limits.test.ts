@@ -1,0 +1,161 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import {
+  KVService,
+  LeaseService,
+  type MethodDescriptor,
+  RangeRequest,
+  RequestOp,
+  SortTarget,
+  TxnRequest,
+} from '../../../../src/pb/index.ts';
+import { Callers } from '../../../../src/server/api/callers.ts';
+import {
+  ALLOWANCES_MAX,
+  HELD_REFUSALS_MAX,
+  Limits,
+} from '../../../../src/server/api/limits/limits.ts';
+import { unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { LIMIT_RULES_MAX, readLimits } from '../../../../src/server/config/limits-file.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+import { written } from '../../../support/server/requests.ts';
+
+const keys = (key: string, end = '') => ({
+  key: utf8Bytes(key),
+  rangeEnd: utf8Bytes(end),
+  serializable: true,
+});
+
+/** A simulated member with twenty keys of 1000 bytes under /a/, behind one rule. */
+async function limitedBy(rule: string) {
+  const sim = new SimMember(1);
+  await sim.start();
+  for (let at = 0; at < 20; at++) await written(sim, `/a/${at}`, 'v'.repeat(1000));
+  const { member, scheduler } = sim;
+  const limits = new Limits({
+    member,
+    scheduler,
+    logger: new RecordingLogger(),
+    callers: new Callers({ trustsCommonNames: true }, member),
+  });
+  limits.use(await readLimits(utf8Bytes(`limits: [{name: r, ${rule}}]`)));
+  const table = limits.around(sim.services);
+  const ask = <R>(
+    { path, request }: MethodDescriptor<R, unknown>,
+    fields: NoInfer<Partial<R>>,
+    clientCommonName?: string,
+  ) => {
+    const call = Object.assign(new FakeUnaryCall(), { clientCommonName });
+    unaryHandler(table, path)(call, request.encode(request.create(fields)));
+    return call;
+  };
+  /** How many of so many reads at once are answered. */
+  const served = (count: number, fields: Partial<RangeRequest>, name?: string) =>
+    Array.from({ length: count }, () => ask(KVService.methods.Range, fields, name)).filter(
+      ({ response }) => response !== undefined,
+    ).length;
+  return { sim, limits, table, ask, served };
+}
+
+describe('limits', () => {
+  it('ten noisy callers beside ten quiet ones -> each gets its rate, and the quiet ones all at once', async () => {
+    const { sim, served } = await limitedBy('common-name: "*", requests-per-second: 20');
+    const sinceMs = sim.scheduler.monotonicMs();
+    let noisy = 0;
+    for (let step = 0; step < 50; step++) {
+      await sim.pass(100);
+      for (let at = 0; at < 10; at++) {
+        noisy += served(8, keys('/a/1'), `noisy${at}`);
+        assert.equal(served(1, keys('/a/1'), `quiet${at}`), 1);
+      }
+    }
+    const allowed = 200 * (1 + (sim.scheduler.monotonicMs() - sinceMs) / 1000);
+    assert.ok(noisy <= allowed && noisy > 0.95 * allowed, `${noisy} of ${allowed}`);
+    assert.equal(served(50, keys('/a/1')), 50);
+  });
+
+  it('a refusal says when to come again, and that holds; streams are refused too, revocations never', async () => {
+    const { sim, ask, served, table, limits } = await limitedBy('requests-per-second: 0.25');
+    assert.equal(served(1, keys('/a/1')), 1);
+    const [refused, revoke, watch] = [
+      ask(KVService.methods.Put, keys('k')),
+      ask(LeaseService.methods.LeaseRevoke, { ID: 1n }),
+      new FakeBidiCall(),
+    ];
+    const method = table.get('/etcdserverpb.Watch/Watch');
+    if (method?.kind === 'bidi') method.handler(watch);
+    await sim.pass(3001);
+    const failure = {
+      code: 'ResourceExhausted',
+      message: 'etcdserver: too many requests: r allows 0.25 requests a second; retry in 3001ms',
+    };
+    assert.deepEqual(
+      [refused.failure, watch.failure, revoke.failure?.code],
+      [failure, failure, 'NotFound'],
+    );
+    assert.deepEqual([served(1, keys('/a/1')), limits.refusals], [1, { r: 2 }]);
+  });
+
+  it('a prefix -> every request that reaches into it, inside a transaction too', async () => {
+    const { ask, served, limits } = await limitedBy('prefix: /a/, requests-per-second: 1');
+    assert.equal(served(2, keys('/a/1')), 1);
+    for (const inside of [keys('/a/'), keys('\0', '\0'), keys('/', '/a/0'), keys('/a/z', '/b')])
+      assert.equal(served(1, inside), 0);
+    for (const outside of [keys('/a'), keys('/a0'), keys('/', '/a/'), keys('/a0', '\0')])
+      assert.equal(served(1, outside), 1);
+    const requestTxn = TxnRequest.create({
+      failure: [RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1')) })],
+    });
+    ask(KVService.methods.Txn, { success: [RequestOp.create({ requestTxn })] });
+    assert.deepEqual(limits.refusals, { r: 6 });
+  });
+
+  it('bytes of answers count; a range costs the keys that it goes through, and holds up ranges alone', async () => {
+    assert.equal((await limitedBy('bytes-per-second: 5kB')).served(20, keys('/a/1')), 5);
+    for (const [more, count] of [
+      [{}, 2],
+      [{ limit: 4 }, 10],
+      [{ limit: 4, sortTarget: SortTarget.MOD }, 2],
+      [{ countOnly: true }, 40],
+    ] as const) {
+      const { served } = await limitedBy('range-keys-per-second: 40');
+      assert.deepEqual(
+        [served(50, { ...keys('/a/', '/a0'), ...more }), served(5, keys('/a/1'))],
+        [count, 5],
+      );
+    }
+  });
+
+  it('callers and held refusals are bounded', async () => {
+    const { sim, ask, served } = await limitedBy('common-name: "*", requests-per-second: 1');
+    for (let at = 0; at <= ALLOWANCES_MAX; at++) served(1, keys('none'), String(at));
+    assert.equal(served(HELD_REFUSALS_MAX, keys('none'), '0'), 1);
+    const [held, beyond] = [0, 1].map(() => ask(KVService.methods.Range, keys('none'), '0'));
+    await sim.until(() => beyond?.isOver === true);
+    assert.equal(held?.isOver, false);
+  });
+
+  it('a file in odd dress is read; a wrong one is refused with its place', async () => {
+    const [rule] = await readLimits(
+      utf8Bytes('\ufefflimits:\r\n- bytes-per-second: "1.5 MiB"\r\n  requests-per-second: 2k\r\n'),
+    );
+    assert.deepEqual(
+      rule?.rates.map(({ perSecond }) => perSecond),
+      [2000, 1_572_864],
+    );
+    for (const [text, message] of [
+      ['', /the file must be a mapping/],
+      ['limits: [{usr: a}]', /limit 1: usr is none of name, user/],
+      ['limits: [{user: a}]', /limit 1 has no rate/],
+      ['limits: [{user: no, bytes-per-second: 1}]', /user must be a text/],
+      ['limits: [{bytes-per-second: -1}]', /must be a number above 0/],
+      ['limits: [&a {name: x, bytes-per-second: 1}, *a]', /two limits are named x/],
+      [`limits: [${'1,'.repeat(LIMIT_RULES_MAX + 1)}]`, /more than 1000 limits/],
+    ] as const) {
+      await assert.rejects(readLimits(utf8Bytes(text)), { code: 'CONFIG_FILE', message });
+    }
+  });
+});
