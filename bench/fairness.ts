@@ -1,8 +1,9 @@
 /** `npm run bench:fairness`: the delays of ten quiet clients, alone and beside ten noisy ones, without limits and with. */
+
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { isMainThread, Worker, workerData } from 'node:worker_threads';
 import { KVService } from '../src/pb/index.ts';
 import { Session } from '../src/server/client/session.ts';
 import { LiveCluster } from '../test/support/live-cluster.ts';
@@ -69,11 +70,14 @@ async function compare(endpoints: string, file: string): Promise<void> {
   await Promise.all(clients.map(fill));
   await Promise.all(clients.map(work));
   for (let round = 0; round < ROUNDS; round++) {
-    const noise = new Worker(new URL(import.meta.url), { workerData: endpoints });
-    await once(noise, 'online');
+    // Real ones have machines of their own: here they get the CPU that is left.
+    const noise = spawn('nice', ['-19', ...process.argv.slice(0, 2), endpoints], {
+      stdio: 'inherit',
+    });
+    await once(noise, 'spawn');
     await measure('no limits');
     await measure('limits');
-    await noise.terminate();
+    noise.kill();
     await measure('alone');
   }
   const at = (all: number[], share: number): number =>
@@ -87,11 +91,12 @@ async function compare(endpoints: string, file: string): Promise<void> {
   for (const client of clients) client.close();
 }
 
-if (isMainThread) {
+const [noisyTo] = process.argv.slice(2);
+if (noisyTo === undefined) {
   const folder = temporaryFolder();
   const file = `${folder}/limits.yml`;
   writeFileSync(file, 'limits: []');
-  const cluster = await LiveCluster.start(Number(process.argv[2] ?? 3), {
+  const cluster = await LiveCluster.start(3, {
     flags: [`--limits-file=${file}`],
   });
   try {
@@ -101,6 +106,6 @@ if (isMainThread) {
     rmSync(folder, { recursive: true });
   }
 } else {
-  for (const client of clientsOf(String(workerData)))
+  for (const client of clientsOf(noisyTo))
     for (let at = 0; at < IN_FLIGHT; at++) void makeNoise(client);
 }

@@ -27,8 +27,9 @@ const members = values.members === undefined ? undefined : Number(values.members
 const threads = Number(values.threads);
 const print = values.trace ? (line: string): void => console.log(line) : undefined;
 
-const run: typeof simulate =
-  (values.care && simulateCare) || (values.auth && simulateAuth) || simulate;
+let run = simulate;
+if (values.auth) run = simulateAuth;
+if (values.care) run = simulateCare;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;

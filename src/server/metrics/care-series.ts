@@ -7,7 +7,11 @@ import { counter, gauge, type NumberSeries, type Series } from './series.ts';
 
 type Counts = Readonly<Record<string, number>>;
 
-export function careSeries({ backups, space, learners, absences, repair, disk }: Care): Series[] {
+export function careSeries(care: Care): Series[] {
+  return [...backupSeries(care), ...healingSeries(care)];
+}
+
+function backupSeries({ backups }: Care): Series[] {
   const log = backups?.log;
   return [
     gauge(
@@ -26,6 +30,11 @@ export function careSeries({ backups, space, learners, absences, repair, disk }:
       'part',
       () => backups?.failures,
     ),
+  ];
+}
+
+function healingSeries({ space, learners, absences, repair, disk }: Care): Series[] {
+  return [
     counted(
       'etcd_ts_space_actions_total',
       'Steps taken to reclaim space.',

@@ -37,7 +37,7 @@ export class Reloader {
   #target: Reloadable | undefined;
   #timer: Timer | undefined;
   #line: Promise<void> = Promise.resolve();
-  #stamps: { read: string; seen: string };
+  readonly #stamps: { read: string; seen: string };
 
   constructor(first: RunInvocation, load: () => Promise<Invocation>, logger: NamedLogger) {
     this.#first = first;

@@ -91,7 +91,7 @@ export class Visitor {
     for (let presses = 0; presses < 150; presses++) {
       const isThere = await target.evaluate(
         (one) =>
-          one.matches(':focus') ||
+          one.matches(':focus') === true ||
           one.ownerDocument.activeElement.getAttribute('aria-activedescendant') === one.id,
       );
       if (isThere) return;

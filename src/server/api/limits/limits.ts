@@ -11,15 +11,15 @@ import { keyRefusal } from '../../apply/key-permissions.ts';
 import type { LimitRule } from '../../config/limits-file.ts';
 import type { Member } from '../../member/member.ts';
 import { type Callers, certifiedName } from '../callers.ts';
-import { failureOf } from '../rpc-errors.ts';
 import { Allowance, type Excess } from './allowance.ts';
 import { isRange, type Keys, keyRequestOf, keysOf, keysVisited, touches } from './demand.ts';
 
 /** Renewals of leases, logins, and all that an operator needs in trouble, are never limited. */
 const LIMITED =
   /KV\/(?!Compact)|Watch\/|Lease\/Lease(?:Grant|TimeToLive|Leases)|Lock\/Lock|Election\/(?!Resign)/;
-/** A refusal is held back so long: a client that asks again at once would else cost more than one that is served. */
+/** A refusal is held back at least so long: a client that asks again at once would else cost more than one that is served. */
 const HOLD_MS = 250;
+const GOLDEN_RATIO = 0.618;
 export const HELD_REFUSALS_MAX = 10_000;
 /** Callers that one rule tells apart; beyond it the one that came first begins anew. */
 export const ALLOWANCES_MAX = 10_000;
@@ -128,13 +128,11 @@ export class Limits {
   #refuse(call: Call, limit: Limit, { measure, perSecond, waitMs }: Excess): false {
     const { member, scheduler, logger } = this.#ports;
     const reason = `${limit.rule.name} allows ${perSecond} ${measure} a second`;
+    // Times differ, or the refused would come back all at once.
+    const spreadMs = HOLD_MS * (1 + ((limit.refusals * GOLDEN_RATIO) % 1));
     const holdMs =
-      this.#held < HELD_REFUSALS_MAX ? Math.min(HOLD_MS, (call.timeoutMs ?? Infinity) / 2) : 0;
-    const { code, message } = failureOf('SERVER_TOO_MANY_REQUESTS');
-    const failure = {
-      code,
-      message: `${message}: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`,
-    };
+      this.#held < HELD_REFUSALS_MAX ? Math.min(spreadMs, (call.timeoutMs ?? Infinity) / 2) : 0;
+    const message = `etcdserver: too many requests: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`;
     limit.refusals++;
     if (member.clock.monotonicMs() >= limit.toldMs + REMINDER_MS) {
       limit.toldMs = member.clock.monotonicMs();
@@ -148,7 +146,7 @@ export class Limits {
     this.#held++;
     scheduler.after(holdMs, () => {
       this.#held--;
-      call.fail(failure);
+      call.fail({ code: 'ResourceExhausted', message });
     });
     return false;
   }

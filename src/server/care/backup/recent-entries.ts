@@ -11,7 +11,7 @@ export const PIECE_BYTES: number = 4 * 1024 * 1024;
 const ENTRY_BYTES = 256;
 
 export class RecentEntries {
-  #entries: AppliedEntry[] = [];
+  readonly #entries: AppliedEntry[] = [];
   #bytes = 0;
 
   get bytes(): number {

@@ -76,5 +76,9 @@ function namesIn(folder: string): Promise<string[]> {
 
 async function sync(path: string): Promise<void> {
   const file = await open(path);
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }

@@ -44,6 +44,7 @@ function served() {
     [PATHS.watch, { kind: 'bidi', handler: () => void seen.push(PATHS.watch) }],
   ]);
   const member = {
+    concerns: { state: undefined as string | undefined },
     cluster: {
       get version() {
         return state.version;
@@ -112,6 +113,23 @@ describe('call rules', () => {
     assert.deepEqual(told(), Array(2).fill('etcdserver: no leader'));
     assert.equal(requests.counts.unary.get('3.6'), 1);
     assert.deepEqual(seen, []);
+  });
+
+  it('a wrong state -> only its status is served', () => {
+    const { unary, stream, member, seen } = served();
+    member.concerns.state = 'differs';
+    const calls = [
+      unary(PATHS.range),
+      unary(PATHS.put),
+      stream(PATHS.watch),
+      stream(PATHS.snapshot),
+    ];
+    assert.deepEqual(
+      calls.map(({ failure }) => failure?.code),
+      Array(4).fill('Unavailable'),
+    );
+    unary(PATHS.status);
+    assert.deepEqual(seen, [PATHS.status]);
   });
 
   it('no leader -> matters to those only who say so', () => {

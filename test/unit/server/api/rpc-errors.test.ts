@@ -124,6 +124,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
     'etcdserver: cluster version not found during downgrade',
   ],
   API_DOWNGRADING: ['FailedPrecondition', 'etcdserver: cluster has a downgrade job in progress'],
+  API_REPAIRING: ['Unavailable', 'etcdserver: this member is repairing its state'],
   API_RESERVED_KEYS: [
     'FailedPrecondition',
     'etcdserver: keys that begin with _etcd-ts/v2/ are those of the v2 API',
