@@ -16,17 +16,19 @@ export interface HashVote {
 
 /** Undefined when the states cannot be compared just now, as during a compaction. */
 export async function hashVote(member: Member, askPeers: AskPeers): Promise<HashVote | undefined> {
-  const { store, cluster } = member;
+  const { store, cluster, clock } = member;
+  const sinceMs = clock.monotonicMs();
   let own = await store.hashKv(0);
   if (own instanceof MvccError) return undefined;
-  let replies = await askPeers(cluster, own.revision);
+  // A large state takes long, and the questions of all members may stand in line.
+  const moreMs = 2 * cluster.members.length * (clock.monotonicMs() - sinceMs);
+  const ask = (revision: Revision) => askPeers(cluster, revision, { moreMs });
+  let replies = await ask(own.revision);
   if (replies.every(({ hash }) => hash === undefined)) {
     // A wrong state may have revisions that nobody else has.
-    const reached = (await askPeers(cluster, 0)).map(
-      ({ hash }) => hash?.currentRevision ?? Infinity,
-    );
+    const reached = (await ask(0)).map(({ hash }) => hash?.currentRevision ?? Infinity);
     const revision = Math.min(own.revision, ...reached);
-    [own, replies] = await Promise.all([store.hashKv(revision), askPeers(cluster, revision)]);
+    [own, replies] = await Promise.all([store.hashKv(revision), ask(revision)]);
   }
   if (own instanceof MvccError || !own.isComparable || store !== member.store) return undefined;
   const hashes = new Map([

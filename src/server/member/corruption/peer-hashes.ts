@@ -33,6 +33,8 @@ export interface HashQuestion {
   readonly cluster: ClusterId;
   /** Revision up to which rows are to be hashed. */
   readonly revision: Revision;
+  /** Time that the answer may take beyond that of any request. */
+  readonly moreMs?: number;
 }
 
 /** Carries the question for a hash to other members. */
@@ -57,11 +59,15 @@ export interface PeerReply {
 /**
  * Asks all other members for their hashes. Never rejects; leaves out members without a known URL.
  */
-export type AskPeers = (cluster: Cluster, revision: Revision) => Promise<readonly PeerReply[]>;
+export type AskPeers = (
+  cluster: Cluster,
+  revision: Revision,
+  patience?: Pick<HashQuestion, 'moreMs'>,
+) => Promise<readonly PeerReply[]>;
 
 export function askPeersOver(remote: RemoteHashes, logger: Logger): AskPeers {
-  return (cluster, revision) => {
-    const asked = { cluster: cluster.id, revision };
+  return (cluster, revision, patience) => {
+    const asked = { cluster: cluster.id, revision, ...patience };
     const failed = (peerURL: string, error: unknown): void =>
       logger.warn('failed hash kv request', {
         'local-member-id': hexId(cluster.localId),

@@ -19,7 +19,10 @@ export class HttpRemoteHashes implements RemoteHashes {
     this.#agents = new PeerAgents(tls);
   }
 
-  async hashAt(peerURL: string, { cluster, revision }: HashQuestion): Promise<PeerHash> {
+  async hashAt(
+    peerURL: string,
+    { cluster, revision, moreMs = 0 }: HashQuestion,
+  ): Promise<PeerHash> {
     const body = Buffer.from(JSON.stringify({ revision }));
     const headers = {
       'Content-Type': 'application/json',
@@ -27,7 +30,7 @@ export class HttpRemoteHashes implements RemoteHashes {
       'Content-Length': String(body.length),
       'X-Etcd-Cluster-ID': hexId(cluster),
     };
-    const timeoutMs = this.#timeoutMs;
+    const timeoutMs = this.#timeoutMs + Math.ceil(moreMs);
     const asked = { peerURL, path: '/members/hashkv', method: 'GET', timeoutMs } as const;
     const answer = await peerAnswer({ ...asked, headers, body }, this.#agents);
     if (answer.status !== 200) throw refusal(answer);
