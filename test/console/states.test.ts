@@ -130,6 +130,14 @@ describe('the states of all pages', () => {
     });
   });
 
+  it('a backup that fails -> not all is well', async (t) => {
+    const member = await ConsoleMember.start(t, ['--backup-url=/dev/null/backups']);
+    await Visitor.visit(t, { url: member.url }, async (v) => {
+      await v.open('cluster');
+      await v.sees('The backup fails on m1.');
+    });
+  });
+
   it('Chinese by the browser; a longer language at 320 px and with text at 200 % -> nothing is cut or left out', async (t) => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);

@@ -143,6 +143,14 @@ export const en = {
       `${name} is ${count(n)} entries behind.`,
       'Its clients wait, or read old data. Look at its disk and its network.',
     ],
+    repairing: (name: string) => [
+      `${name} is replacing a wrong state.`,
+      'It serves no clients until that is done.',
+    ],
+    noBackup: (name: string) => [
+      `The backup fails on ${name}.`,
+      'New writes may not be in it. Its log and /health say why.',
+    ],
     slowDisk: (name: string, ms: number) => [
       `The disk of ${name} is slow: syncs take up to ${millis(ms)}.`,
       'Writes wait for it, and elections may follow. Give the member an SSD of its own.',

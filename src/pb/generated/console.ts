@@ -1483,6 +1483,8 @@ export interface MemberFacts {
   applied: number;
   syncP99Us: number;
   tasks: Task[];
+  isRepairing: boolean;
+  isBackupFailing: boolean;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -1495,6 +1497,8 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'applied', name: 'applied', number: 5, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'sync_p99_us', name: 'syncP99Us', number: 6, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'tasks', name: 'tasks', number: 7, kind: 'message', presence: 'repeated', message: () => Task },
+    { protoName: 'is_repairing', name: 'isRepairing', number: 8, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
   ],
   create: (partial) => Object.assign(newMemberFacts(), partial),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
@@ -1512,10 +1516,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [] };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -1553,6 +1557,14 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.tasks.push(item);
         break;
       }
+      case 64: {
+        m.isRepairing = r.bool();
+        break;
+      }
+      case 72: {
+        m.isBackupFailing = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -1560,6 +1572,14 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.isBackupFailing) {
+    w.bool(m.isBackupFailing);
+    w.tag(72);
+  }
+  if (m.isRepairing) {
+    w.bool(m.isRepairing);
+    w.tag(64);
+  }
   for (let i = m.tasks.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeTask(m.tasks[i] as Task, w);

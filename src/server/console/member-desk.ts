@@ -60,7 +60,7 @@ export class MemberDesk {
   }
 
   #facts(): MemberFacts {
-    const { size, quota, raft, store, clock } = this.#member;
+    const { size, quota, raft, store, clock, concerns } = this.#member;
     const counts = this.#disk.wal.syncSeconds.cumulativeCounts();
     if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
       this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
@@ -73,6 +73,8 @@ export class MemberDesk {
       applied: raft.appliedIndex,
       syncP99Us: Math.round(1e6 * gainedQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
+      isRepairing: concerns.state !== undefined,
+      isBackupFailing: concerns.backup !== undefined,
     };
   }
 

@@ -11,6 +11,7 @@ export const LEADER_VIEW: RaftStatusView = {
   transferee: 0n,
   commitIndex: 9,
   appliedIndex: 8,
+  persistedIndex: 8,
   confState: ConfState.create({ voters: [0xan, 0xffffffffffffffffn], learners: [0xcn] }),
   progressOf: (id) =>
     id === 0xcn

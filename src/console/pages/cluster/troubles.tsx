@@ -73,6 +73,8 @@ function ofMember(member: ShownMember, cluster: ClusterFacts): (Trouble | false)
         words: t.troubles.nearlyFull(name, size / quota),
         help: makeRoom(),
       },
+    member.facts?.isRepairing === true && { words: t.troubles.repairing(name) },
+    member.facts?.isBackupFailing === true && { words: t.troubles.noBackup(name) },
     member.behind > FAR_BEHIND && { words: t.troubles.behind(name, member.behind), help },
     syncP99Us > SLOW_SYNC_US && { words: t.troubles.slowDisk(name, syncP99Us / 1000), help },
   ];
