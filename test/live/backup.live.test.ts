@@ -134,6 +134,25 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     );
   });
 
+  it('a stop while the store hangs in a snapshot -> in time, and clean', async (t) => {
+    const cluster = await clusterWith(
+      t,
+      1,
+      `--backup-url=s3://backups/three?endpoint=${s3.endpoint}`,
+      '--backup-interval=1s',
+      '--backup-retention=0',
+    );
+    const member = await cluster.leader();
+    for (let at = 0; at < 60; at++)
+      await KV.put(cluster.client(member), Buffer.from(`k${at}`), Buffer.alloc(1e6));
+    await comes(/-r61-/, () => member.log);
+    s3.signal('SIGSTOP');
+    t.after(() => s3.signal('SIGCONT'));
+    await sleep(2000);
+    assert.equal(await member.stop(), -15);
+    assert.match(member.log, /closed etcd server/);
+  });
+
   it('a place that does not work -> the member serves, and says why', async (t) => {
     const cluster = await clusterWith(
       t,

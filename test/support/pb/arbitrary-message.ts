@@ -2,10 +2,13 @@
 import fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { EMPTY_BYTES } from '../../../src/base/bytes.ts';
+import * as ofConsole from '../../../src/pb/generated/console.ts';
 import * as pb from '../../../src/pb/index.ts';
 
 /** All generated codecs. */
-export const CODECS: readonly pb.MessageCodec<object>[] = Object.values(pb).filter(isCodec);
+export const CODECS: readonly pb.MessageCodec<object>[] = [pb, ofConsole]
+  .flatMap((all) => Object.values<unknown>(all))
+  .filter(isCodec);
 
 /** One message in our form, and in the form that protobufjs takes. */
 export interface MessagePair {

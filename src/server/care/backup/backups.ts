@@ -3,10 +3,10 @@ import { messageOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { BackupPlace } from '../../config/backup-url.ts';
 import type { BackupSchedule } from '../../config/care-config.ts';
-import type { Chore, ChorePorts } from '../chore.ts';
+import { CareError, type Chore, type ChorePorts } from '../chore.ts';
 import { fileName, outdated } from './catalog.ts';
-import { LogArchive } from './log-archive.ts';
-import { type BackupStore, writeVerified } from './store.ts';
+import { LogArchive, type OpenSeries } from './log-archive.ts';
+import { type BackupStore, type Chunks, writeVerified } from './store.ts';
 
 const LOOK_MS = 100;
 /** The pause after a failure doubles up to this. */
@@ -29,6 +29,7 @@ export class Backups {
   readonly #store: BackupStore;
   readonly #ports: ChorePorts;
   readonly #trouble = new Map<Part, string>();
+  #isClosing = false;
 
   constructor(config: BackupSchedule & { readonly place: BackupPlace }, ports: BackupPorts) {
     this.#schedule = config;
@@ -43,6 +44,7 @@ export class Backups {
 
   async close(): Promise<void> {
     const { scheduler, logger } = this.#ports;
+    this.#isClosing = true;
     if (this.log.series !== undefined) {
       await new Promise<void>((resolve, reject) => {
         const timer = scheduler.after(CLOSING_MS, resolve);
@@ -90,7 +92,7 @@ export class Backups {
       const revision = this.log.recent.at(index)?.revision ?? member.store.currentRevision;
       const atMs = member.clock.wallMs();
       const name = fileName(series.name, { index, revision, atMs }, 'db');
-      await writeVerified(this.#store, name, state.chunks());
+      await writeVerified(this.#store, name, this.#whileOpen(series, state.chunks()));
       series.snapshotMs = atMs;
       this.log.saved();
       logger.info('saved and verified a snapshot in the backup', {
@@ -101,6 +103,15 @@ export class Backups {
       await state.close();
     }
     if (this.#schedule.retentionMs > 0) await this.#removeOld();
+  }
+
+  /** The next leader takes a snapshot of its own, and a member that stops must not wait for this one. */
+  async *#whileOpen(series: OpenSeries, chunks: Chunks): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      if (this.#isClosing || this.log.series !== series)
+        throw new CareError('CARE_REFUSED', 'this member no longer writes that series');
+      yield chunk;
+    }
   }
 
   async #removeOld(): Promise<void> {

@@ -5,7 +5,7 @@ import { CareError } from '../chore.ts';
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-/** Files that are named `series/file`. A call that gets nowhere ends by itself, with BACKUP_STORE. */
+/** Files that are named `series/file`. Calls reject with BACKUP_STORE. */
 export interface BackupStore {
   list(): Promise<string[]>;
   /** The file is there as a whole and for good, or not at all. A chunk may change when the next is asked for. */

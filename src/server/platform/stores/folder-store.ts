@@ -20,10 +20,12 @@ export class FolderStore implements BackupStore {
     const series = (await namesIn(this.#folder)).filter((name) =>
       /^[\da-f]+-\d+-[\dT.]+Z$/.test(name),
     );
-    const listed = series.map(async (one) =>
-      (await namesIn(join(this.#folder, one))).map((name) => `${one}/${name}`),
-    );
-    return (await Promise.all(listed)).flat();
+    const names: string[] = [];
+    // One call at a time: a mount that hangs keeps a thread of the pool for each, and the backend needs some.
+    for (const one of series) {
+      for (const name of await namesIn(join(this.#folder, one))) names.push(`${one}/${name}`);
+    }
+    return names;
   }
 
   async write(name: string, content: Chunks): Promise<void> {
