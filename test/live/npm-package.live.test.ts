@@ -11,8 +11,8 @@ import { after, before, describe, it } from 'node:test';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 
-/** 0.55 MB when written: what makes it much larger does not belong into it. */
-const PACKAGE_BYTES_MAX = 800_000;
+/** 2.0 MB with modules, bundled program and console: what makes it much larger does not belong into it. */
+const PACKAGE_BYTES_MAX = 2_300_000;
 
 interface Packed {
   readonly filename: string;
