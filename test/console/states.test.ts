@@ -41,7 +41,7 @@ const MADE_UP = `
     : typeof one === 'function' ? (...parts) => stretched(one(...parts))
     : Array.isArray(one) ? one.map(stretched)
     : Object.fromEntries(Object.entries(one).map(([name, inner]) => [name, stretched(inner)]));
-  export const zh = { ...stretched(en), moreOf: (what) => stretched(en.more) + ' ' + what };`;
+  export const zh = { ...stretched(en), moreOf: (what) => stretched(en.more) + ' ' + stretched(what) };`;
 
 /** Words that are neither data nor from the catalogue, texts that are cut, and a page that is too wide. */
 const FLAWS = `[...document.querySelectorAll('body *')]
