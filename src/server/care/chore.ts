@@ -70,7 +70,7 @@ export function caughtUp(member: Member): Promise<void> {
   return new Promise((run, fail) => member.linearizable({ run, fail }));
 }
 
-export function handedOver(member: Member, to: MemberId): Promise<void> {
+export function handedOver(member: Pick<Member, 'moveLeader'>, to: MemberId): Promise<void> {
   return new Promise((resolve, reject) =>
     member.moveLeader(to, (error) => (error === undefined ? resolve() : reject(error))),
   );

@@ -1,4 +1,5 @@
 /** The console's methods about keys. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthError, readableBy } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -15,6 +16,7 @@ import {
 } from '../../pb/generated/console.ts';
 import { KeyValue } from '../../pb/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
+import { failureOf } from '../api/rpc-errors.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { LargestPrefixes } from '../member/duties/largest-prefixes.ts';
 import type { MemberView } from '../member/member-view.ts';
@@ -60,8 +62,15 @@ export class KeyMethods {
     ];
   }
 
+  /** The member, for reading keys. Throws while its state is known to be wrong. */
+  get #sound(): MemberView {
+    if (this.#member.concerns.state === undefined) return this.#member;
+    const { code, message } = failureOf('API_REPAIRING');
+    throw new RpcError(code, message);
+  }
+
   #visible(prefix: Uint8Array, { identity }: ConsoleCaller): KeySpan[] {
-    const { auth } = this.#member;
+    const { auth } = this.#sound;
     const spans = clipped(readableBy(auth.permissionsHeld(identity)).spans, prefixSpan(prefix));
     if (spans.length > 0) return spans;
     throw auth.staleness(identity) ?? new AuthError('AUTH_PERMISSION_DENIED', 'permission denied');
@@ -81,7 +90,7 @@ export class KeyMethods {
       if (caller.call.cancelled) throw new RpcError('Canceled', 'context canceled');
       const stale = this.#member.auth.staleness(caller.identity);
       if (stale !== undefined) throw stale;
-      return this.#member.store.browser;
+      return this.#sound.store.browser;
     };
     this.#walks[kind]++;
     return run({ spans, step }).finally(() => this.#walks[kind]--);
@@ -113,7 +122,7 @@ export class KeyMethods {
   ): Promise<HistoryResponse> {
     const versions: KeyVersion[] = [];
     for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ; ) {
-      const { store, auth, cluster } = this.#member;
+      const { store, auth, cluster } = this.#sound;
       const refusal = auth.keyAccess(identity).refusalToRead({ key, rangeEnd: EMPTY_BYTES });
       if (refusal !== undefined) throw refusal;
       const floor = store.compactRevision;

@@ -1,4 +1,5 @@
 /** Answers the questions of a console about this member: of its own console, or of another member's. */
+
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import {
   Author,
@@ -9,6 +10,7 @@ import {
   SeriesResponse,
   type Task,
 } from '../../pb/generated/console.ts';
+import { handedOver } from '../care/chore.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
@@ -95,10 +97,6 @@ export class MemberDesk {
     if (!raft.isLeader) throw new ServerError('SERVER_NOT_LEADER', 'not leader');
     if (cluster.member(id)?.isLearner !== false)
       throw new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee');
-    return new Promise((resolve, reject) => {
-      this.#member.moveLeader(id, (error) =>
-        error === undefined ? resolve(EMPTY_BYTES) : reject(error),
-      );
-    });
+    return handedOver(this.#member, id).then(() => EMPTY_BYTES);
   }
 }

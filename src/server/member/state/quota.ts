@@ -1,6 +1,6 @@
 /**
  * The quota: the size at which the state may not grow any more. A member that reaches it raises the
- * NOSPACE alarm. All members then refuse writes that take space, until an operator disarms it.
+ * NOSPACE alarm. All members then refuse writes that take space, until it is disarmed.
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { MemberId } from '../../../base/ids.ts';

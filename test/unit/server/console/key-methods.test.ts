@@ -4,7 +4,11 @@ import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
 import { KeyBrowser, KeyIndex, prefixSpan, ValueCache } from '../../../../src/mvcc/index.ts';
-import { HistoryRequest, HistoryResponse } from '../../../../src/pb/generated/console.ts';
+import {
+  ConsoleService,
+  HistoryRequest,
+  HistoryResponse,
+} from '../../../../src/pb/generated/console.ts';
 import { CompactionRequest, CompactionResponse } from '../../../../src/pb/index.ts';
 import { Callers } from '../../../../src/server/api/callers.ts';
 import { unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
@@ -53,6 +57,23 @@ describe("the console's view of keys", () => {
     assert.deepEqual((await folders(keys, '')).names, ['/a/ 4', '/d/e/ 1', '\xff/ 1']);
     assert.deepEqual((await folders(keys, '/a/')).names, ['/a// 1', '/a/b/c/ 2']);
     assert.deepEqual((await folders(keys, '', '::')).names, ['x::y:: 1']);
+  });
+
+  it('a state that is known to be wrong -> no key of it is shown', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    const methods = consoleMethods(
+      new Callers({ trustsCommonNames: false }, sim.member),
+      assert.ifError,
+    );
+    const table = new Map(new KeyMethods(sim.member, new ChangeNotes()).entries(methods));
+    sim.member.concerns.state = 'differs';
+    for (const name of ['Children', 'Search', 'Page', 'History'] as const) {
+      const call = new FakeUnaryCall();
+      unaryHandler(table, ConsoleService.methods[name].path)(call, EMPTY_BYTES);
+      await sim.until(() => call.isOver);
+      assert.equal(call.failure?.message, 'etcdserver: this member is repairing its state', name);
+    }
   });
 
   it('more than FOLDERS_MAX folders, or HITS_MAX hits -> cut, and said so', async () => {
