@@ -6,10 +6,8 @@ import { Server } from '../src/server/server.ts';
 
 letHeapGrow();
 
-endProcess(
-  await runEtcd(processHost(), async (config, logger) => {
-    const server = await Server.start(config, logger);
-    giveBackStartMemory();
-    return server;
-  }),
-);
+void runEtcd(processHost(), async (config, logger) => {
+  const server = await Server.start(config, logger);
+  giveBackStartMemory();
+  return server;
+}).then(endProcess);

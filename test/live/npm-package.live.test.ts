@@ -61,7 +61,7 @@ describe('the npm package', () => {
 
   it('has what runs and what operators need, and nothing else', () => {
     const known =
-      /^((dist\/(bin|program|src)|tools\/commands)\/.*\.js|dist\/console\/[^/]*|contrib\/.*|package\.json|(README|CHANGELOG)\.md|LICENSE)$/;
+      /^((dist\/(bin|program|src)|tools\/commands)\/.*\.js|dist\/console\/[^/]*|contrib\/.*|(dist\/program\/)?package\.json|(README|CHANGELOG)\.md|LICENSE)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],

@@ -1,27 +1,41 @@
-/** Joins the modules of the server into a few files. */
-import { readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { build } from 'esbuild';
+/**
+ * Joins the modules of the server: one file for each thread that serves requests, in CommonJS. There
+ * all declarations are locals of one function, which V8 compiles as constants; the exports of an ES
+ * module it has to load and check at each use (`docs/decisions/0017-one-scope.md`).
+ */
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { build } from 'rolldown';
+
+/** One folder for all: a module finds the program of its thread beside itself. */
+const OUT = 'dist/program';
+const MAIN = 'bin/etcd-ts-main.ts';
+const CONNECTIONS = 'src/server/threads/connection-worker.ts';
 
 export async function bundleProgram(): Promise<void> {
-  const dist = 'dist';
-  const outdir = join(dist, 'program');
-  const workers = readdirSync(join(dist, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('-worker.js'))
-    .map((path) => join(dist, 'src', path));
+  const others = readdirSync('src', { recursive: true, encoding: 'utf8' })
+    .map((path) => join('src', path))
+    .filter((path) => path.endsWith('-worker.ts') && path !== CONNECTIONS);
+  rmSync(OUT, { recursive: true, force: true });
+  await Promise.all([[MAIN], [CONNECTIONS], others].map(bundle));
+  writeFileSync(join(OUT, 'package.json'), '{ "type": "commonjs" }\n');
+}
 
-  rmSync(outdir, { recursive: true, force: true });
-  // All in one folder: a module finds the program of its thread beside itself.
+/** Programs that are joined together keep their common code in further files. */
+async function bundle(input: string[]): Promise<void> {
   await build({
-    entryPoints: [join(dist, 'bin/etcd-ts-main.js'), ...workers],
-    entryNames: '[name]',
-    outdir,
-    bundle: true,
-    splitting: true,
-    format: 'esm',
+    input: input.map((path) => resolve(path)),
     platform: 'node',
-    packages: 'external',
-    sourcemap: true,
-    sourcesContent: false,
+    external: /^[^./]/,
+    preserveEntrySignatures: false,
+    optimization: { inlineConst: true },
+    output: {
+      dir: OUT,
+      format: 'cjs',
+      strict: true,
+      comments: false,
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+    },
   });
 }

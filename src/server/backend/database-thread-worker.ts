@@ -11,13 +11,17 @@ import { PackedBackend } from './rows/packed-backend.ts';
 const { folder, path, niceness, unsafeNoFsync } = workerData as DatabaseThreadData;
 // Only Linux has a priority for each thread; elsewhere this would set that of the whole process.
 if (process.platform === 'linux') setPriority(0, niceness);
-const backend = await PackedBackend.open(folder, 'shared');
-const store = new BorrowedStore<'written'>(backend, 0);
-const view = backend.view();
-const file = new NodeFileSystem({ unsafeNoFsync }).open(path, 'create');
-try {
-  await writeDatabase(backendSource(backend, view), new Map(), file);
-  store.send('written');
-} finally {
-  file.close();
+void write();
+
+async function write(): Promise<void> {
+  const backend = await PackedBackend.open(folder, 'shared');
+  const store = new BorrowedStore<'written'>(backend, 0);
+  const view = backend.view();
+  const file = new NodeFileSystem({ unsafeNoFsync }).open(path, 'create');
+  try {
+    await writeDatabase(backendSource(backend, view), new Map(), file);
+    store.send('written');
+  } finally {
+    file.close();
+  }
 }

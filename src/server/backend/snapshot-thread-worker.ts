@@ -14,18 +14,24 @@ import {
   type SnapshotThreadMessage,
 } from './snapshot-thread-messages.ts';
 
+type Store = BorrowedStore<SnapshotThreadMessage>;
+
 const { folder } = workerData as SnapshotThreadData;
 // Only Linux has a priority for each thread; elsewhere this would set that of the whole process.
 if (process.platform === 'linux') setPriority(0, SNAPSHOT_THREAD_NICENESS);
-const backend = await PackedBackend.open(folder, 'shared');
-const store = new BorrowedStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
-try {
-  await give(await BackendSnapshot.open({ backend, yieldTurn: () => Promise.resolve() }));
-} catch (error) {
-  fail(error);
+void run();
+
+async function run(): Promise<void> {
+  const backend = await PackedBackend.open(folder, 'shared');
+  const store = new BorrowedStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
+  try {
+    await give(await BackendSnapshot.open({ backend, yieldTurn: () => Promise.resolve() }), store);
+  } catch (error) {
+    fail(error, store);
+  }
 }
 
-async function give(snapshot: BackendSnapshot): Promise<void> {
+async function give(snapshot: BackendSnapshot, store: Store): Promise<void> {
   const { facts, membership, sizeBytes } = snapshot;
   store.send({ kind: 'opened', facts, membership, sizeBytes });
   const newPart = (): Uint8Array =>
@@ -37,7 +43,7 @@ async function give(snapshot: BackendSnapshot): Promise<void> {
 }
 
 /** Tells the main thread why the snapshot failed. Any other error is a bug, and ends the thread. */
-function fail(error: unknown): void {
+function fail(error: unknown, store: Store): void {
   if (error instanceof BackendError) {
     store.send({ kind: 'failed', of: 'backend', code: error.code, text: error.message });
   } else if (error instanceof SnapshotError) {

@@ -68,11 +68,7 @@ const grpc = new GrpcServer(reads.table, config, {
 });
 const ports = new ListeningPorts(config, logger, new HeldTotal(data.held, data.number));
 
-await serve();
-parent.on('message', (message: ArrayBuffer | ToThread) => {
-  if (message instanceof ArrayBuffer) core.receive(new Uint8Array(message));
-  else obey(message);
-});
+void serve();
 
 async function serve(): Promise<void> {
   const points = listenPoints(config.listenClientUrls, config.listenClientHttpUrls);
@@ -94,6 +90,10 @@ async function serve(): Promise<void> {
   receiveSockets(data.meeting, (socket, point) => {
     if (socket === undefined) return closed();
     if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
+  });
+  parent.on('message', (message: ArrayBuffer | ToThread) => {
+    if (message instanceof ArrayBuffer) core.receive(new Uint8Array(message));
+    else obey(message);
   });
 }
 
