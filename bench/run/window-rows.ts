@@ -39,8 +39,8 @@ export function firstRows(servers: readonly ServerRounds<LoadFigures>[]): Figure
  * gets beyond its cores, nor beyond its busiest thread. Disks, locks and networks may end it sooner.
  */
 export const THREAD_ROWS: readonly Figure<WindowFigures>[] = [
-  { title: 'CPU us of busiest thread', digits: 1, of: ({ threadCpuUs }) => threadCpuUs[0] },
-  { title: 'CPU us of next thread', digits: 1, of: ({ threadCpuUs }) => threadCpuUs[1] },
+  { title: 'CPU us of busiest thread', digits: 2, of: ({ threadCpuUs }) => threadCpuUs[0] },
+  { title: 'CPU us of next thread', digits: 2, of: ({ threadCpuUs }) => threadCpuUs[1] },
   ...[4, 8, 16].map((cores) => ({
     title: `computed limit/s, ${cores} cores`,
     digits: 0,

@@ -6,27 +6,37 @@
  * A copy keeps the whole buffer it lies in alive, so what is to be kept for long needs one of its
  * own.
  */
+import { EMPTY_BYTES } from './bytes.ts';
 
 const BUFFER_BYTES = 65_536;
 /** From here on a string gets a buffer of its own. */
 const LARGE_BYTES = 4096;
 
 export class ByteArena {
-  #buffer = new Uint8Array(0);
-  #fill = 0;
+  #buffer = new ArrayBuffer(0);
+  #fill = BUFFER_BYTES;
 
-  /** Returns a copy of `bytes` that is never written to again. */
-  copy(bytes: Uint8Array): Uint8Array {
-    const { length } = bytes;
-    if (length >= LARGE_BYTES) return new Uint8Array(bytes);
-    if (this.#buffer.length - this.#fill < length) {
-      this.#buffer = new Uint8Array(BUFFER_BYTES);
+  /** Returns `length` zeros that nobody else writes to. */
+  take(length: number): Uint8Array {
+    if (length >= LARGE_BYTES) return new Uint8Array(length);
+    if (length === 0) return EMPTY_BYTES;
+    if (BUFFER_BYTES - this.#fill < length) {
+      this.#buffer = new ArrayBuffer(BUFFER_BYTES);
       this.#fill = 0;
     }
     const start = this.#fill;
     this.#fill += length;
-    const copy = this.#buffer.subarray(start, this.#fill);
+    return new Uint8Array(this.#buffer, start, length);
+  }
+
+  /** Returns a copy of `bytes` that is never written to again. */
+  copy(bytes: Uint8Array): Uint8Array {
+    if (bytes.length >= LARGE_BYTES) return new Uint8Array(bytes);
+    const copy = this.take(bytes.length);
     copy.set(bytes);
     return copy;
   }
 }
+
+/** For bytes that are gone within a turn or two, such as answers on their way to a socket. */
+export const briefBytes: ByteArena = new ByteArena();

@@ -1,4 +1,5 @@
 /** Operations on byte strings. The core uses `Uint8Array` only: it knows no Node type. */
+import { highHalf, lowHalf } from './halves.ts';
 
 /** The empty byte string, shared. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
@@ -102,7 +103,8 @@ export function writeU32Be(target: Uint8Array, at: number, value: number): void 
 /** 8-byte big-endian encoding of a 64-bit id; negative ids in two's complement. */
 export function u64BeBytes(value: bigint): Uint8Array {
   const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, BigInt.asUintN(64, value));
+  writeU32Be(bytes, 0, highHalf(value));
+  writeU32Be(bytes, 4, lowHalf(value));
   return bytes;
 }
 

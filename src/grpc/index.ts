@@ -21,6 +21,7 @@ export { type GzipCodec, GzipError } from './gzip-codec.ts';
 export { type CallClient, type CallTarget, InProcessCall } from './in-process-call.ts';
 export { framedMessage } from './message-prefix.ts';
 export { MessageReader } from './message-reader.ts';
+export { MessageRun } from './message-run.ts';
 export { CallForwarder, type RelayPlan } from './relay/call-forwarder.ts';
 export { RelayServer } from './relay/relay-server.ts';
 export type { GrpcStream } from './served-call.ts';

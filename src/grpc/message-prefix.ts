@@ -1,3 +1,5 @@
+import { writeU32Be } from '../base/bytes.ts';
+
 /** The frame of a message: a flag (1: compressed), its length in four bytes, the message. */
 export const PREFIX_BYTES = 5;
 
@@ -16,10 +18,7 @@ export function framedMessage(flag: 0 | 1, message: Uint8Array): Uint8Array {
   return frame;
 }
 
-function writePrefix(target: Uint8Array, flag: 0 | 1, length: number): void {
-  target[0] = flag;
-  target[1] = length >>> 24;
-  target[2] = length >>> 16;
-  target[3] = length >>> 8;
-  target[4] = length;
+export function writePrefix(target: Uint8Array, flag: 0 | 1, length: number, at = 0): void {
+  target[at] = flag;
+  writeU32Be(target, at + 1, length);
 }

@@ -7,6 +7,7 @@ import type { Call } from './call.ts';
 import type { Expiring } from './deadlines.ts';
 import type { EndedCall } from './ended-calls.ts';
 import { framedMessage, messagePrefix } from './message-prefix.ts';
+import type { MessageRun } from './message-run.ts';
 import type { CallOrigin, MethodScope } from './server-scope.ts';
 import { INTERNAL_FAILURE, type RpcFailure, StatusCode } from './status.ts';
 
@@ -185,16 +186,27 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return hasRoom;
   }
 
-  /** Counts a message, and sends the headers before the first one. */
-  #beginMessage(bytes: number): void {
-    this.#countSent(bytes);
+  protected sendMessageRun(run: MessageRun): boolean {
+    const { stream, format } = this.#request;
+    if (format.isGzip) {
+      for (const message of run.messages()) this.sendMessage(message);
+    } else {
+      this.#beginMessage(run.bytes, run.count);
+      this.#isBlocked = !stream.send(run.frames);
+    }
+    return !this.#isBlocked;
+  }
+
+  /** Counts messages, and sends the headers before the first one. */
+  #beginMessage(bytes: number, count = 1): void {
+    this.#countSent(bytes, count);
     if (this.#areHeadersSent) return;
     this.#areHeadersSent = true;
     this.#request.stream.sendHeaders(this.#request.format.headers);
   }
 
-  #countSent(bytes: number): void {
-    this.scope.counters.sentMessages++;
+  #countSent(bytes: number, count = 1): void {
+    this.scope.counters.sentMessages += count;
     this.scope.server.counters.sentBytes += bytes;
   }
 

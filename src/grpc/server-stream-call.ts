@@ -3,6 +3,7 @@ import { copyBytes } from '../base/bytes.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServerStreamCall, ServiceMethod } from './call.ts';
 import { expectRest, MessageReader } from './message-reader.ts';
+import type { MessageRun } from './message-run.ts';
 import { receivedMessage } from './received-message.ts';
 import { type CallRequest, ServedCall } from './served-call.ts';
 import type { MethodScope } from './server-scope.ts';
@@ -14,6 +15,10 @@ export class ServedStreamCall extends ServedCall implements ServerStreamCall {
 
   send(message: Uint8Array): boolean {
     return this.open ? this.sendMessage(message) : true;
+  }
+
+  sendRun(run: MessageRun): boolean {
+    return this.open ? this.sendMessageRun(run) : true;
   }
 
   sendPieces(pieces: readonly Uint8Array[]): boolean {

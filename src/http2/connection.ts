@@ -149,7 +149,11 @@ export class Http2Connection implements Flushable {
   /** Writes what waits, as far as the peer's windows and the sink allow. */
   flush(): void {
     this.#isDirty = false;
-    if (this.isClosed || !this.#sinkTakesMore) return;
+    if (!this.isClosed && this.#sinkTakesMore) this.#write();
+    this.#table.sendQueue.unpin();
+  }
+
+  #write(): void {
     const { slab } = this.#shared;
     const { sendQueue } = this.#table;
     this.#table.cutOffOverdrawn();
@@ -266,7 +270,7 @@ export class Http2Connection implements Flushable {
   }
 
   #markDirty(): void {
-    if (this.#isDirty || !this.#sinkTakesMore || this.#dispatcher.isClosed) return;
+    if (this.#isDirty || this.#dispatcher.isClosed) return;
     this.#isDirty = true;
     this.#shared.flusher.add(this);
   }

@@ -1,11 +1,15 @@
 /** Body bytes of one stream that wait to be sent; gRPC prefixes are made when they leave. */
 import { assert, defined } from '../base/assert.ts';
+import { copyBytes } from '../base/bytes.ts';
 
 /** Length of gRPC's prefix of a message: a byte for "not compressed" and four for the length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
+/** Half of the buffers that short messages share. */
+const SHORT_BYTES = 32_768;
+
 class Piece {
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   /** Bytes of the prefix that goes before the bytes: 0 or {@link MESSAGE_PREFIX_BYTES}. */
   readonly prefixBytes: number;
   next: Piece | undefined = undefined;
@@ -21,6 +25,8 @@ export class SendBuffer {
   length = 0;
   #first: Piece | undefined = undefined;
   #last: Piece | undefined = undefined;
+  /** The last piece that {@link unpin} has seen, unless that has left. */
+  #unpinned: Piece | undefined = undefined;
   /** Bytes of the first piece, its prefix included, that have left. */
   #taken = 0;
 
@@ -47,7 +53,19 @@ export class SendBuffer {
     this.length -= count;
   }
 
+  /** Copies short pieces out of larger buffers, which they would keep alive while they wait. */
+  unpin(): void {
+    let piece = this.#unpinned === undefined ? this.#first : this.#unpinned.next;
+    for (; piece !== undefined; piece = piece.next) {
+      const { length, buffer } = piece.bytes;
+      if (length < SHORT_BYTES && 2 * length < buffer.byteLength)
+        piece.bytes = copyBytes(piece.bytes);
+    }
+    this.#unpinned = this.#last;
+  }
+
   clear(): void {
+    this.#unpinned = undefined;
     this.#first = undefined;
     this.#last = undefined;
     this.#taken = 0;
@@ -90,6 +108,7 @@ export class SendBuffer {
 
   #dropFirst(piece: Piece): void {
     this.#first = piece.next;
+    if (piece === this.#unpinned) this.#unpinned = undefined;
     if (piece.next === undefined) this.#last = undefined;
     // Cut off, or a piece that V8 has promoted would keep all that came after it from cheap
     // collection.

@@ -31,6 +31,8 @@ export class SendQueue {
   readonly #ready = new StreamList();
   /** Streams that wait for the connection's window alone. */
   readonly #starved = new StreamList();
+  /** Streams with `isFed`. */
+  readonly #fed: Stream[] = [];
   #window: number = WINDOW_BYTES_DEFAULT;
   #tellsTableSize = false;
 
@@ -51,6 +53,16 @@ export class SendQueue {
   add(stream: Stream, bytes: number): void {
     this.#held.add(bytes);
     this.resume(stream);
+    if (!stream.isFed) this.#fed.push(stream);
+    stream.isFed = true;
+  }
+
+  /** To be called after each flush: what has to wait takes no more than twice what it counts for. */
+  unpin(): void {
+    for (let stream = this.#fed.pop(); stream !== undefined; stream = this.#fed.pop()) {
+      stream.isFed = false;
+      stream.body.unpin();
+    }
   }
 
   /** To be called when the stream's own window has changed, or what it has to send. */

@@ -57,6 +57,8 @@ export class Stream implements Http2Stream {
   trailers: Uint8Array | undefined = undefined;
   /** Whether the user has ended its answer; what is queued may be still to be sent. */
   isAnswerEnded = false;
+  /** Whether the user has queued something since the last flush. */
+  isFed = false;
   /** Whether the user was told to pause. */
   isPaused = false;
   /** Whether there was no room for what the user queued: the next flush cuts the stream off. */

@@ -10,7 +10,7 @@ export interface LeaseAttacher {
   detach(key: Uint8Array): void;
 }
 
-/** One changed key. Bytes are owned by the receiver. */
+/** One changed key. The bytes never change, but may keep a larger buffer alive. */
 export interface Change {
   readonly type: 'put' | 'delete';
   readonly key: Uint8Array;

@@ -1,5 +1,5 @@
 /**
- * The newest rows of keys that were written or read lately, in memory that other threads read while the
+ * The newest rows of keys that were read lately, in memory that other threads read while the
  * store writes it. It has a fixed size: rows go round a ring, and a hash table has their places.
  *
  * A version counter is odd from the first change of a revision to its commit. A reader copies, and
@@ -60,6 +60,15 @@ class SharedRows {
     }
     return oldest;
   }
+
+  /** Whether the cell has this hash, and its row is still in the ring. */
+  protected holds(cell: number, hash: number): boolean {
+    const { buckets, header } = this;
+    return (
+      buckets[cell] === hash &&
+      (buckets[cell + 1] as number) >= (header[Cell.OLDEST_PLACE] as number)
+    );
+  }
 }
 
 /** The store's end. */
@@ -88,7 +97,18 @@ export class SharedRowsWriter extends SharedRows {
   set(key: Uint8Array, row: Uint8Array): void {
     this.#begin();
     const hash = hashOf(key);
+    this.#store(this.cellFor(hash), hash, key, row);
+  }
+
+  /** As {@link set}, if the key is here: keys that nobody reads cost no copy, and evict no others. */
+  update(key: Uint8Array, row: Uint8Array): void {
+    this.#begin();
+    const hash = hashOf(key);
     const cell = this.cellFor(hash);
+    if (this.holds(cell, hash)) this.#store(cell, hash, key, row);
+  }
+
+  #store(cell: number, hash: number, key: Uint8Array, row: Uint8Array): void {
     const fits = key.length + row.length <= Math.min(SHARED_ROW_BYTES_MAX, this.bytes.length / 4);
     this.buckets[cell] = hash;
     this.buckets[cell + 1] = fits ? this.#append(key, row) : 0;
@@ -158,9 +178,7 @@ export class SharedRowsReader extends SharedRows {
   #offsetOf(hash: number): number {
     const cell = this.cellFor(hash);
     const place = this.buckets[cell + 1] as number;
-    const isThere =
-      this.buckets[cell] === hash && place >= (this.header[Cell.OLDEST_PLACE] as number);
-    return isThere ? place & (this.bytes.length - 1) : -1;
+    return this.holds(cell, hash) ? place & (this.bytes.length - 1) : -1;
   }
 
   #copied(key: Uint8Array, at: number): Uint8Array | undefined {

@@ -12,4 +12,4 @@ export { messageText } from './runtime/message-text.ts';
 export type { ProtoFile } from './runtime/proto-file.ts';
 export { MESSAGE_DEPTH_MAX, Reader } from './runtime/reader.ts';
 export { WireError, type WireErrorCode } from './runtime/wire-error.ts';
-export { Writer } from './runtime/writer.ts';
+export { encodeBrief, Writer } from './runtime/writer.ts';

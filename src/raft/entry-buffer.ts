@@ -112,6 +112,7 @@ export class EntryBuffer {
 
   /** The first index after which at most `bytesMax` remain: the base, or one of the entries. */
   tailBase(bytesMax: number): LogIndex {
+    if (this.#bytes <= bytesMax) return this.#base.index;
     let index = this.lastIndex;
     for (let bytes = 0; index > this.#base.index; index--) {
       bytes += entryBytes(this.at(index) as Entry);

@@ -108,7 +108,9 @@ export class RaftState {
    */
   send(message: Partial<Message> & { type: MessageType; to: MemberId }): void {
     assert(message.to !== this.id, 'no member sends to itself');
-    const full = Message.create({ term: this.term, ...message, from: this.id });
+    const full = Message.create(message);
+    full.term = message.term ?? this.term;
+    full.from = this.id;
     switch (message.type) {
       case MessageType.MsgVote:
       case MessageType.MsgVoteResp:

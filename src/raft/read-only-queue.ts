@@ -19,6 +19,8 @@ export interface ReadRequest {
 export interface PendingRead extends ReadRequest {
   /** Index up to which the reader must have applied the log before it answers. */
   readonly index: LogIndex;
+  /** The context as text. */
+  readonly key: string;
   readonly acknowledged: Set<MemberId>;
 }
 
@@ -43,12 +45,12 @@ export class ReadOnlyQueue {
   }
 
   /** Appends a read at the commit index `index`; false when its context is there already. */
-  add(request: ReadRequest, index: LogIndex): boolean {
-    const key = latin1(request.context);
+  add({ from, context }: ReadRequest, index: LogIndex): boolean {
+    const key = latin1(context);
     if (this.#contexts.has(key)) return false;
     assert(index >= (this.#pending.at(-1)?.index ?? 0), 'commit indexes of reads never go back');
     this.#contexts.add(key);
-    this.#pending.push({ ...request, index, acknowledged: new Set() });
+    this.#pending.push({ from, context, key, index, acknowledged: new Set() });
     return true;
   }
 
@@ -59,7 +61,7 @@ export class ReadOnlyQueue {
   acknowledge(context: Uint8Array, from: MemberId, voters: Voters): readonly PendingRead[] {
     const key = latin1(context);
     if (!this.#contexts.has(key)) return [];
-    const at = this.#pending.findIndex((read) => latin1(read.context) === key);
+    const at = this.#pending.findIndex((read) => read.key === key);
     const read = this.#pending[at];
     assert(read !== undefined, 'a known context names a pending read');
     read.acknowledged.add(from);

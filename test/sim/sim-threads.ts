@@ -15,6 +15,7 @@ import { Callers } from '../../src/server/api/callers.ts';
 import { ClientRequests } from '../../src/server/api/client-requests.ts';
 import { RELAYED_METADATA, withCoreMethods } from '../../src/server/api/relayed/core-methods.ts';
 import { ThreadReads } from '../../src/server/api/relayed/thread-reads.ts';
+import { threadTable } from '../../src/server/api/relayed/thread-table.ts';
 import { failureOf } from '../../src/server/api/rpc-errors.ts';
 import type { Member } from '../../src/server/member/member.ts';
 
@@ -54,26 +55,24 @@ const RING_BYTES = 4096;
 
 export class SimThreads {
   readonly table: ServiceTable;
-  readonly #threads: ThreadReads[];
+  readonly #threads: { reads: ThreadReads; table: ServiceTable }[];
+  readonly requests = new ClientRequests();
 
   constructor(count: number, member: Member, services: ServiceTable, ports: SimThreadPorts) {
     const { time, random } = ports;
     const all = withCoreMethods(services, member, new Callers({ trustsCommonNames: true }, member));
-    this.#threads = Array.from(
-      { length: count },
-      () =>
-        new ThreadReads(
-          { authTokenTtlMs: 300_000 },
-          {
-            member: member.shared.open(RING_BYTES),
-            core: simRelay(all, ports),
-            clock: time,
-            scheduler: time,
-            requests: new ClientRequests(),
-            ranges: member.meters.ranges,
-          },
-        ),
-    );
+    this.#threads = Array.from({ length: count }, () => {
+      const own = {
+        member: member.shared.open(RING_BYTES),
+        core: simRelay(all, ports),
+        clock: time,
+        scheduler: time,
+        requests: this.requests,
+        ranges: member.meters.ranges,
+      };
+      const reads = new ThreadReads({ authTokenTtlMs: 300_000 }, own);
+      return { reads, table: threadTable(reads, own) };
+    });
     const drawn = (path: string) => (call: never, request: Uint8Array) =>
       this.#threads[random.below(count)]?.table.get(path)?.handler(call, request);
     this.table = new Map(
@@ -86,6 +85,6 @@ export class SimThreads {
 
   /** Reads that the threads have answered themselves. */
   get served(): number {
-    return this.#threads.reduce((sum, { served }) => sum + served, 0);
+    return this.#threads.reduce((sum, { reads }) => sum + reads.served, 0);
   }
 }

@@ -114,7 +114,7 @@ function emitMessage(message: Message): string {
     '  fields: [',
     ...fields.map((field) => `    ${fieldDescriptor(field)},`),
     '  ],',
-    `  create: (partial) => Object.assign(new${name}(), partial),`,
+    `  create: ${emitCreate(fields)},`,
     `  decode: (bytes) => ${name}.decodeFrom(new Reader(bytes)),`,
     '  decodeFrom(reader) {',
     `    const message = new${name}();`,
@@ -137,6 +137,16 @@ function emitMessage(message: Message): string {
     '',
     emitWrite(message),
   ].join('\n');
+}
+
+/** A literal: `Object.assign` would set each field by a generic look-up. */
+function emitCreate(fields: readonly Field[]): string {
+  if (fields.length === 0) return '() => ({})';
+  const values = fields.map((field) => {
+    const zero = zeroValue(field);
+    return `${field.name}: given.${field.name}${zero === 'undefined' ? '' : ` ?? ${zero}`}`;
+  });
+  return `(given = {}) => ({ ${values.join(', ')} })`;
 }
 
 function fieldDoc(field: Field): (string | undefined)[] {

@@ -14,7 +14,7 @@ export const Relayed = {
   HALF_CLOSE: 2,
   /** To the core, which answers with END unless it has ended the call. */
   CANCEL: 3,
-  /** Both ways. Body: a message of a stream. */
+  /** Both ways. Body: a message of a stream; with an argument, a run of so many. */
   MESSAGE: 4,
   /** Both ways. Argument: weight of the messages that were taken. */
   CREDIT: 5,

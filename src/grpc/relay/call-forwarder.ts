@@ -1,6 +1,6 @@
 /** The end of a relay that has the clients: a table of methods whose handlers are in another thread. */
 import { assert, defined } from '../../base/assert.ts';
-import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import type {
@@ -11,6 +11,7 @@ import type {
   StreamCall,
   UnaryCall,
 } from '../call.ts';
+import { MessageRun } from '../message-run.ts';
 import type { RpcFailure } from '../status.ts';
 import {
   BatchWriter,
@@ -66,6 +67,8 @@ export class CallForwarder {
   readonly #freeIds: number[] = [];
   #weight = 0;
   #lastMessage = EMPTY_BYTES;
+  /** Set if the last message is a run of them. */
+  #lastRun: MessageRun | undefined;
 
   /** `busy` ends the calls beyond {@link FORWARDED_BYTES_MAX}. */
   constructor({ methods, metadata }: RelayPlan, port: RelayPort, busy: RpcFailure) {
@@ -144,8 +147,8 @@ export class CallForwarder {
       case Relayed.REPLY:
         return (call as UnaryCall).reply(body);
       case Relayed.MESSAGE:
-        // A message may wait long for its client: as a view it would pin its whole batch.
-        this.#lastMessage = 2 * body.length > body.buffer.byteLength ? body : copyBytes(body);
+        this.#lastMessage = body;
+        this.#lastRun = argument === 0 ? undefined : new MessageRun(body, argument);
         return this.#send(forwarded);
       case Relayed.AGAIN:
         return this.#send(forwarded);
@@ -167,7 +170,10 @@ export class CallForwarder {
 
   #send(forwarded: Forwarded): void {
     forwarded.owed += MESSAGE_WEIGHT + this.#lastMessage.length;
-    if ((forwarded.call as StreamCall).send(this.#lastMessage)) return this.#credit(forwarded);
+    const call = forwarded.call as Required<StreamCall>;
+    const run = this.#lastRun;
+    const hasRoom = run === undefined ? call.send(this.#lastMessage) : call.sendRun(run);
+    if (hasRoom) return this.#credit(forwarded);
     forwarded.isBlocked = true;
     pace(forwarded);
   }

@@ -4,6 +4,7 @@ import { copyBytes } from '../../base/bytes.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
+import type { MessageRun } from '../message-run.ts';
 import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
 import {
   type BatchWriter,
@@ -159,12 +160,20 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   #halfCloseListener: (() => void) | undefined = undefined;
 
   send(message: Uint8Array): boolean {
+    return this.#send(message, 0);
+  }
+
+  sendRun({ frames, count }: MessageRun): boolean {
+    return this.#send(frames, count);
+  }
+
+  #send(message: Uint8Array, runLength: number): boolean {
     if (!this.isOpen) return true;
     const { scope, id } = this;
     // Watchers of one key get the same bytes: those cross once for each thread.
     if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
     else {
-      scope.out.write(Relayed.MESSAGE, id, 0, message);
+      scope.out.write(Relayed.MESSAGE, id, runLength, message);
       scope.lastMessage = message;
     }
     return this.#sent(message.length);

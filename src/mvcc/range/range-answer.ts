@@ -38,6 +38,6 @@ export class RangeAnswer implements RangeResponse {
     RangeResponse.write(tail, writer);
     if (rows[0] !== undefined) writer.fields(rows[0]);
     RangeResponse.write(head, writer);
-    return writer.finish();
+    return writer.finishBrief();
   }
 }

@@ -3,6 +3,7 @@
  * of a RangeResponse. So an answer of any length is no more than a few objects, and is never put
  * together. A long row that lasts as it is stays where it is, between two pieces of a page.
  */
+import { briefBytes } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { RangeResponse } from '../../pb/index.ts';
@@ -94,7 +95,7 @@ export class RowPages {
 
   #turn(size: number, follow: number): void {
     this.#endPiece();
-    this.#page = new Uint8Array(Math.max(size, Math.min(size * (follow + 1), PAGE_BYTES)));
+    this.#page = briefBytes.take(Math.max(size, Math.min(size * (follow + 1), PAGE_BYTES)));
     this.#start = 0;
     this.#fill = 0;
   }

@@ -4,6 +4,7 @@
  * moves at the end, all in one turn, so that nobody else ever sees half of it.
  */
 import { assert } from '../../base/assert.ts';
+import { briefBytes } from '../../base/byte-arena.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId, Revision } from '../../base/ids.ts';
 import { KeyValue, Writer } from '../../pb/index.ts';
@@ -81,10 +82,10 @@ export class WriteTxn {
     buffer.putRevision(row, lasting !== undefined);
     if (lease !== 0n && leases.exists(lease)) leases.attach(lease, key);
     else if (existed) leases.detach(key);
-    this.#shared?.set(key, kv);
+    this.#shared?.update(key, kv);
     if (interest !== 'none') {
       const prevKv = createRevision < this.#main ? before : undefined;
-      this.#changes.push({ type: 'put', key: copyBytes(key), kv: copyBytes(kv), prevKv });
+      this.#changes.push({ type: 'put', key, kv: briefBytes.copy(kv), prevKv });
     }
   }
 
@@ -98,7 +99,7 @@ export class WriteTxn {
     const sub = this.#nextSub++;
     index.tombstone(slot, this.#main, sub);
     values.remove(slot);
-    this.#shared?.set(key, EMPTY_BYTES);
+    this.#shared?.update(key, EMPTY_BYTES);
     const kv = encodedHere(KeyValue.create({ key }));
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
     leases.detach(key);
@@ -116,7 +117,7 @@ export class WriteTxn {
     const at = this.#ports.index.at(slot, this.#main - 1);
     if (at === undefined) return undefined;
     const inMemory = this.#values.inMemory(slot, at, this.#ports.buffer);
-    return inMemory === undefined ? this.#values.fromDisk(at) : copyBytes(inMemory);
+    return inMemory === undefined ? this.#values.fromDisk(at) : briefBytes.copy(inMemory);
   }
 
   /** Owned copy of the newest value of a live slot. */

@@ -1,4 +1,4 @@
-import { concatBytes } from '../../base/bytes.ts';
+import { briefBytes } from '../../base/byte-arena.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
@@ -22,6 +22,10 @@ export class EventBatch {
     return this.#revisions;
   }
 
+  get firstRevision(): Revision {
+    return this.#events[0]?.revision ?? 0;
+  }
+
   /** Adds an event, before any response is asked for. */
   add(event: WatchEvent): void {
     if (this.#events.at(-1)?.revision !== event.revision) this.#revisions++;
@@ -30,9 +34,9 @@ export class EventBatch {
 
   /** The events that are due to `watcher`, which watches their keys; undefined for none. */
   dueTo(watcher: Watcher): EventBatch | undefined {
+    const first = this.firstRevision;
+    if (watcher.wantsAllFrom(first)) return this;
     const { dropsPuts, dropsDeletes } = watcher.options;
-    const first = this.#events[0]?.revision ?? 0;
-    if (watcher.next <= first && !dropsPuts && !dropsDeletes) return this;
     // Watchers that are alike share a part: those of a slow stream, say, are all at one revision.
     const next = Math.max(first, watcher.next);
     const parts = (this.#parts[2 * Number(dropsPuts) + Number(dropsDeletes)] ??= new Map());
@@ -54,7 +58,7 @@ export class EventBatch {
     const { withPrevKv } = options;
     const former = withPrevKv ? this.#withPrevKv : this.#plain;
     if (former?.header === header) return former.of(id);
-    const responses = new EventResponses(header, this.#events, withPrevKv);
+    const responses = new EventResponses(header, id, this.#events, withPrevKv);
     if (withPrevKv) this.#withPrevKv = responses;
     else this.#plain = responses;
     return responses.of(id);
@@ -74,46 +78,47 @@ const head = WatchResponse.create();
  */
 class EventResponses {
   readonly header: ResponseHeader;
-  readonly #byId = new Map<WatchId, Uint8Array>();
-  readonly #events: readonly WatchEvent[];
-  readonly #withPrevKv: boolean;
-  /** The end of every response: the events, encoded with the first one. */
-  #ending: Uint8Array | undefined;
+  readonly #firstId: WatchId;
+  readonly #first: Uint8Array;
+  /** Length of the events, with which every response ends. */
+  readonly #endingBytes: number;
+  #others: Map<WatchId, Uint8Array> | undefined;
 
-  constructor(header: ResponseHeader, events: readonly WatchEvent[], withPrevKv: boolean) {
+  constructor(
+    header: ResponseHeader,
+    id: WatchId,
+    events: readonly WatchEvent[],
+    withPrevKv: boolean,
+  ) {
     this.header = header;
-    this.#events = events;
-    this.#withPrevKv = withPrevKv;
-  }
-
-  of(id: WatchId): Uint8Array {
-    let response = this.#byId.get(id);
-    if (response === undefined) {
-      response = this.#ending === undefined ? this.#first(id) : this.#another(id, this.#ending);
-      this.#byId.set(id, response);
-    }
-    return response;
-  }
-
-  #first(id: WatchId): Uint8Array {
+    this.#firstId = id;
     writer.reset();
-    for (let i = this.#events.length - 1; i >= 0; i--) {
+    for (let i = events.length - 1; i >= 0; i--) {
       const mark = writer.length;
-      this.#events[i]?.write(writer, this.#withPrevKv);
+      events[i]?.write(writer, withPrevKv);
       writer.delimit(mark);
       writer.tag(EVENTS_TAG);
     }
-    const endingBytes = writer.length;
+    this.#endingBytes = writer.length;
     this.#writeHead(id);
-    const response = writer.finish();
-    this.#ending = response.subarray(response.length - endingBytes);
+    this.#first = writer.finishBrief();
+  }
+
+  of(id: WatchId): Uint8Array {
+    if (id === this.#firstId) return this.#first;
+    this.#others ??= new Map();
+    let response = this.#others.get(id);
+    if (response === undefined) this.#others.set(id, (response = this.#another(id)));
     return response;
   }
 
-  #another(id: WatchId, ending: Uint8Array): Uint8Array {
+  #another(id: WatchId): Uint8Array {
     writer.reset();
     this.#writeHead(id);
-    return concatBytes([writer.view(), ending]);
+    const response = briefBytes.take(writer.length + this.#endingBytes);
+    response.set(writer.view());
+    response.set(this.#first.subarray(this.#first.length - this.#endingBytes), writer.length);
+    return response;
   }
 
   #writeHead(id: WatchId): void {

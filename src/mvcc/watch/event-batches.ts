@@ -32,7 +32,7 @@ export class EventBatches {
   }
 
   /** The audiences that have events, each with its events. */
-  entries(): Iterable<[Audience, EventBatch]> {
+  get byAudience(): ReadonlyMap<Audience, EventBatch> {
     return this.#batches;
   }
 }

@@ -27,6 +27,11 @@ export class WatchEvent {
     return new WatchEvent(row.main, { type, kv, prevKv: undefined });
   }
 
+  /** Bytes of its keys and values. */
+  get bytes(): number {
+    return this.kv.length + (this.#prevKv?.length ?? 0);
+  }
+
   /** Supplies the former value, before the event is encoded with it. */
   supplyPrevKv(prevKv: Uint8Array | undefined): void {
     this.#prevKv = prevKv;

@@ -10,6 +10,7 @@ import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Change, ChangeSink, History, Interest } from '../ports.ts';
 import { CatchUpPass } from './catch-up.ts';
+import { CommitDelivery } from './commit-delivery.ts';
 import { EventBatches } from './event-batches.ts';
 import { ResponseEncoder, type ResponseEncoderOptions } from './response-encoder.ts';
 import { WatchEvent } from './watch-event.ts';
@@ -31,12 +32,17 @@ export interface WatchCounts {
 export class WatchHub implements ChangeSink {
   readonly #groups: WatcherGroups;
   readonly #encoder: ResponseEncoder;
+  readonly #commits: CommitDelivery;
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
+  /** The key of the last {@link interest}, and its text: most commits have no other. */
+  #askedKey: Uint8Array | undefined;
+  #askedText = '';
 
   constructor(options: WatchHubOptions) {
     this.#groups = new WatcherGroups(options.observer);
+    this.#commits = new CommitDelivery(this.#groups);
     this.#encoder = new ResponseEncoder(options);
   }
 
@@ -50,7 +56,7 @@ export class WatchHub implements ChangeSink {
   /** A stream that answers into `sink`, until it is closed. */
   openStream(sink: ResponseSink): WatchStream {
     assert(this.#history !== undefined, 'watch hub: stream opened before the store');
-    const shared = { encoder: this.#encoder, groups: this.#groups };
+    const shared = { encoder: this.#encoder, groups: this.#groups, commits: this.#commits };
     const stream = new WatchStream(sink, shared, (closed) => this.#streams.delete(closed));
     this.#streams.add(stream);
     return stream;
@@ -58,26 +64,29 @@ export class WatchHub implements ChangeSink {
 
   interest(key: Uint8Array): Interest {
     if (this.#groups.synced.size === 0) return 'none';
-    return this.#groups.synced.interest(latin1(key));
+    this.#askedKey = key;
+    this.#askedText = latin1(key);
+    return this.#groups.synced.interest(this.#askedText);
   }
 
   committed(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
     this.#groups.revision = revision;
-    if (changes.length > 0) this.#groups.round(() => this.#deliver(revision, changes));
+    if (changes.length === 0) return;
+    const batches = new EventBatches(this.#groups.synced);
+    for (const change of changes) {
+      const key = change.key === this.#askedKey ? this.#askedText : latin1(change.key);
+      batches.add(key, new WatchEvent(revision, change));
+    }
+    this.#commits.add(batches.byAudience);
   }
 
-  #deliver(revision: Revision, changes: readonly Change[]): void {
-    const batches = new EventBatches(this.#groups.synced);
-    for (const change of changes) batches.add(latin1(change.key), new WatchEvent(revision, change));
-    for (const [{ watchers }, batch] of batches.entries()) {
-      for (const watcher of watchers) {
-        const due = batch.dueTo(watcher);
-        if (due === undefined) continue;
-        if (watcher.outlet.isFull) this.#groups.fallBehind(watcher);
-        else watcher.outlet.deliver(watcher, revision, due);
-      }
-    }
+  /**
+   * Runs `commit`, which may make many revisions. Their events may wait until it returns, so that a
+   * watcher costs one delivery for all of them.
+   */
+  gather(commit: () => void): void {
+    this.#commits.gather(commit);
   }
 
   /**
@@ -91,6 +100,7 @@ export class WatchHub implements ChangeSink {
    * end once what is being read of it is read.
    */
   restored(history: History): void {
+    this.#commits.release();
     const revision = history.currentRevision;
     // A wrong state may have been further; its watchers were ended.
     const isForward = revision >= this.#groups.revision || this.#streams.size === 0;
@@ -127,6 +137,7 @@ export class WatchHub implements ChangeSink {
    */
   async catchUp(): Promise<void> {
     if (!this.needsCatchUp) return;
+    this.#commits.release();
     this.#isReading = true;
     try {
       const pass = new CatchUpPass(this.#groups, () => this.#store());

@@ -2,7 +2,9 @@ import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
+import type { CommitDelivery } from './commit-delivery.ts';
 import type { EventBatch } from './event-batch.ts';
+import type { EventRun } from './event-run.ts';
 import type { ResponseEncoder } from './response-encoder.ts';
 import { type Outlet, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
@@ -14,6 +16,11 @@ export interface ResponseSink {
    * until {@link WatchStream.drained}. It must not call the stream or the hub from inside.
    */
   send(response: Uint8Array): boolean;
+  /**
+   * As `send` for each; sinks that get the same responses get the same array. A sink without it gets
+   * each event while that is committed.
+   */
+  readonly sendAll?: ((responses: readonly Uint8Array[]) => boolean) | undefined;
 }
 
 /** Watch id of a response that is about no watcher, or about all. */
@@ -40,6 +47,7 @@ export class WatchStream implements Outlet {
   readonly #sink: ResponseSink;
   readonly #encoder: ResponseEncoder;
   readonly #groups: WatcherGroups;
+  readonly #commits: CommitDelivery;
   readonly #onClose: (stream: WatchStream) => void;
   readonly #watchers = new Map<WatchId, Watcher>();
   #isFull = false;
@@ -49,17 +57,22 @@ export class WatchStream implements Outlet {
 
   constructor(
     sink: ResponseSink,
-    shared: { encoder: ResponseEncoder; groups: WatcherGroups },
+    shared: { encoder: ResponseEncoder; groups: WatcherGroups; commits: CommitDelivery },
     onClose: (stream: WatchStream) => void,
   ) {
     this.#sink = sink;
     this.#encoder = shared.encoder;
     this.#groups = shared.groups;
+    this.#commits = shared.commits;
     this.#onClose = onClose;
   }
 
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  get takesRuns(): boolean {
+    return this.#sink.sendAll !== undefined;
   }
 
   /** Watchers that hold an id, those that compaction cancelled among them. */
@@ -74,6 +87,7 @@ export class WatchStream implements Outlet {
    */
   handle(request: WatchRequest, refusal?: string): boolean {
     assert(!this.#isClosed, 'watch stream: request after close');
+    this.#commits.release();
     if (this.#isFull) return false;
     if (request.createRequest !== undefined) this.#create(request.createRequest, refusal);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
@@ -95,6 +109,7 @@ export class WatchStream implements Outlet {
    * event since the last tick, and misses none, how far it is.
    */
   progressTick(): void {
+    this.#commits.release();
     for (const watcher of this.#watchers.values()) {
       if (!watcher.options.notifiesProgress) continue;
       if (watcher.isIdle && this.#isUpToDate(watcher)) this.#sendProgress(watcher.id);
@@ -116,6 +131,14 @@ export class WatchStream implements Outlet {
     watcher.isIdle = false;
     this.#groups.eventsSent += batch.events.length;
     this.#groups.responsesSent++;
+  }
+
+  deliverRun(watcher: Watcher, run: EventRun): void {
+    assert(this.#sink.sendAll !== undefined, 'watch stream: a run for a sink that takes none');
+    if (!this.#sink.sendAll(run.responses(watcher, this.#encoder))) this.#isFull = true;
+    watcher.isIdle = false;
+    this.#groups.eventsSent += run.events;
+    this.#groups.responsesSent += run.batches.length;
   }
 
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void {

@@ -51,10 +51,10 @@ export class WatcherGroups {
     }
   }
 
-  /** Regroups a synced watcher that could not be given the events of the current revision. */
-  fallBehind(watcher: Watcher): void {
+  /** Regroups a synced watcher that could not be given the events of `revision`. */
+  fallBehind(watcher: Watcher, revision: Revision): void {
     this.synced.remove(watcher);
-    watcher.next = this.revision;
+    watcher.next = revision;
     this.place(watcher);
   }
 

@@ -8,15 +8,24 @@ export class Audience {
   readonly watchers: Set<Watcher> = new Set();
   /** Number of watchers that want former values. */
   prevKvWanted = 0;
+  /** Number of watchers that need each event while it is committed. */
+  #prompt = 0;
+
+  /** Whether to collect the events of several commits; for one watcher that saves nothing. */
+  get takesRuns(): boolean {
+    return this.#prompt === 0 && this.watchers.size > 1;
+  }
 
   add(watcher: Watcher): void {
     this.watchers.add(watcher);
     if (watcher.options.withPrevKv) this.prevKvWanted++;
+    if (!watcher.outlet.takesRuns) this.#prompt++;
   }
 
   remove(watcher: Watcher): void {
     assert(this.watchers.delete(watcher), 'watcher index: removed watcher is not there');
     if (watcher.options.withPrevKv) this.prevKvWanted--;
+    if (!watcher.outlet.takesRuns) this.#prompt--;
   }
 }
 

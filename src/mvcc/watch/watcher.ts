@@ -1,5 +1,6 @@
 import type { Revision } from '../../base/ids.ts';
 import type { EventBatch } from './event-batch.ts';
+import type { EventRun } from './event-run.ts';
 import type { WatchEvent } from './watch-event.ts';
 
 /** Id of a watch as on the wire: any int64, unique in its stream. */
@@ -43,6 +44,9 @@ export interface Outlet {
   readonly lagging: Set<Watcher>;
   /** Sends the events, at least one, in a response stamped `revision`. */
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch): void;
+  readonly takesRuns: boolean;
+  /** Sends the responses of a run that suits the watcher. */
+  deliverRun(watcher: Watcher, run: EventRun): void;
   /** Tells that revisions below `compactRevision` are gone; the stream is not full. */
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void;
 }
@@ -63,6 +67,11 @@ export class Watcher {
     this.options = options;
     this.outlet = outlet;
     this.next = next;
+  }
+
+  /** Whether each event on its keys is due to it, from `revision` on. */
+  wantsAllFrom(revision: Revision): boolean {
+    return this.next <= revision && !this.options.dropsPuts && !this.options.dropsDeletes;
   }
 
   /** Whether the event, on a key of this watcher, is due to it. */

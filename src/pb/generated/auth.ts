@@ -22,7 +22,7 @@ export const UserAddOptions: MessageCodec<UserAddOptions> = {
   fields: [
     { protoName: 'no_password', name: 'noPassword', number: 1, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newUserAddOptions(), partial),
+  create: (given = {}) => ({ noPassword: given.noPassword ?? false }),
   decode: (bytes) => UserAddOptions.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newUserAddOptions();
@@ -80,7 +80,7 @@ export const User: MessageCodec<User> = {
     { protoName: 'roles', name: 'roles', number: 3, kind: 'string', presence: 'repeated' },
     { protoName: 'options', name: 'options', number: 4, kind: 'message', presence: 'optional', message: () => UserAddOptions },
   ],
-  create: (partial) => Object.assign(newUser(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES, password: given.password ?? EMPTY_BYTES, roles: given.roles ?? [], options: given.options }),
   decode: (bytes) => User.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newUser();
@@ -166,7 +166,7 @@ export const Permission: MessageCodec<Permission> = {
     { protoName: 'key', name: 'key', number: 2, kind: 'bytes', presence: 'implicit' },
     { protoName: 'range_end', name: 'rangeEnd', number: 3, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newPermission(), partial),
+  create: (given = {}) => ({ permType: given.permType ?? 0, key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES }),
   decode: (bytes) => Permission.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newPermission();
@@ -236,7 +236,7 @@ export const Role: MessageCodec<Role> = {
     { protoName: 'name', name: 'name', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'keyPermission', name: 'keyPermission', number: 2, kind: 'message', presence: 'repeated', message: () => Permission },
   ],
-  create: (partial) => Object.assign(newRole(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES, keyPermission: given.keyPermission ?? [] }),
   decode: (bytes) => Role.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRole();

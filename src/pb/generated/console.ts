@@ -12,7 +12,7 @@ export const Nothing: MessageCodec<Nothing> = {
   typeName: 'etcdts.Nothing',
   fields: [
   ],
-  create: (partial) => Object.assign(newNothing(), partial),
+  create: () => ({}),
   decode: (bytes) => Nothing.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newNothing();
@@ -61,7 +61,7 @@ export const Stretch: MessageCodec<Stretch> = {
     { protoName: 'start', name: 'start', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'end', name: 'end', number: 2, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newStretch(), partial),
+  create: (given = {}) => ({ start: given.start ?? EMPTY_BYTES, end: given.end ?? EMPTY_BYTES }),
   decode: (bytes) => Stretch.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newStretch();
@@ -157,7 +157,7 @@ export const SessionResponse: MessageCodec<SessionResponse> = {
     { protoName: 'txn_ops_max', name: 'txnOpsMax', number: 17, kind: 'uint32', presence: 'implicit' },
     { protoName: 'request_bytes_max', name: 'requestBytesMax', number: 18, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newSessionResponse(), partial),
+  create: (given = {}) => ({ label: given.label ?? '', isReadOnly: given.isReadOnly ?? false, isClosed: given.isClosed ?? false, isAuthEnabled: given.isAuthEnabled ?? false, isIn: given.isIn ?? false, user: given.user ?? '', roles: given.roles ?? [], isRoot: given.isRoot ?? false, readable: given.readable ?? [], writable: given.writable ?? [], hasLeader: given.hasLeader ?? false, member: given.member ?? 0n, revision: given.revision ?? 0, compactRevision: given.compactRevision ?? 0, nowMs: given.nowMs ?? 0, retentionMs: given.retentionMs ?? 0, txnOpsMax: given.txnOpsMax ?? 0, requestBytesMax: given.requestBytesMax ?? 0 }),
   decode: (bytes) => SessionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSessionResponse();
@@ -361,7 +361,7 @@ export const ChildrenRequest: MessageCodec<ChildrenRequest> = {
     { protoName: 'separator', name: 'separator', number: 2, kind: 'bytes', presence: 'implicit' },
     { protoName: 'from', name: 'from', number: 3, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newChildrenRequest(), partial),
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES, separator: given.separator ?? EMPTY_BYTES, from: given.from ?? EMPTY_BYTES }),
   decode: (bytes) => ChildrenRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newChildrenRequest();
@@ -431,7 +431,7 @@ export const Folder: MessageCodec<Folder> = {
     { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'keys', name: 'keys', number: 2, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newFolder(), partial),
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES, keys: given.keys ?? 0 }),
   decode: (bytes) => Folder.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newFolder();
@@ -494,7 +494,7 @@ export const ChildrenResponse: MessageCodec<ChildrenResponse> = {
     { protoName: 'folders', name: 'folders', number: 1, kind: 'message', presence: 'repeated', message: () => Folder },
     { protoName: 'next', name: 'next', number: 2, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newChildrenResponse(), partial),
+  create: (given = {}) => ({ folders: given.folders ?? [], next: given.next ?? EMPTY_BYTES }),
   decode: (bytes) => ChildrenResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newChildrenResponse();
@@ -565,7 +565,7 @@ export const PageRequest: MessageCodec<PageRequest> = {
     { protoName: 'position', name: 'position', number: 2, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'from', name: 'from', number: 3, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newPageRequest(), partial),
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES, position: given.position ?? 0, from: given.from ?? EMPTY_BYTES }),
   decode: (bytes) => PageRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newPageRequest();
@@ -640,7 +640,7 @@ export const KeyRow: MessageCodec<KeyRow> = {
     { protoName: 'size', name: 'size', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'lease', name: 'lease', number: 4, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newKeyRow(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, revision: given.revision ?? 0, size: given.size ?? 0, lease: given.lease ?? 0n }),
   decode: (bytes) => KeyRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newKeyRow();
@@ -724,7 +724,7 @@ export const PageResponse: MessageCodec<PageResponse> = {
     { protoName: 'from_position', name: 'fromPosition', number: 4, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'revision', name: 'revision', number: 5, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newPageResponse(), partial),
+  create: (given = {}) => ({ rows: given.rows ?? [], position: given.position ?? 0, total: given.total ?? 0, fromPosition: given.fromPosition ?? 0, revision: given.revision ?? 0 }),
   decode: (bytes) => PageResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newPageResponse();
@@ -817,7 +817,7 @@ export const HistoryRequest: MessageCodec<HistoryRequest> = {
     { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newHistoryRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, revision: given.revision ?? 0 }),
   decode: (bytes) => HistoryRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHistoryRequest();
@@ -886,7 +886,7 @@ export const Author: MessageCodec<Author> = {
     { protoName: 'is_lease_end', name: 'isLeaseEnd', number: 4, kind: 'bool', presence: 'implicit' },
     { protoName: 'address', name: 'address', number: 5, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthor(), partial),
+  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, user: given.user ?? '', member: given.member ?? '', isLeaseEnd: given.isLeaseEnd ?? false, address: given.address ?? '' }),
   decode: (bytes) => Author.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthor();
@@ -978,7 +978,7 @@ export const KeyVersion: MessageCodec<KeyVersion> = {
     { protoName: 'lease', name: 'lease', number: 4, kind: 'int64', presence: 'implicit' },
     { protoName: 'author', name: 'author', number: 5, kind: 'message', presence: 'optional', message: () => Author },
   ],
-  create: (partial) => Object.assign(newKeyVersion(), partial),
+  create: (given = {}) => ({ revision: given.revision ?? 0, isDelete: given.isDelete ?? false, value: given.value ?? EMPTY_BYTES, lease: given.lease ?? 0n, author: given.author }),
   decode: (bytes) => KeyVersion.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newKeyVersion();
@@ -1072,7 +1072,7 @@ export const HistoryResponse: MessageCodec<HistoryResponse> = {
     { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
     { protoName: 'newer', name: 'newer', number: 3, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newHistoryResponse(), partial),
+  create: (given = {}) => ({ versions: given.versions ?? [], more: given.more ?? false, newer: given.newer ?? 0 }),
   decode: (bytes) => HistoryResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHistoryResponse();
@@ -1150,7 +1150,7 @@ export const SearchRequest: MessageCodec<SearchRequest> = {
     { protoName: 'text', name: 'text', number: 2, kind: 'bytes', presence: 'implicit' },
     { protoName: 'limit', name: 'limit', number: 3, kind: 'uint32', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newSearchRequest(), partial),
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES, text: given.text ?? EMPTY_BYTES, limit: given.limit ?? 0 }),
   decode: (bytes) => SearchRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSearchRequest();
@@ -1220,7 +1220,7 @@ export const Hit: MessageCodec<Hit> = {
     { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'is_deleted', name: 'isDeleted', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newHit(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, isDeleted: given.isDeleted ?? false }),
   decode: (bytes) => Hit.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHit();
@@ -1282,7 +1282,7 @@ export const SearchResponse: MessageCodec<SearchResponse> = {
     { protoName: 'hits', name: 'hits', number: 1, kind: 'message', presence: 'repeated', message: () => Hit },
     { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newSearchResponse(), partial),
+  create: (given = {}) => ({ hits: given.hits ?? [], more: given.more ?? false }),
   decode: (bytes) => SearchResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSearchResponse();
@@ -1351,7 +1351,7 @@ export const Moment: MessageCodec<Moment> = {
     { protoName: 'time_ms', name: 'timeMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newMoment(), partial),
+  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, revision: given.revision ?? 0 }),
   decode: (bytes) => Moment.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMoment();
@@ -1416,7 +1416,7 @@ export const Task: MessageCodec<Task> = {
     { protoName: 'done', name: 'done', number: 2, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'total', name: 'total', number: 3, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newTask(), partial),
+  create: (given = {}) => ({ kind: given.kind ?? '', done: given.done ?? 0, total: given.total ?? 0 }),
   decode: (bytes) => Task.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newTask();
@@ -1500,7 +1500,7 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'is_repairing', name: 'isRepairing', number: 8, kind: 'bool', presence: 'implicit' },
     { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberFacts(), partial),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -1636,7 +1636,7 @@ export const MemberRow: MessageCodec<MemberRow> = {
     { protoName: 'behind', name: 'behind', number: 6, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'facts', name: 'facts', number: 7, kind: 'message', presence: 'optional', message: () => MemberFacts },
   ],
-  create: (partial) => Object.assign(newMemberRow(), partial),
+  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts }),
   decode: (bytes) => MemberRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRow();
@@ -1743,7 +1743,7 @@ export const RaisedAlarm: MessageCodec<RaisedAlarm> = {
     { protoName: 'member', name: 'member', number: 1, kind: 'uint64', presence: 'implicit' },
     { protoName: 'name', name: 'name', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newRaisedAlarm(), partial),
+  create: (given = {}) => ({ member: given.member ?? 0n, name: given.name ?? '' }),
   decode: (bytes) => RaisedAlarm.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRaisedAlarm();
@@ -1809,7 +1809,7 @@ export const MembersResponse: MessageCodec<MembersResponse> = {
     { protoName: 'leader', name: 'leader', number: 3, kind: 'uint64', presence: 'implicit' },
     { protoName: 'led_ms', name: 'ledMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newMembersResponse(), partial),
+  create: (given = {}) => ({ members: given.members ?? [], alarms: given.alarms ?? [], leader: given.leader ?? 0n, ledMs: given.ledMs ?? 0 }),
   decode: (bytes) => MembersResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMembersResponse();
@@ -1897,7 +1897,7 @@ export const MemberChoice: MessageCodec<MemberChoice> = {
   fields: [
     { protoName: 'id', name: 'id', number: 1, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberChoice(), partial),
+  create: (given = {}) => ({ id: given.id ?? 0n }),
   decode: (bytes) => MemberChoice.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberChoice();
@@ -1951,7 +1951,7 @@ export const SeriesRequest: MessageCodec<SeriesRequest> = {
     { protoName: 'member', name: 'member', number: 1, kind: 'uint64', presence: 'implicit' },
     { protoName: 'is_day', name: 'isDay', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newSeriesRequest(), partial),
+  create: (given = {}) => ({ member: given.member ?? 0n, isDay: given.isDay ?? false }),
   decode: (bytes) => SeriesRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSeriesRequest();
@@ -2014,7 +2014,7 @@ export const Measure: MessageCodec<Measure> = {
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'values', name: 'values', number: 2, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMeasure(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', values: given.values ?? EMPTY_BYTES }),
   decode: (bytes) => Measure.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMeasure();
@@ -2078,7 +2078,7 @@ export const SeriesResponse: MessageCodec<SeriesResponse> = {
     { protoName: 'step_ms', name: 'stepMs', number: 2, kind: 'uint32', presence: 'implicit' },
     { protoName: 'measures', name: 'measures', number: 3, kind: 'message', presence: 'repeated', message: () => Measure },
   ],
-  create: (partial) => Object.assign(newSeriesResponse(), partial),
+  create: (given = {}) => ({ endMs: given.endMs ?? 0, stepMs: given.stepMs ?? 0, measures: given.measures ?? [] }),
   decode: (bytes) => SeriesResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSeriesResponse();
@@ -2158,7 +2158,7 @@ export const Share: MessageCodec<Share> = {
     { protoName: 'keys', name: 'keys', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'bytes', name: 'bytes', number: 4, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newShare(), partial),
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES, isRest: given.isRest ?? false, keys: given.keys ?? 0, bytes: given.bytes ?? 0 }),
   decode: (bytes) => Share.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newShare();
@@ -2240,7 +2240,7 @@ export const SizesResponse: MessageCodec<SizesResponse> = {
     { protoName: 'history_bytes', name: 'historyBytes', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'time_ms', name: 'timeMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newSizesResponse(), partial),
+  create: (given = {}) => ({ shares: given.shares ?? [], liveBytes: given.liveBytes ?? 0, historyBytes: given.historyBytes ?? 0, timeMs: given.timeMs ?? 0 }),
   decode: (bytes) => SizesResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSizesResponse();
@@ -2322,7 +2322,7 @@ export const TicketResponse: MessageCodec<TicketResponse> = {
   fields: [
     { protoName: 'ticket', name: 'ticket', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newTicketResponse(), partial),
+  create: (given = {}) => ({ ticket: given.ticket ?? '' }),
   decode: (bytes) => TicketResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newTicketResponse();

@@ -20,7 +20,7 @@ export const CampaignRequest: MessageCodec<CampaignRequest> = {
     { protoName: 'lease', name: 'lease', number: 2, kind: 'int64', presence: 'implicit' },
     { protoName: 'value', name: 'value', number: 3, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newCampaignRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES, lease: given.lease ?? 0n, value: given.value ?? EMPTY_BYTES }),
   decode: (bytes) => CampaignRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newCampaignRequest();
@@ -90,7 +90,7 @@ export const CampaignResponse: MessageCodec<CampaignResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'leader', name: 'leader', number: 2, kind: 'message', presence: 'optional', message: () => LeaderKey },
   ],
-  create: (partial) => Object.assign(newCampaignResponse(), partial),
+  create: (given = {}) => ({ header: given.header, leader: given.leader }),
   decode: (bytes) => CampaignResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newCampaignResponse();
@@ -169,7 +169,7 @@ export const LeaderKey: MessageCodec<LeaderKey> = {
     { protoName: 'rev', name: 'rev', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'lease', name: 'lease', number: 4, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaderKey(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES, key: given.key ?? EMPTY_BYTES, rev: given.rev ?? 0, lease: given.lease ?? 0n }),
   decode: (bytes) => LeaderKey.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaderKey();
@@ -245,7 +245,7 @@ export const LeaderRequest: MessageCodec<LeaderRequest> = {
   fields: [
     { protoName: 'name', name: 'name', number: 1, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaderRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES }),
   decode: (bytes) => LeaderRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaderRequest();
@@ -299,7 +299,7 @@ export const LeaderResponse: MessageCodec<LeaderResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'kv', name: 'kv', number: 2, kind: 'message', presence: 'optional', message: () => KeyValue },
   ],
-  create: (partial) => Object.assign(newLeaderResponse(), partial),
+  create: (given = {}) => ({ header: given.header, kv: given.kv }),
   decode: (bytes) => LeaderResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaderResponse();
@@ -369,7 +369,7 @@ export const ResignRequest: MessageCodec<ResignRequest> = {
   fields: [
     { protoName: 'leader', name: 'leader', number: 1, kind: 'message', presence: 'optional', message: () => LeaderKey },
   ],
-  create: (partial) => Object.assign(newResignRequest(), partial),
+  create: (given = {}) => ({ leader: given.leader }),
   decode: (bytes) => ResignRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newResignRequest();
@@ -426,7 +426,7 @@ export const ResignResponse: MessageCodec<ResignResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newResignResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => ResignResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newResignResponse();
@@ -485,7 +485,7 @@ export const ProclaimRequest: MessageCodec<ProclaimRequest> = {
     { protoName: 'leader', name: 'leader', number: 1, kind: 'message', presence: 'optional', message: () => LeaderKey },
     { protoName: 'value', name: 'value', number: 2, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newProclaimRequest(), partial),
+  create: (given = {}) => ({ leader: given.leader, value: given.value ?? EMPTY_BYTES }),
   decode: (bytes) => ProclaimRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newProclaimRequest();
@@ -550,7 +550,7 @@ export const ProclaimResponse: MessageCodec<ProclaimResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newProclaimResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => ProclaimResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newProclaimResponse();

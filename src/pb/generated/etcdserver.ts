@@ -18,7 +18,7 @@ export const WalMetadata: MessageCodec<WalMetadata> = {
     { protoName: 'NodeID', name: 'nodeID', number: 1, kind: 'uint64', presence: 'required' },
     { protoName: 'ClusterID', name: 'clusterID', number: 2, kind: 'uint64', presence: 'required' },
   ],
-  create: (partial) => Object.assign(newWalMetadata(), partial),
+  create: (given = {}) => ({ nodeID: given.nodeID ?? 0n, clusterID: given.clusterID ?? 0n }),
   decode: (bytes) => WalMetadata.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWalMetadata();
@@ -110,7 +110,7 @@ export const V2Request: MessageCodec<V2Request> = {
     { protoName: 'Stream', name: 'stream', number: 16, kind: 'bool', presence: 'required' },
     { protoName: 'Refresh', name: 'refresh', number: 17, kind: 'bool', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newV2Request(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, method: given.method ?? '', path: given.path ?? '', val: given.val ?? '', dir: given.dir ?? false, prevValue: given.prevValue ?? '', prevIndex: given.prevIndex ?? 0, prevExist: given.prevExist, expiration: given.expiration ?? 0n, wait: given.wait ?? false, since: given.since ?? 0, recursive: given.recursive ?? false, sorted: given.sorted ?? false, quorum: given.quorum ?? false, time: given.time ?? 0n, stream: given.stream ?? false, refresh: given.refresh }),
   decode: (bytes) => V2Request.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newV2Request();

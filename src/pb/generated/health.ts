@@ -22,7 +22,7 @@ export const HealthCheckRequest: MessageCodec<HealthCheckRequest> = {
   fields: [
     { protoName: 'service', name: 'service', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newHealthCheckRequest(), partial),
+  create: (given = {}) => ({ service: given.service ?? '' }),
   decode: (bytes) => HealthCheckRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHealthCheckRequest();
@@ -74,7 +74,7 @@ export const HealthCheckResponse: MessageCodec<HealthCheckResponse> = {
   fields: [
     { protoName: 'status', name: 'status', number: 1, kind: 'enum', presence: 'implicit', values: ServingStatus },
   ],
-  create: (partial) => Object.assign(newHealthCheckResponse(), partial),
+  create: (given = {}) => ({ status: given.status ?? 0 }),
   decode: (bytes) => HealthCheckResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHealthCheckResponse();
@@ -124,7 +124,7 @@ export const HealthListRequest: MessageCodec<HealthListRequest> = {
   typeName: 'grpc.health.v1.HealthListRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newHealthListRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => HealthListRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHealthListRequest();
@@ -168,7 +168,7 @@ export const HealthListResponse: MessageCodec<HealthListResponse> = {
   fields: [
     { protoName: 'statuses', name: 'statuses', number: 1, kind: 'message', presence: 'repeated', message: () => HealthListEntry },
   ],
-  create: (partial) => Object.assign(newHealthListResponse(), partial),
+  create: (given = {}) => ({ statuses: given.statuses ?? [] }),
   decode: (bytes) => HealthListResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHealthListResponse();
@@ -233,7 +233,7 @@ export const HealthListEntry: MessageCodec<HealthListEntry> = {
     { protoName: 'key', name: 'key', number: 1, kind: 'string', presence: 'optional', oneof: '_key' },
     { protoName: 'value', name: 'value', number: 2, kind: 'message', presence: 'optional', oneof: '_value', message: () => HealthCheckResponse },
   ],
-  create: (partial) => Object.assign(newHealthListEntry(), partial),
+  create: (given = {}) => ({ key: given.key, value: given.value }),
   decode: (bytes) => HealthListEntry.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHealthListEntry();

@@ -36,7 +36,7 @@ export const KeyValue: MessageCodec<KeyValue> = {
     { protoName: 'value', name: 'value', number: 5, kind: 'bytes', presence: 'implicit' },
     { protoName: 'lease', name: 'lease', number: 6, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newKeyValue(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, createRevision: given.createRevision ?? 0, modRevision: given.modRevision ?? 0, version: given.version ?? 0, value: given.value ?? EMPTY_BYTES, lease: given.lease ?? 0n }),
   decode: (bytes) => KeyValue.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newKeyValue();
@@ -134,7 +134,7 @@ export const Event: MessageCodec<Event> = {
     { protoName: 'kv', name: 'kv', number: 2, kind: 'message', presence: 'optional', lazy: true, message: () => KeyValue },
     { protoName: 'prev_kv', name: 'prevKv', number: 3, kind: 'message', presence: 'optional', lazy: true, message: () => KeyValue },
   ],
-  create: (partial) => Object.assign(newEvent(), partial),
+  create: (given = {}) => ({ type: given.type ?? 0, kv: given.kv, prevKv: given.prevKv }),
   decode: (bytes) => Event.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newEvent();

@@ -21,7 +21,7 @@ export const Lease: MessageCodec<Lease> = {
     { protoName: 'TTL', name: 'TTL', number: 2, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'RemainingTTL', name: 'remainingTTL', number: 3, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newLease(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, TTL: given.TTL ?? 0, remainingTTL: given.remainingTTL ?? 0 }),
   decode: (bytes) => Lease.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLease();
@@ -89,7 +89,7 @@ export const LeaseInternalRequest: MessageCodec<LeaseInternalRequest> = {
   fields: [
     { protoName: 'LeaseTimeToLiveRequest', name: 'leaseTimeToLiveRequest', number: 1, kind: 'message', presence: 'optional', message: () => LeaseTimeToLiveRequest },
   ],
-  create: (partial) => Object.assign(newLeaseInternalRequest(), partial),
+  create: (given = {}) => ({ leaseTimeToLiveRequest: given.leaseTimeToLiveRequest }),
   decode: (bytes) => LeaseInternalRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseInternalRequest();
@@ -146,7 +146,7 @@ export const LeaseInternalResponse: MessageCodec<LeaseInternalResponse> = {
   fields: [
     { protoName: 'LeaseTimeToLiveResponse', name: 'leaseTimeToLiveResponse', number: 1, kind: 'message', presence: 'optional', message: () => LeaseTimeToLiveResponse },
   ],
-  create: (partial) => Object.assign(newLeaseInternalResponse(), partial),
+  create: (given = {}) => ({ leaseTimeToLiveResponse: given.leaseTimeToLiveResponse }),
   decode: (bytes) => LeaseInternalResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseInternalResponse();

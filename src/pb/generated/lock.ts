@@ -17,7 +17,7 @@ export const LockRequest: MessageCodec<LockRequest> = {
     { protoName: 'name', name: 'name', number: 1, kind: 'bytes', presence: 'implicit' },
     { protoName: 'lease', name: 'lease', number: 2, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLockRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? EMPTY_BYTES, lease: given.lease ?? 0n }),
   decode: (bytes) => LockRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLockRequest();
@@ -79,7 +79,7 @@ export const LockResponse: MessageCodec<LockResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'key', name: 'key', number: 2, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLockResponse(), partial),
+  create: (given = {}) => ({ header: given.header, key: given.key ?? EMPTY_BYTES }),
   decode: (bytes) => LockResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLockResponse();
@@ -144,7 +144,7 @@ export const UnlockRequest: MessageCodec<UnlockRequest> = {
   fields: [
     { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newUnlockRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES }),
   decode: (bytes) => UnlockRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newUnlockRequest();
@@ -196,7 +196,7 @@ export const UnlockResponse: MessageCodec<UnlockResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newUnlockResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => UnlockResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newUnlockResponse();

@@ -15,7 +15,7 @@ export const RaftAttributes: MessageCodec<RaftAttributes> = {
     { protoName: 'peer_urls', name: 'peerUrls', number: 1, kind: 'string', presence: 'repeated' },
     { protoName: 'is_learner', name: 'isLearner', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newRaftAttributes(), partial),
+  create: (given = {}) => ({ peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false }),
   decode: (bytes) => RaftAttributes.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRaftAttributes();
@@ -77,7 +77,7 @@ export const Attributes: MessageCodec<Attributes> = {
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'client_urls', name: 'clientUrls', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newAttributes(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', clientUrls: given.clientUrls ?? [] }),
   decode: (bytes) => Attributes.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAttributes();
@@ -141,7 +141,7 @@ export const MembershipMember: MessageCodec<MembershipMember> = {
     { protoName: 'raft_attributes', name: 'raftAttributes', number: 2, kind: 'message', presence: 'optional', message: () => RaftAttributes },
     { protoName: 'member_attributes', name: 'memberAttributes', number: 3, kind: 'message', presence: 'optional', message: () => Attributes },
   ],
-  create: (partial) => Object.assign(newMembershipMember(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, raftAttributes: given.raftAttributes, memberAttributes: given.memberAttributes }),
   decode: (bytes) => MembershipMember.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMembershipMember();
@@ -219,7 +219,7 @@ export const ClusterVersionSetRequest: MessageCodec<ClusterVersionSetRequest> = 
   fields: [
     { protoName: 'ver', name: 'ver', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newClusterVersionSetRequest(), partial),
+  create: (given = {}) => ({ ver: given.ver ?? '' }),
   decode: (bytes) => ClusterVersionSetRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newClusterVersionSetRequest();
@@ -273,7 +273,7 @@ export const ClusterMemberAttrSetRequest: MessageCodec<ClusterMemberAttrSetReque
     { protoName: 'member_ID', name: 'memberID', number: 1, kind: 'uint64', presence: 'implicit' },
     { protoName: 'member_attributes', name: 'memberAttributes', number: 2, kind: 'message', presence: 'optional', message: () => Attributes },
   ],
-  create: (partial) => Object.assign(newClusterMemberAttrSetRequest(), partial),
+  create: (given = {}) => ({ memberID: given.memberID ?? 0n, memberAttributes: given.memberAttributes }),
   decode: (bytes) => ClusterMemberAttrSetRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newClusterMemberAttrSetRequest();
@@ -340,7 +340,7 @@ export const DowngradeInfoSetRequest: MessageCodec<DowngradeInfoSetRequest> = {
     { protoName: 'enabled', name: 'enabled', number: 1, kind: 'bool', presence: 'implicit' },
     { protoName: 'ver', name: 'ver', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDowngradeInfoSetRequest(), partial),
+  create: (given = {}) => ({ enabled: given.enabled ?? false, ver: given.ver ?? '' }),
   decode: (bytes) => DowngradeInfoSetRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDowngradeInfoSetRequest();

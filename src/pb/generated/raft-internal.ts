@@ -20,7 +20,7 @@ export const RequestHeader: MessageCodec<RequestHeader> = {
     { protoName: 'username', name: 'username', number: 2, kind: 'string', presence: 'implicit' },
     { protoName: 'auth_revision', name: 'authRevision', number: 3, kind: 'uint64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newRequestHeader(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, username: given.username ?? '', authRevision: given.authRevision ?? 0 }),
   decode: (bytes) => RequestHeader.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRequestHeader();
@@ -156,7 +156,7 @@ export const InternalRaftRequest: MessageCodec<InternalRaftRequest> = {
     { protoName: 'downgrade_info_set', name: 'downgradeInfoSet', number: 1302, kind: 'message', presence: 'optional', message: () => DowngradeInfoSetRequest },
     { protoName: 'downgrade_version_test', name: 'downgradeVersionTest', number: 9900, kind: 'message', presence: 'optional', message: () => DowngradeVersionTestRequest },
   ],
-  create: (partial) => Object.assign(newInternalRaftRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, v2: given.v2, range: given.range, put: given.put, deleteRange: given.deleteRange, txn: given.txn, compaction: given.compaction, leaseGrant: given.leaseGrant, leaseRevoke: given.leaseRevoke, alarm: given.alarm, leaseCheckpoint: given.leaseCheckpoint, header: given.header, authEnable: given.authEnable, authDisable: given.authDisable, authenticate: given.authenticate, authStatus: given.authStatus, authUserAdd: given.authUserAdd, authUserDelete: given.authUserDelete, authUserGet: given.authUserGet, authUserChangePassword: given.authUserChangePassword, authUserGrantRole: given.authUserGrantRole, authUserRevokeRole: given.authUserRevokeRole, authUserList: given.authUserList, authRoleList: given.authRoleList, authRoleAdd: given.authRoleAdd, authRoleDelete: given.authRoleDelete, authRoleGet: given.authRoleGet, authRoleGrantPermission: given.authRoleGrantPermission, authRoleRevokePermission: given.authRoleRevokePermission, clusterVersionSet: given.clusterVersionSet, clusterMemberAttrSet: given.clusterMemberAttrSet, downgradeInfoSet: given.downgradeInfoSet, downgradeVersionTest: given.downgradeVersionTest }),
   decode: (bytes) => InternalRaftRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newInternalRaftRequest();
@@ -631,7 +631,7 @@ export const InternalAuthenticateRequest: MessageCodec<InternalAuthenticateReque
     { protoName: 'password', name: 'password', number: 2, kind: 'string', presence: 'implicit' },
     { protoName: 'simple_token', name: 'simpleToken', number: 3, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newInternalAuthenticateRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', password: given.password ?? '', simpleToken: given.simpleToken ?? '' }),
   decode: (bytes) => InternalAuthenticateRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newInternalAuthenticateRequest();

@@ -73,7 +73,7 @@ export const Entry: MessageCodec<Entry> = {
     { protoName: 'Index', name: 'index', number: 3, kind: 'uint64', presence: 'required', counter: true },
     { protoName: 'Data', name: 'data', number: 4, kind: 'bytes', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newEntry(), partial),
+  create: (given = {}) => ({ type: given.type ?? 0, term: given.term ?? 0, index: given.index ?? 0, data: given.data }),
   decode: (bytes) => Entry.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newEntry();
@@ -147,7 +147,7 @@ export const SnapshotMetadata: MessageCodec<SnapshotMetadata> = {
     { protoName: 'index', name: 'index', number: 2, kind: 'uint64', presence: 'required', counter: true },
     { protoName: 'term', name: 'term', number: 3, kind: 'uint64', presence: 'required', counter: true },
   ],
-  create: (partial) => Object.assign(newSnapshotMetadata(), partial),
+  create: (given = {}) => ({ confState: given.confState ?? newConfState(), index: given.index ?? 0, term: given.term ?? 0 }),
   decode: (bytes) => SnapshotMetadata.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSnapshotMetadata();
@@ -217,7 +217,7 @@ export const Snapshot: MessageCodec<Snapshot> = {
     { protoName: 'data', name: 'data', number: 1, kind: 'bytes', presence: 'optional' },
     { protoName: 'metadata', name: 'metadata', number: 2, kind: 'message', presence: 'required', message: () => SnapshotMetadata },
   ],
-  create: (partial) => Object.assign(newSnapshot(), partial),
+  create: (given = {}) => ({ data: given.data, metadata: given.metadata ?? newSnapshotMetadata() }),
   decode: (bytes) => Snapshot.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSnapshot();
@@ -308,7 +308,7 @@ export const Message: MessageCodec<Message> = {
     { protoName: 'vote', name: 'vote', number: 13, kind: 'uint64', presence: 'required' },
     { protoName: 'responses', name: 'responses', number: 14, kind: 'message', presence: 'repeated', message: () => Message },
   ],
-  create: (partial) => Object.assign(newMessage(), partial),
+  create: (given = {}) => ({ type: given.type ?? 0, to: given.to ?? 0n, from: given.from ?? 0n, term: given.term ?? 0, logTerm: given.logTerm ?? 0, index: given.index ?? 0, entries: given.entries ?? [], commit: given.commit ?? 0, snapshot: given.snapshot, reject: given.reject ?? false, rejectHint: given.rejectHint ?? 0, context: given.context, vote: given.vote ?? 0n, responses: given.responses ?? [] }),
   decode: (bytes) => Message.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMessage();
@@ -465,7 +465,7 @@ export const HardState: MessageCodec<HardState> = {
     { protoName: 'vote', name: 'vote', number: 2, kind: 'uint64', presence: 'required' },
     { protoName: 'commit', name: 'commit', number: 3, kind: 'uint64', presence: 'required', counter: true },
   ],
-  create: (partial) => Object.assign(newHardState(), partial),
+  create: (given = {}) => ({ term: given.term ?? 0, vote: given.vote ?? 0n, commit: given.commit ?? 0 }),
   decode: (bytes) => HardState.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHardState();
@@ -535,7 +535,7 @@ export const ConfState: MessageCodec<ConfState> = {
     { protoName: 'learners_next', name: 'learnersNext', number: 4, kind: 'uint64', presence: 'repeated' },
     { protoName: 'auto_leave', name: 'autoLeave', number: 5, kind: 'bool', presence: 'required' },
   ],
-  create: (partial) => Object.assign(newConfState(), partial),
+  create: (given = {}) => ({ voters: given.voters ?? [], learners: given.learners ?? [], votersOutgoing: given.votersOutgoing ?? [], learnersNext: given.learnersNext ?? [], autoLeave: given.autoLeave ?? false }),
   decode: (bytes) => ConfState.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newConfState();
@@ -647,7 +647,7 @@ export const ConfChange: MessageCodec<ConfChange> = {
     { protoName: 'node_id', name: 'nodeId', number: 3, kind: 'uint64', presence: 'required' },
     { protoName: 'context', name: 'context', number: 4, kind: 'bytes', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newConfChange(), partial),
+  create: (given = {}) => ({ id: given.id ?? 0n, type: given.type ?? 0, nodeId: given.nodeId ?? 0n, context: given.context }),
   decode: (bytes) => ConfChange.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newConfChange();
@@ -719,7 +719,7 @@ export const ConfChangeSingle: MessageCodec<ConfChangeSingle> = {
     { protoName: 'type', name: 'type', number: 1, kind: 'enum', presence: 'required', values: ConfChangeType },
     { protoName: 'node_id', name: 'nodeId', number: 2, kind: 'uint64', presence: 'required' },
   ],
-  create: (partial) => Object.assign(newConfChangeSingle(), partial),
+  create: (given = {}) => ({ type: given.type ?? 0, nodeId: given.nodeId ?? 0n }),
   decode: (bytes) => ConfChangeSingle.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newConfChangeSingle();
@@ -779,7 +779,7 @@ export const ConfChangeV2: MessageCodec<ConfChangeV2> = {
     { protoName: 'changes', name: 'changes', number: 2, kind: 'message', presence: 'repeated', message: () => ConfChangeSingle },
     { protoName: 'context', name: 'context', number: 3, kind: 'bytes', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newConfChangeV2(), partial),
+  create: (given = {}) => ({ transition: given.transition ?? 0, changes: given.changes ?? [], context: given.context }),
   decode: (bytes) => ConfChangeV2.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newConfChangeV2();

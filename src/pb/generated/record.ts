@@ -21,7 +21,7 @@ export const WalRecord: MessageCodec<WalRecord> = {
     { protoName: 'crc', name: 'crc', number: 2, kind: 'uint32', presence: 'required' },
     { protoName: 'data', name: 'data', number: 3, kind: 'bytes', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newWalRecord(), partial),
+  create: (given = {}) => ({ type: given.type ?? 0, crc: given.crc ?? 0, data: given.data }),
   decode: (bytes) => WalRecord.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWalRecord();
@@ -92,7 +92,7 @@ export const WalSnapshot: MessageCodec<WalSnapshot> = {
     { protoName: 'term', name: 'term', number: 2, kind: 'uint64', presence: 'required', counter: true },
     { protoName: 'conf_state', name: 'confState', number: 3, kind: 'message', presence: 'optional', message: () => ConfState },
   ],
-  create: (partial) => Object.assign(newWalSnapshot(), partial),
+  create: (given = {}) => ({ index: given.index ?? 0, term: given.term ?? 0, confState: given.confState }),
   decode: (bytes) => WalSnapshot.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWalSnapshot();

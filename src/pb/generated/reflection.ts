@@ -28,7 +28,7 @@ export const ServerReflectionRequest: MessageCodec<ServerReflectionRequest> = {
     { protoName: 'all_extension_numbers_of_type', name: 'allExtensionNumbersOfType', number: 6, kind: 'string', presence: 'optional', oneof: 'message_request' },
     { protoName: 'list_services', name: 'listServices', number: 7, kind: 'string', presence: 'optional', oneof: 'message_request' },
   ],
-  create: (partial) => Object.assign(newServerReflectionRequest(), partial),
+  create: (given = {}) => ({ host: given.host ?? '', fileByFilename: given.fileByFilename, fileContainingSymbol: given.fileContainingSymbol, fileContainingExtension: given.fileContainingExtension, allExtensionNumbersOfType: given.allExtensionNumbersOfType, listServices: given.listServices }),
   decode: (bytes) => ServerReflectionRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newServerReflectionRequest();
@@ -150,7 +150,7 @@ export const ExtensionRequest: MessageCodec<ExtensionRequest> = {
     { protoName: 'containing_type', name: 'containingType', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'extension_number', name: 'extensionNumber', number: 2, kind: 'uint32', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newExtensionRequest(), partial),
+  create: (given = {}) => ({ containingType: given.containingType ?? '', extensionNumber: given.extensionNumber ?? 0 }),
   decode: (bytes) => ExtensionRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newExtensionRequest();
@@ -224,7 +224,7 @@ export const ServerReflectionResponse: MessageCodec<ServerReflectionResponse> = 
     { protoName: 'list_services_response', name: 'listServicesResponse', number: 6, kind: 'message', presence: 'optional', oneof: 'message_response', message: () => ListServiceResponse },
     { protoName: 'error_response', name: 'errorResponse', number: 7, kind: 'message', presence: 'optional', oneof: 'message_response', message: () => ErrorResponse },
   ],
-  create: (partial) => Object.assign(newServerReflectionResponse(), partial),
+  create: (given = {}) => ({ validHost: given.validHost ?? '', originalRequest: given.originalRequest, fileDescriptorResponse: given.fileDescriptorResponse, allExtensionNumbersResponse: given.allExtensionNumbersResponse, listServicesResponse: given.listServicesResponse, errorResponse: given.errorResponse }),
   decode: (bytes) => ServerReflectionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newServerReflectionResponse();
@@ -356,7 +356,7 @@ export const FileDescriptorResponse: MessageCodec<FileDescriptorResponse> = {
   fields: [
     { protoName: 'file_descriptor_proto', name: 'fileDescriptorProto', number: 1, kind: 'bytes', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newFileDescriptorResponse(), partial),
+  create: (given = {}) => ({ fileDescriptorProto: given.fileDescriptorProto ?? [] }),
   decode: (bytes) => FileDescriptorResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newFileDescriptorResponse();
@@ -410,7 +410,7 @@ export const ExtensionNumberResponse: MessageCodec<ExtensionNumberResponse> = {
     { protoName: 'base_type_name', name: 'baseTypeName', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'extension_number', name: 'extensionNumber', number: 2, kind: 'uint32', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newExtensionNumberResponse(), partial),
+  create: (given = {}) => ({ baseTypeName: given.baseTypeName ?? '', extensionNumber: given.extensionNumber ?? [] }),
   decode: (bytes) => ExtensionNumberResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newExtensionNumberResponse();
@@ -480,7 +480,7 @@ export const ListServiceResponse: MessageCodec<ListServiceResponse> = {
   fields: [
     { protoName: 'service', name: 'service', number: 1, kind: 'message', presence: 'repeated', message: () => ServiceResponse },
   ],
-  create: (partial) => Object.assign(newListServiceResponse(), partial),
+  create: (given = {}) => ({ service: given.service ?? [] }),
   decode: (bytes) => ListServiceResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newListServiceResponse();
@@ -538,7 +538,7 @@ export const ServiceResponse: MessageCodec<ServiceResponse> = {
   fields: [
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newServiceResponse(), partial),
+  create: (given = {}) => ({ name: given.name ?? '' }),
   decode: (bytes) => ServiceResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newServiceResponse();
@@ -592,7 +592,7 @@ export const ErrorResponse: MessageCodec<ErrorResponse> = {
     { protoName: 'error_code', name: 'errorCode', number: 1, kind: 'uint32', presence: 'implicit' },
     { protoName: 'error_message', name: 'errorMessage', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newErrorResponse(), partial),
+  create: (given = {}) => ({ errorCode: given.errorCode ?? 0, errorMessage: given.errorMessage ?? '' }),
   decode: (bytes) => ErrorResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newErrorResponse();

@@ -93,7 +93,7 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
     { protoName: 'revision', name: 'revision', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'raft_term', name: 'raftTerm', number: 4, kind: 'uint64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newResponseHeader(), partial),
+  create: (given = {}) => ({ clusterId: given.clusterId ?? 0n, memberId: given.memberId ?? 0n, revision: given.revision ?? 0, raftTerm: given.raftTerm ?? 0 }),
   decode: (bytes) => ResponseHeader.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newResponseHeader();
@@ -194,7 +194,7 @@ export const RangeRequest: MessageCodec<RangeRequest> = {
     { protoName: 'min_create_revision', name: 'minCreateRevision', number: 12, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'max_create_revision', name: 'maxCreateRevision', number: 13, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newRangeRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, limit: given.limit ?? 0, revision: given.revision ?? 0, sortOrder: given.sortOrder ?? 0, sortTarget: given.sortTarget ?? 0, serializable: given.serializable ?? false, keysOnly: given.keysOnly ?? false, countOnly: given.countOnly ?? false, minModRevision: given.minModRevision ?? 0, maxModRevision: given.maxModRevision ?? 0, minCreateRevision: given.minCreateRevision ?? 0, maxCreateRevision: given.maxCreateRevision ?? 0 }),
   decode: (bytes) => RangeRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRangeRequest();
@@ -350,7 +350,7 @@ export const RangeResponse: MessageCodec<RangeResponse> = {
     { protoName: 'more', name: 'more', number: 3, kind: 'bool', presence: 'implicit' },
     { protoName: 'count', name: 'count', number: 4, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newRangeResponse(), partial),
+  create: (given = {}) => ({ header: given.header, kvs: given.kvs ?? [], more: given.more ?? false, count: given.count ?? 0 }),
   decode: (bytes) => RangeResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRangeResponse();
@@ -434,7 +434,7 @@ export const RangeStreamResponse: MessageCodec<RangeStreamResponse> = {
   fields: [
     { protoName: 'range_response', name: 'rangeResponse', number: 1, kind: 'message', presence: 'optional', message: () => RangeResponse },
   ],
-  create: (partial) => Object.assign(newRangeStreamResponse(), partial),
+  create: (given = {}) => ({ rangeResponse: given.rangeResponse }),
   decode: (bytes) => RangeStreamResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRangeStreamResponse();
@@ -501,7 +501,7 @@ export const PutRequest: MessageCodec<PutRequest> = {
     { protoName: 'ignore_value', name: 'ignoreValue', number: 5, kind: 'bool', presence: 'implicit' },
     { protoName: 'ignore_lease', name: 'ignoreLease', number: 6, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newPutRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, value: given.value ?? EMPTY_BYTES, lease: given.lease ?? 0n, prevKv: given.prevKv ?? false, ignoreValue: given.ignoreValue ?? false, ignoreLease: given.ignoreLease ?? false }),
   decode: (bytes) => PutRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newPutRequest();
@@ -596,7 +596,7 @@ export const PutResponse: MessageCodec<PutResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'prev_kv', name: 'prevKv', number: 2, kind: 'message', presence: 'optional', lazy: true, message: () => KeyValue },
   ],
-  create: (partial) => Object.assign(newPutResponse(), partial),
+  create: (given = {}) => ({ header: given.header, prevKv: given.prevKv }),
   decode: (bytes) => PutResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newPutResponse();
@@ -666,7 +666,7 @@ export const DeleteRangeRequest: MessageCodec<DeleteRangeRequest> = {
     { protoName: 'range_end', name: 'rangeEnd', number: 2, kind: 'bytes', presence: 'implicit' },
     { protoName: 'prev_kv', name: 'prevKv', number: 3, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDeleteRangeRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, prevKv: given.prevKv ?? false }),
   decode: (bytes) => DeleteRangeRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDeleteRangeRequest();
@@ -739,7 +739,7 @@ export const DeleteRangeResponse: MessageCodec<DeleteRangeResponse> = {
     { protoName: 'deleted', name: 'deleted', number: 2, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'prev_kvs', name: 'prevKvs', number: 3, kind: 'message', presence: 'repeated', lazy: true, message: () => KeyValue },
   ],
-  create: (partial) => Object.assign(newDeleteRangeResponse(), partial),
+  create: (given = {}) => ({ header: given.header, deleted: given.deleted ?? 0, prevKvs: given.prevKvs ?? [] }),
   decode: (bytes) => DeleteRangeResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDeleteRangeResponse();
@@ -822,7 +822,7 @@ export const RequestOp: MessageCodec<RequestOp> = {
     { protoName: 'request_delete_range', name: 'requestDeleteRange', number: 3, kind: 'message', presence: 'optional', oneof: 'request', message: () => DeleteRangeRequest },
     { protoName: 'request_txn', name: 'requestTxn', number: 4, kind: 'message', presence: 'optional', oneof: 'request', message: () => TxnRequest },
   ],
-  create: (partial) => Object.assign(newRequestOp(), partial),
+  create: (given = {}) => ({ requestRange: given.requestRange, requestPut: given.requestPut, requestDeleteRange: given.requestDeleteRange, requestTxn: given.requestTxn }),
   decode: (bytes) => RequestOp.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newRequestOp();
@@ -940,7 +940,7 @@ export const ResponseOp: MessageCodec<ResponseOp> = {
     { protoName: 'response_delete_range', name: 'responseDeleteRange', number: 3, kind: 'message', presence: 'optional', oneof: 'response', message: () => DeleteRangeResponse },
     { protoName: 'response_txn', name: 'responseTxn', number: 4, kind: 'message', presence: 'optional', oneof: 'response', message: () => TxnResponse },
   ],
-  create: (partial) => Object.assign(newResponseOp(), partial),
+  create: (given = {}) => ({ responseRange: given.responseRange, responsePut: given.responsePut, responseDeleteRange: given.responseDeleteRange, responseTxn: given.responseTxn }),
   decode: (bytes) => ResponseOp.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newResponseOp();
@@ -1069,7 +1069,7 @@ export const Compare: MessageCodec<Compare> = {
     { protoName: 'lease', name: 'lease', number: 8, kind: 'int64', presence: 'optional', oneof: 'target_union' },
     { protoName: 'range_end', name: 'rangeEnd', number: 64, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newCompare(), partial),
+  create: (given = {}) => ({ result: given.result ?? 0, target: given.target ?? 0, key: given.key ?? EMPTY_BYTES, version: given.version, createRevision: given.createRevision, modRevision: given.modRevision, value: given.value, lease: given.lease, rangeEnd: given.rangeEnd ?? EMPTY_BYTES }),
   decode: (bytes) => Compare.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newCompare();
@@ -1209,7 +1209,7 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
     { protoName: 'success', name: 'success', number: 2, kind: 'message', presence: 'repeated', message: () => RequestOp },
     { protoName: 'failure', name: 'failure', number: 3, kind: 'message', presence: 'repeated', message: () => RequestOp },
   ],
-  create: (partial) => Object.assign(newTxnRequest(), partial),
+  create: (given = {}) => ({ compare: given.compare ?? [], success: given.success ?? [], failure: given.failure ?? [] }),
   decode: (bytes) => TxnRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newTxnRequest();
@@ -1299,7 +1299,7 @@ export const TxnResponse: MessageCodec<TxnResponse> = {
     { protoName: 'succeeded', name: 'succeeded', number: 2, kind: 'bool', presence: 'implicit' },
     { protoName: 'responses', name: 'responses', number: 3, kind: 'message', presence: 'repeated', message: () => ResponseOp },
   ],
-  create: (partial) => Object.assign(newTxnResponse(), partial),
+  create: (given = {}) => ({ header: given.header, succeeded: given.succeeded ?? false, responses: given.responses ?? [] }),
   decode: (bytes) => TxnResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newTxnResponse();
@@ -1381,7 +1381,7 @@ export const CompactionRequest: MessageCodec<CompactionRequest> = {
     { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'physical', name: 'physical', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newCompactionRequest(), partial),
+  create: (given = {}) => ({ revision: given.revision ?? 0, physical: given.physical ?? false }),
   decode: (bytes) => CompactionRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newCompactionRequest();
@@ -1441,7 +1441,7 @@ export const CompactionResponse: MessageCodec<CompactionResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newCompactionResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => CompactionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newCompactionResponse();
@@ -1505,7 +1505,7 @@ export const WatchRequest: MessageCodec<WatchRequest> = {
     { protoName: 'cancel_request', name: 'cancelRequest', number: 2, kind: 'message', presence: 'optional', oneof: 'request_union', message: () => WatchCancelRequest },
     { protoName: 'progress_request', name: 'progressRequest', number: 3, kind: 'message', presence: 'optional', oneof: 'request_union', message: () => WatchProgressRequest },
   ],
-  create: (partial) => Object.assign(newWatchRequest(), partial),
+  create: (given = {}) => ({ createRequest: given.createRequest, cancelRequest: given.cancelRequest, progressRequest: given.progressRequest }),
   decode: (bytes) => WatchRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWatchRequest();
@@ -1608,7 +1608,7 @@ export const WatchCreateRequest: MessageCodec<WatchCreateRequest> = {
     { protoName: 'watch_id', name: 'watchId', number: 7, kind: 'int64', presence: 'implicit' },
     { protoName: 'fragment', name: 'fragment', number: 8, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newWatchCreateRequest(), partial),
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, startRevision: given.startRevision ?? 0, progressNotify: given.progressNotify ?? false, filters: given.filters ?? [], prevKv: given.prevKv ?? false, watchId: given.watchId ?? 0n, fragment: given.fragment ?? false }),
   decode: (bytes) => WatchCreateRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWatchCreateRequest();
@@ -1726,7 +1726,7 @@ export const WatchCancelRequest: MessageCodec<WatchCancelRequest> = {
   fields: [
     { protoName: 'watch_id', name: 'watchId', number: 1, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newWatchCancelRequest(), partial),
+  create: (given = {}) => ({ watchId: given.watchId ?? 0n }),
   decode: (bytes) => WatchCancelRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWatchCancelRequest();
@@ -1776,7 +1776,7 @@ export const WatchProgressRequest: MessageCodec<WatchProgressRequest> = {
   typeName: 'etcdserverpb.WatchProgressRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newWatchProgressRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => WatchProgressRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWatchProgressRequest();
@@ -1835,7 +1835,7 @@ export const WatchResponse: MessageCodec<WatchResponse> = {
     { protoName: 'fragment', name: 'fragment', number: 7, kind: 'bool', presence: 'implicit' },
     { protoName: 'events', name: 'events', number: 11, kind: 'message', presence: 'repeated', lazy: true, message: () => Event },
   ],
-  create: (partial) => Object.assign(newWatchResponse(), partial),
+  create: (given = {}) => ({ header: given.header, watchId: given.watchId ?? 0n, created: given.created ?? false, canceled: given.canceled ?? false, compactRevision: given.compactRevision ?? 0, cancelReason: given.cancelReason ?? '', fragment: given.fragment ?? false, events: given.events ?? [] }),
   decode: (bytes) => WatchResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newWatchResponse();
@@ -1950,7 +1950,7 @@ export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
     { protoName: 'TTL', name: 'TTL', number: 1, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'ID', name: 'ID', number: 2, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseGrantRequest(), partial),
+  create: (given = {}) => ({ TTL: given.TTL ?? 0, ID: given.ID ?? 0n }),
   decode: (bytes) => LeaseGrantRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseGrantRequest();
@@ -2016,7 +2016,7 @@ export const LeaseGrantResponse: MessageCodec<LeaseGrantResponse> = {
     { protoName: 'TTL', name: 'TTL', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'error', name: 'error', number: 4, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseGrantResponse(), partial),
+  create: (given = {}) => ({ header: given.header, ID: given.ID ?? 0n, TTL: given.TTL ?? 0, error: given.error ?? '' }),
   decode: (bytes) => LeaseGrantResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseGrantResponse();
@@ -2097,7 +2097,7 @@ export const LeaseRevokeRequest: MessageCodec<LeaseRevokeRequest> = {
   fields: [
     { protoName: 'ID', name: 'ID', number: 1, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseRevokeRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n }),
   decode: (bytes) => LeaseRevokeRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseRevokeRequest();
@@ -2149,7 +2149,7 @@ export const LeaseRevokeResponse: MessageCodec<LeaseRevokeResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newLeaseRevokeResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => LeaseRevokeResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseRevokeResponse();
@@ -2208,7 +2208,7 @@ export const LeaseCheckpoint: MessageCodec<LeaseCheckpoint> = {
     { protoName: 'ID', name: 'ID', number: 1, kind: 'int64', presence: 'implicit' },
     { protoName: 'remaining_TTL', name: 'remainingTTL', number: 2, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newLeaseCheckpoint(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, remainingTTL: given.remainingTTL ?? 0 }),
   decode: (bytes) => LeaseCheckpoint.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseCheckpoint();
@@ -2268,7 +2268,7 @@ export const LeaseCheckpointRequest: MessageCodec<LeaseCheckpointRequest> = {
   fields: [
     { protoName: 'checkpoints', name: 'checkpoints', number: 1, kind: 'message', presence: 'repeated', message: () => LeaseCheckpoint },
   ],
-  create: (partial) => Object.assign(newLeaseCheckpointRequest(), partial),
+  create: (given = {}) => ({ checkpoints: given.checkpoints ?? [] }),
   decode: (bytes) => LeaseCheckpointRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseCheckpointRequest();
@@ -2326,7 +2326,7 @@ export const LeaseCheckpointResponse: MessageCodec<LeaseCheckpointResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newLeaseCheckpointResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => LeaseCheckpointResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseCheckpointResponse();
@@ -2383,7 +2383,7 @@ export const LeaseKeepAliveRequest: MessageCodec<LeaseKeepAliveRequest> = {
   fields: [
     { protoName: 'ID', name: 'ID', number: 1, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseKeepAliveRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n }),
   decode: (bytes) => LeaseKeepAliveRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseKeepAliveRequest();
@@ -2439,7 +2439,7 @@ export const LeaseKeepAliveResponse: MessageCodec<LeaseKeepAliveResponse> = {
     { protoName: 'ID', name: 'ID', number: 2, kind: 'int64', presence: 'implicit' },
     { protoName: 'TTL', name: 'TTL', number: 3, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newLeaseKeepAliveResponse(), partial),
+  create: (given = {}) => ({ header: given.header, ID: given.ID ?? 0n, TTL: given.TTL ?? 0 }),
   decode: (bytes) => LeaseKeepAliveResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseKeepAliveResponse();
@@ -2514,7 +2514,7 @@ export const LeaseTimeToLiveRequest: MessageCodec<LeaseTimeToLiveRequest> = {
     { protoName: 'ID', name: 'ID', number: 1, kind: 'int64', presence: 'implicit' },
     { protoName: 'keys', name: 'keys', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseTimeToLiveRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, keys: given.keys ?? false }),
   decode: (bytes) => LeaseTimeToLiveRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseTimeToLiveRequest();
@@ -2582,7 +2582,7 @@ export const LeaseTimeToLiveResponse: MessageCodec<LeaseTimeToLiveResponse> = {
     { protoName: 'grantedTTL', name: 'grantedTTL', number: 4, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'keys', name: 'keys', number: 5, kind: 'bytes', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newLeaseTimeToLiveResponse(), partial),
+  create: (given = {}) => ({ header: given.header, ID: given.ID ?? 0n, TTL: given.TTL ?? 0, grantedTTL: given.grantedTTL ?? 0, keys: given.keys ?? [] }),
   decode: (bytes) => LeaseTimeToLiveResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseTimeToLiveResponse();
@@ -2669,7 +2669,7 @@ export const LeaseLeasesRequest: MessageCodec<LeaseLeasesRequest> = {
   typeName: 'etcdserverpb.LeaseLeasesRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newLeaseLeasesRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => LeaseLeasesRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseLeasesRequest();
@@ -2713,7 +2713,7 @@ export const LeaseStatus: MessageCodec<LeaseStatus> = {
   fields: [
     { protoName: 'ID', name: 'ID', number: 1, kind: 'int64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newLeaseStatus(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n }),
   decode: (bytes) => LeaseStatus.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseStatus();
@@ -2767,7 +2767,7 @@ export const LeaseLeasesResponse: MessageCodec<LeaseLeasesResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'leases', name: 'leases', number: 2, kind: 'message', presence: 'repeated', message: () => LeaseStatus },
   ],
-  create: (partial) => Object.assign(newLeaseLeasesResponse(), partial),
+  create: (given = {}) => ({ header: given.header, leases: given.leases ?? [] }),
   decode: (bytes) => LeaseLeasesResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newLeaseLeasesResponse();
@@ -2846,7 +2846,7 @@ export const Member: MessageCodec<Member> = {
     { protoName: 'clientURLs', name: 'clientURLs', number: 4, kind: 'string', presence: 'repeated' },
     { protoName: 'isLearner', name: 'isLearner', number: 5, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMember(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, name: given.name ?? '', peerURLs: given.peerURLs ?? [], clientURLs: given.clientURLs ?? [], isLearner: given.isLearner ?? false }),
   decode: (bytes) => Member.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMember();
@@ -2932,7 +2932,7 @@ export const MemberAddRequest: MessageCodec<MemberAddRequest> = {
     { protoName: 'peerURLs', name: 'peerURLs', number: 1, kind: 'string', presence: 'repeated' },
     { protoName: 'isLearner', name: 'isLearner', number: 2, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberAddRequest(), partial),
+  create: (given = {}) => ({ peerURLs: given.peerURLs ?? [], isLearner: given.isLearner ?? false }),
   decode: (bytes) => MemberAddRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberAddRequest();
@@ -2996,7 +2996,7 @@ export const MemberAddResponse: MessageCodec<MemberAddResponse> = {
     { protoName: 'member', name: 'member', number: 2, kind: 'message', presence: 'optional', message: () => Member },
     { protoName: 'members', name: 'members', number: 3, kind: 'message', presence: 'repeated', message: () => Member },
   ],
-  create: (partial) => Object.assign(newMemberAddResponse(), partial),
+  create: (given = {}) => ({ header: given.header, member: given.member, members: given.members ?? [] }),
   decode: (bytes) => MemberAddResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberAddResponse();
@@ -3080,7 +3080,7 @@ export const MemberRemoveRequest: MessageCodec<MemberRemoveRequest> = {
   fields: [
     { protoName: 'ID', name: 'ID', number: 1, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberRemoveRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n }),
   decode: (bytes) => MemberRemoveRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRemoveRequest();
@@ -3134,7 +3134,7 @@ export const MemberRemoveResponse: MessageCodec<MemberRemoveResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'members', name: 'members', number: 2, kind: 'message', presence: 'repeated', message: () => Member },
   ],
-  create: (partial) => Object.assign(newMemberRemoveResponse(), partial),
+  create: (given = {}) => ({ header: given.header, members: given.members ?? [] }),
   decode: (bytes) => MemberRemoveResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRemoveResponse();
@@ -3207,7 +3207,7 @@ export const MemberUpdateRequest: MessageCodec<MemberUpdateRequest> = {
     { protoName: 'ID', name: 'ID', number: 1, kind: 'uint64', presence: 'implicit' },
     { protoName: 'peerURLs', name: 'peerURLs', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newMemberUpdateRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n, peerURLs: given.peerURLs ?? [] }),
   decode: (bytes) => MemberUpdateRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberUpdateRequest();
@@ -3269,7 +3269,7 @@ export const MemberUpdateResponse: MessageCodec<MemberUpdateResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'members', name: 'members', number: 2, kind: 'message', presence: 'repeated', message: () => Member },
   ],
-  create: (partial) => Object.assign(newMemberUpdateResponse(), partial),
+  create: (given = {}) => ({ header: given.header, members: given.members ?? [] }),
   decode: (bytes) => MemberUpdateResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberUpdateResponse();
@@ -3340,7 +3340,7 @@ export const MemberListRequest: MessageCodec<MemberListRequest> = {
   fields: [
     { protoName: 'linearizable', name: 'linearizable', number: 1, kind: 'bool', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberListRequest(), partial),
+  create: (given = {}) => ({ linearizable: given.linearizable ?? false }),
   decode: (bytes) => MemberListRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberListRequest();
@@ -3394,7 +3394,7 @@ export const MemberListResponse: MessageCodec<MemberListResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'members', name: 'members', number: 2, kind: 'message', presence: 'repeated', message: () => Member },
   ],
-  create: (partial) => Object.assign(newMemberListResponse(), partial),
+  create: (given = {}) => ({ header: given.header, members: given.members ?? [] }),
   decode: (bytes) => MemberListResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberListResponse();
@@ -3465,7 +3465,7 @@ export const MemberPromoteRequest: MessageCodec<MemberPromoteRequest> = {
   fields: [
     { protoName: 'ID', name: 'ID', number: 1, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMemberPromoteRequest(), partial),
+  create: (given = {}) => ({ ID: given.ID ?? 0n }),
   decode: (bytes) => MemberPromoteRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberPromoteRequest();
@@ -3519,7 +3519,7 @@ export const MemberPromoteResponse: MessageCodec<MemberPromoteResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'members', name: 'members', number: 2, kind: 'message', presence: 'repeated', message: () => Member },
   ],
-  create: (partial) => Object.assign(newMemberPromoteResponse(), partial),
+  create: (given = {}) => ({ header: given.header, members: given.members ?? [] }),
   decode: (bytes) => MemberPromoteResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberPromoteResponse();
@@ -3594,7 +3594,7 @@ export const AlarmRequest: MessageCodec<AlarmRequest> = {
     { protoName: 'memberID', name: 'memberID', number: 2, kind: 'uint64', presence: 'implicit' },
     { protoName: 'alarm', name: 'alarm', number: 3, kind: 'enum', presence: 'implicit', values: AlarmType },
   ],
-  create: (partial) => Object.assign(newAlarmRequest(), partial),
+  create: (given = {}) => ({ action: given.action ?? 0, memberID: given.memberID ?? 0n, alarm: given.alarm ?? 0 }),
   decode: (bytes) => AlarmRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAlarmRequest();
@@ -3664,7 +3664,7 @@ export const AlarmMember: MessageCodec<AlarmMember> = {
     { protoName: 'memberID', name: 'memberID', number: 1, kind: 'uint64', presence: 'implicit' },
     { protoName: 'alarm', name: 'alarm', number: 2, kind: 'enum', presence: 'implicit', values: AlarmType },
   ],
-  create: (partial) => Object.assign(newAlarmMember(), partial),
+  create: (given = {}) => ({ memberID: given.memberID ?? 0n, alarm: given.alarm ?? 0 }),
   decode: (bytes) => AlarmMember.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAlarmMember();
@@ -3726,7 +3726,7 @@ export const AlarmResponse: MessageCodec<AlarmResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'alarms', name: 'alarms', number: 2, kind: 'message', presence: 'repeated', message: () => AlarmMember },
   ],
-  create: (partial) => Object.assign(newAlarmResponse(), partial),
+  create: (given = {}) => ({ header: given.header, alarms: given.alarms ?? [] }),
   decode: (bytes) => AlarmResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAlarmResponse();
@@ -3795,7 +3795,7 @@ export const StatusRequest: MessageCodec<StatusRequest> = {
   typeName: 'etcdserverpb.StatusRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newStatusRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => StatusRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newStatusRequest();
@@ -3863,7 +3863,7 @@ export const StatusResponse: MessageCodec<StatusResponse> = {
     { protoName: 'dbSizeQuota', name: 'dbSizeQuota', number: 12, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'downgradeInfo', name: 'downgradeInfo', number: 13, kind: 'message', presence: 'optional', message: () => DowngradeInfo },
   ],
-  create: (partial) => Object.assign(newStatusResponse(), partial),
+  create: (given = {}) => ({ header: given.header, version: given.version ?? '', dbSize: given.dbSize ?? 0, leader: given.leader ?? 0n, raftIndex: given.raftIndex ?? 0, raftTerm: given.raftTerm ?? 0, raftAppliedIndex: given.raftAppliedIndex ?? 0, errors: given.errors ?? [], dbSizeInUse: given.dbSizeInUse ?? 0, isLearner: given.isLearner ?? false, storageVersion: given.storageVersion ?? '', dbSizeQuota: given.dbSizeQuota ?? 0, downgradeInfo: given.downgradeInfo }),
   decode: (bytes) => StatusResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newStatusResponse();
@@ -4023,7 +4023,7 @@ export const DowngradeInfo: MessageCodec<DowngradeInfo> = {
     { protoName: 'enabled', name: 'enabled', number: 1, kind: 'bool', presence: 'implicit' },
     { protoName: 'targetVersion', name: 'targetVersion', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDowngradeInfo(), partial),
+  create: (given = {}) => ({ enabled: given.enabled ?? false, targetVersion: given.targetVersion ?? '' }),
   decode: (bytes) => DowngradeInfo.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDowngradeInfo();
@@ -4081,7 +4081,7 @@ export const DefragmentRequest: MessageCodec<DefragmentRequest> = {
   typeName: 'etcdserverpb.DefragmentRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newDefragmentRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => DefragmentRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDefragmentRequest();
@@ -4125,7 +4125,7 @@ export const DefragmentResponse: MessageCodec<DefragmentResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newDefragmentResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => DefragmentResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDefragmentResponse();
@@ -4180,7 +4180,7 @@ export const HashRequest: MessageCodec<HashRequest> = {
   typeName: 'etcdserverpb.HashRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newHashRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => HashRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHashRequest();
@@ -4226,7 +4226,7 @@ export const HashResponse: MessageCodec<HashResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'hash', name: 'hash', number: 2, kind: 'uint32', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newHashResponse(), partial),
+  create: (given = {}) => ({ header: given.header, hash: given.hash ?? 0 }),
   decode: (bytes) => HashResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHashResponse();
@@ -4291,7 +4291,7 @@ export const HashKVRequest: MessageCodec<HashKVRequest> = {
   fields: [
     { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newHashKVRequest(), partial),
+  create: (given = {}) => ({ revision: given.revision ?? 0 }),
   decode: (bytes) => HashKVRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHashKVRequest();
@@ -4349,7 +4349,7 @@ export const HashKVResponse: MessageCodec<HashKVResponse> = {
     { protoName: 'compact_revision', name: 'compactRevision', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'hash_revision', name: 'hashRevision', number: 4, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newHashKVResponse(), partial),
+  create: (given = {}) => ({ header: given.header, hash: given.hash ?? 0, compactRevision: given.compactRevision ?? 0, hashRevision: given.hashRevision ?? 0 }),
   decode: (bytes) => HashKVResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newHashKVResponse();
@@ -4428,7 +4428,7 @@ export const SnapshotRequest: MessageCodec<SnapshotRequest> = {
   typeName: 'etcdserverpb.SnapshotRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newSnapshotRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => SnapshotRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSnapshotRequest();
@@ -4478,7 +4478,7 @@ export const SnapshotResponse: MessageCodec<SnapshotResponse> = {
     { protoName: 'blob', name: 'blob', number: 3, kind: 'bytes', presence: 'implicit' },
     { protoName: 'version', name: 'version', number: 4, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newSnapshotResponse(), partial),
+  create: (given = {}) => ({ header: given.header, remainingBytes: given.remainingBytes ?? 0, blob: given.blob ?? EMPTY_BYTES, version: given.version ?? '' }),
   decode: (bytes) => SnapshotResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSnapshotResponse();
@@ -4559,7 +4559,7 @@ export const MoveLeaderRequest: MessageCodec<MoveLeaderRequest> = {
   fields: [
     { protoName: 'targetID', name: 'targetID', number: 1, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newMoveLeaderRequest(), partial),
+  create: (given = {}) => ({ targetID: given.targetID ?? 0n }),
   decode: (bytes) => MoveLeaderRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMoveLeaderRequest();
@@ -4611,7 +4611,7 @@ export const MoveLeaderResponse: MessageCodec<MoveLeaderResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newMoveLeaderResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => MoveLeaderResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMoveLeaderResponse();
@@ -4670,7 +4670,7 @@ export const DowngradeRequest: MessageCodec<DowngradeRequest> = {
     { protoName: 'action', name: 'action', number: 1, kind: 'enum', presence: 'implicit', values: DowngradeAction },
     { protoName: 'version', name: 'version', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDowngradeRequest(), partial),
+  create: (given = {}) => ({ action: given.action ?? 0, version: given.version ?? '' }),
   decode: (bytes) => DowngradeRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDowngradeRequest();
@@ -4732,7 +4732,7 @@ export const DowngradeResponse: MessageCodec<DowngradeResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'version', name: 'version', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDowngradeResponse(), partial),
+  create: (given = {}) => ({ header: given.header, version: given.version ?? '' }),
   decode: (bytes) => DowngradeResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDowngradeResponse();
@@ -4800,7 +4800,7 @@ export const DowngradeVersionTestRequest: MessageCodec<DowngradeVersionTestReque
   fields: [
     { protoName: 'ver', name: 'ver', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newDowngradeVersionTestRequest(), partial),
+  create: (given = {}) => ({ ver: given.ver ?? '' }),
   decode: (bytes) => DowngradeVersionTestRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newDowngradeVersionTestRequest();
@@ -4850,7 +4850,7 @@ export const AuthEnableRequest: MessageCodec<AuthEnableRequest> = {
   typeName: 'etcdserverpb.AuthEnableRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newAuthEnableRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => AuthEnableRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthEnableRequest();
@@ -4894,7 +4894,7 @@ export const AuthEnableResponse: MessageCodec<AuthEnableResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthEnableResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthEnableResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthEnableResponse();
@@ -4949,7 +4949,7 @@ export const AuthDisableRequest: MessageCodec<AuthDisableRequest> = {
   typeName: 'etcdserverpb.AuthDisableRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newAuthDisableRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => AuthDisableRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthDisableRequest();
@@ -4993,7 +4993,7 @@ export const AuthDisableResponse: MessageCodec<AuthDisableResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthDisableResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthDisableResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthDisableResponse();
@@ -5048,7 +5048,7 @@ export const AuthStatusRequest: MessageCodec<AuthStatusRequest> = {
   typeName: 'etcdserverpb.AuthStatusRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newAuthStatusRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => AuthStatusRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthStatusRequest();
@@ -5096,7 +5096,7 @@ export const AuthStatusResponse: MessageCodec<AuthStatusResponse> = {
     { protoName: 'enabled', name: 'enabled', number: 2, kind: 'bool', presence: 'implicit' },
     { protoName: 'authRevision', name: 'authRevision', number: 3, kind: 'uint64', presence: 'implicit', counter: true },
   ],
-  create: (partial) => Object.assign(newAuthStatusResponse(), partial),
+  create: (given = {}) => ({ header: given.header, enabled: given.enabled ?? false, authRevision: given.authRevision ?? 0 }),
   decode: (bytes) => AuthStatusResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthStatusResponse();
@@ -5171,7 +5171,7 @@ export const AuthenticateRequest: MessageCodec<AuthenticateRequest> = {
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'password', name: 'password', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthenticateRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', password: given.password ?? '' }),
   decode: (bytes) => AuthenticateRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthenticateRequest();
@@ -5233,7 +5233,7 @@ export const AuthenticateResponse: MessageCodec<AuthenticateResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'token', name: 'token', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthenticateResponse(), partial),
+  create: (given = {}) => ({ header: given.header, token: given.token ?? '' }),
   decode: (bytes) => AuthenticateResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthenticateResponse();
@@ -5305,7 +5305,7 @@ export const AuthUserAddRequest: MessageCodec<AuthUserAddRequest> = {
     { protoName: 'options', name: 'options', number: 3, kind: 'message', presence: 'optional', message: () => UserAddOptions },
     { protoName: 'hashedPassword', name: 'hashedPassword', number: 4, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserAddRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', password: given.password ?? '', options: given.options, hashedPassword: given.hashedPassword ?? '' }),
   decode: (bytes) => AuthUserAddRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserAddRequest();
@@ -5386,7 +5386,7 @@ export const AuthUserAddResponse: MessageCodec<AuthUserAddResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthUserAddResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthUserAddResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserAddResponse();
@@ -5443,7 +5443,7 @@ export const AuthUserGetRequest: MessageCodec<AuthUserGetRequest> = {
   fields: [
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserGetRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '' }),
   decode: (bytes) => AuthUserGetRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserGetRequest();
@@ -5497,7 +5497,7 @@ export const AuthUserGetResponse: MessageCodec<AuthUserGetResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'roles', name: 'roles', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newAuthUserGetResponse(), partial),
+  create: (given = {}) => ({ header: given.header, roles: given.roles ?? [] }),
   decode: (bytes) => AuthUserGetResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserGetResponse();
@@ -5560,7 +5560,7 @@ export const AuthUserListRequest: MessageCodec<AuthUserListRequest> = {
   typeName: 'etcdserverpb.AuthUserListRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newAuthUserListRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => AuthUserListRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserListRequest();
@@ -5606,7 +5606,7 @@ export const AuthUserListResponse: MessageCodec<AuthUserListResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'users', name: 'users', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newAuthUserListResponse(), partial),
+  create: (given = {}) => ({ header: given.header, users: given.users ?? [] }),
   decode: (bytes) => AuthUserListResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserListResponse();
@@ -5671,7 +5671,7 @@ export const AuthUserDeleteRequest: MessageCodec<AuthUserDeleteRequest> = {
   fields: [
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserDeleteRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '' }),
   decode: (bytes) => AuthUserDeleteRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserDeleteRequest();
@@ -5723,7 +5723,7 @@ export const AuthUserDeleteResponse: MessageCodec<AuthUserDeleteResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthUserDeleteResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthUserDeleteResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserDeleteResponse();
@@ -5784,7 +5784,7 @@ export const AuthUserChangePasswordRequest: MessageCodec<AuthUserChangePasswordR
     { protoName: 'password', name: 'password', number: 2, kind: 'string', presence: 'implicit' },
     { protoName: 'hashedPassword', name: 'hashedPassword', number: 3, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserChangePasswordRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', password: given.password ?? '', hashedPassword: given.hashedPassword ?? '' }),
   decode: (bytes) => AuthUserChangePasswordRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserChangePasswordRequest();
@@ -5852,7 +5852,7 @@ export const AuthUserChangePasswordResponse: MessageCodec<AuthUserChangePassword
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthUserChangePasswordResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthUserChangePasswordResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserChangePasswordResponse();
@@ -5911,7 +5911,7 @@ export const AuthUserGrantRoleRequest: MessageCodec<AuthUserGrantRoleRequest> = 
     { protoName: 'user', name: 'user', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'role', name: 'role', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserGrantRoleRequest(), partial),
+  create: (given = {}) => ({ user: given.user ?? '', role: given.role ?? '' }),
   decode: (bytes) => AuthUserGrantRoleRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserGrantRoleRequest();
@@ -5971,7 +5971,7 @@ export const AuthUserGrantRoleResponse: MessageCodec<AuthUserGrantRoleResponse> 
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthUserGrantRoleResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthUserGrantRoleResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserGrantRoleResponse();
@@ -6030,7 +6030,7 @@ export const AuthUserRevokeRoleRequest: MessageCodec<AuthUserRevokeRoleRequest> 
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'role', name: 'role', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthUserRevokeRoleRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', role: given.role ?? '' }),
   decode: (bytes) => AuthUserRevokeRoleRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserRevokeRoleRequest();
@@ -6090,7 +6090,7 @@ export const AuthUserRevokeRoleResponse: MessageCodec<AuthUserRevokeRoleResponse
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthUserRevokeRoleResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthUserRevokeRoleResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthUserRevokeRoleResponse();
@@ -6147,7 +6147,7 @@ export const AuthRoleAddRequest: MessageCodec<AuthRoleAddRequest> = {
   fields: [
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthRoleAddRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '' }),
   decode: (bytes) => AuthRoleAddRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleAddRequest();
@@ -6199,7 +6199,7 @@ export const AuthRoleAddResponse: MessageCodec<AuthRoleAddResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthRoleAddResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthRoleAddResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleAddResponse();
@@ -6256,7 +6256,7 @@ export const AuthRoleGetRequest: MessageCodec<AuthRoleGetRequest> = {
   fields: [
     { protoName: 'role', name: 'role', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthRoleGetRequest(), partial),
+  create: (given = {}) => ({ role: given.role ?? '' }),
   decode: (bytes) => AuthRoleGetRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleGetRequest();
@@ -6310,7 +6310,7 @@ export const AuthRoleGetResponse: MessageCodec<AuthRoleGetResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'perm', name: 'perm', number: 2, kind: 'message', presence: 'repeated', message: () => Permission },
   ],
-  create: (partial) => Object.assign(newAuthRoleGetResponse(), partial),
+  create: (given = {}) => ({ header: given.header, perm: given.perm ?? [] }),
   decode: (bytes) => AuthRoleGetResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleGetResponse();
@@ -6379,7 +6379,7 @@ export const AuthRoleListRequest: MessageCodec<AuthRoleListRequest> = {
   typeName: 'etcdserverpb.AuthRoleListRequest',
   fields: [
   ],
-  create: (partial) => Object.assign(newAuthRoleListRequest(), partial),
+  create: () => ({}),
   decode: (bytes) => AuthRoleListRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleListRequest();
@@ -6425,7 +6425,7 @@ export const AuthRoleListResponse: MessageCodec<AuthRoleListResponse> = {
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
     { protoName: 'roles', name: 'roles', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (partial) => Object.assign(newAuthRoleListResponse(), partial),
+  create: (given = {}) => ({ header: given.header, roles: given.roles ?? [] }),
   decode: (bytes) => AuthRoleListResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleListResponse();
@@ -6490,7 +6490,7 @@ export const AuthRoleDeleteRequest: MessageCodec<AuthRoleDeleteRequest> = {
   fields: [
     { protoName: 'role', name: 'role', number: 1, kind: 'string', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthRoleDeleteRequest(), partial),
+  create: (given = {}) => ({ role: given.role ?? '' }),
   decode: (bytes) => AuthRoleDeleteRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleDeleteRequest();
@@ -6542,7 +6542,7 @@ export const AuthRoleDeleteResponse: MessageCodec<AuthRoleDeleteResponse> = {
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthRoleDeleteResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthRoleDeleteResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleDeleteResponse();
@@ -6601,7 +6601,7 @@ export const AuthRoleGrantPermissionRequest: MessageCodec<AuthRoleGrantPermissio
     { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'perm', name: 'perm', number: 2, kind: 'message', presence: 'optional', message: () => Permission },
   ],
-  create: (partial) => Object.assign(newAuthRoleGrantPermissionRequest(), partial),
+  create: (given = {}) => ({ name: given.name ?? '', perm: given.perm }),
   decode: (bytes) => AuthRoleGrantPermissionRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleGrantPermissionRequest();
@@ -6666,7 +6666,7 @@ export const AuthRoleGrantPermissionResponse: MessageCodec<AuthRoleGrantPermissi
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthRoleGrantPermissionResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthRoleGrantPermissionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleGrantPermissionResponse();
@@ -6727,7 +6727,7 @@ export const AuthRoleRevokePermissionRequest: MessageCodec<AuthRoleRevokePermiss
     { protoName: 'key', name: 'key', number: 2, kind: 'bytes', presence: 'implicit' },
     { protoName: 'range_end', name: 'rangeEnd', number: 3, kind: 'bytes', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newAuthRoleRevokePermissionRequest(), partial),
+  create: (given = {}) => ({ role: given.role ?? '', key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES }),
   decode: (bytes) => AuthRoleRevokePermissionRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleRevokePermissionRequest();
@@ -6795,7 +6795,7 @@ export const AuthRoleRevokePermissionResponse: MessageCodec<AuthRoleRevokePermis
   fields: [
     { protoName: 'header', name: 'header', number: 1, kind: 'message', presence: 'optional', message: () => ResponseHeader },
   ],
-  create: (partial) => Object.assign(newAuthRoleRevokePermissionResponse(), partial),
+  create: (given = {}) => ({ header: given.header }),
   decode: (bytes) => AuthRoleRevokePermissionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthRoleRevokePermissionResponse();

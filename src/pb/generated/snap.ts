@@ -18,7 +18,7 @@ export const SnapshotFile: MessageCodec<SnapshotFile> = {
     { protoName: 'crc', name: 'crc', number: 1, kind: 'uint32', presence: 'required' },
     { protoName: 'data', name: 'data', number: 2, kind: 'bytes', presence: 'optional' },
   ],
-  create: (partial) => Object.assign(newSnapshotFile(), partial),
+  create: (given = {}) => ({ crc: given.crc ?? 0, data: given.data }),
   decode: (bytes) => SnapshotFile.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSnapshotFile();

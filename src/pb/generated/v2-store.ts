@@ -26,7 +26,7 @@ export const StoredNode: MessageCodec<StoredNode> = {
     { protoName: 'modified_index', name: 'modifiedIndex', number: 4, kind: 'uint64', presence: 'implicit', counter: true },
     { protoName: 'expires_ns', name: 'expiresNs', number: 5, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newStoredNode(), partial),
+  create: (given = {}) => ({ directory: given.directory ?? false, value: given.value ?? EMPTY_BYTES, createdIndex: given.createdIndex ?? 0, modifiedIndex: given.modifiedIndex ?? 0, expiresNs: given.expiresNs ?? 0n }),
   decode: (bytes) => StoredNode.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newStoredNode();
@@ -125,7 +125,7 @@ export const StoredEvent: MessageCodec<StoredEvent> = {
     { protoName: 'refresh', name: 'refresh', number: 5, kind: 'bool', presence: 'implicit' },
     { protoName: 'time_ns', name: 'timeNs', number: 6, kind: 'uint64', presence: 'implicit' },
   ],
-  create: (partial) => Object.assign(newStoredEvent(), partial),
+  create: (given = {}) => ({ action: given.action ?? '', path: given.path ?? EMPTY_BYTES, node: given.node, prevNode: given.prevNode, refresh: given.refresh ?? false, timeNs: given.timeNs ?? 0n }),
   decode: (bytes) => StoredEvent.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newStoredEvent();

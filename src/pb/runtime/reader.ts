@@ -4,6 +4,7 @@
  * Strict where a Go peer of the 3.6 line is: what it refuses to decode, this refuses too.
  */
 import { latin1 } from '../../base/bytes.ts';
+import { int64Of, uint64Of } from '../../base/halves.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import { WireError } from './wire-error.ts';
 
@@ -18,9 +19,6 @@ const FIELD_NUMBER_MAX = 0x1fff_ffff;
 const TWO_TO_32 = 0x1_0000_0000;
 
 const WireType = { varint: 0, fixed64: 1, delimited: 2, groupStart: 3, groupEnd: 4, fixed32: 5 };
-
-/** Splits or joins the two halves of a 64-bit value. */
-const halves = new DataView(new ArrayBuffer(8));
 
 /**
  * A cursor over one message. Methods throw {@link WireError}; after that the reader is spent.
@@ -115,16 +113,12 @@ export class Reader {
 
   int64(): bigint {
     this.#varint();
-    halves.setUint32(0, this.#high);
-    halves.setUint32(4, this.#low);
-    return halves.getBigInt64(0);
+    return int64Of(this.#low, this.#high);
   }
 
   uint64(): bigint {
     this.#varint();
-    halves.setUint32(0, this.#high);
-    halves.setUint32(4, this.#low);
-    return halves.getBigUint64(0);
+    return uint64Of(this.#low, this.#high);
   }
 
   /** A view of the input. */

@@ -4,7 +4,9 @@
  * one pass gives the shortest encoding.
  */
 import { assert } from '../../base/assert.ts';
+import { briefBytes } from '../../base/byte-arena.ts';
 import { writeU64Be } from '../../base/bytes.ts';
+import { highHalf, lowHalf } from '../../base/halves.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 
 const INITIAL_BYTES = 1024;
@@ -27,11 +29,13 @@ export const COPIED_BYTES_MAX = 65536;
  */
 const SPARE_PART_MAX = 16;
 
-const halves = new DataView(new ArrayBuffer(8));
+/** V8 keeps an array of up to so many bytes in its heap, without a buffer to allocate. */
+const ON_HEAP_BYTES = 64;
 
 /** One message at a time: `reset`, writes, `finish` or `view`. */
 export class Writer {
-  #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
+  #memory = new ArrayBuffer(INITIAL_BYTES);
+  #buffer = new Uint8Array(this.#memory);
   /** The message so far is buffer[at, buffer.length). */
   #at: number = INITIAL_BYTES;
 
@@ -41,13 +45,13 @@ export class Writer {
   }
 
   reset(): void {
-    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#buffer = new Uint8Array(INITIAL_BYTES);
+    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#renew(INITIAL_BYTES);
     this.#at = this.#buffer.length;
   }
 
   /** The message where it was written: good until the next `reset`. */
   view(): Uint8Array {
-    return this.#buffer.subarray(this.#at);
+    return new Uint8Array(this.#memory, this.#at, this.length);
   }
 
   /** The message, in bytes of its own. The writer must be reset before the next one. */
@@ -56,9 +60,16 @@ export class Writer {
     const message = this.view();
     // Whoever keeps the message keeps the whole buffer: rather copy than hold on to much unused.
     if (this.#at > message.length / SPARE_PART_MAX) return new Uint8Array(message);
-    this.#buffer = new Uint8Array(INITIAL_BYTES);
-    this.#at = INITIAL_BYTES;
+    this.#renew(INITIAL_BYTES);
     return message;
+  }
+
+  /** As `finish`, for a message that is soon dropped: a short one lies in {@link briefBytes}. */
+  finishBrief(): Uint8Array {
+    const { length } = this;
+    return length <= ON_HEAP_BYTES || length > COPIED_BYTES_MAX
+      ? this.finish()
+      : briefBytes.copy(this.view());
   }
 
   /** Makes room for `size` bytes at once, for one who knows how long the message will be. */
@@ -108,22 +119,19 @@ export class Writer {
 
   /** The low 64 bits of `value`. */
   int64(value: bigint): void {
-    halves.setBigInt64(0, value);
-    this.#varint(halves.getUint32(4), halves.getUint32(0));
+    this.uint64(value);
   }
 
   /** The low 64 bits of `value`. */
   uint64(value: bigint): void {
-    halves.setBigUint64(0, value);
-    this.#varint(halves.getUint32(4), halves.getUint32(0));
+    this.#varint(lowHalf(value), highHalf(value));
   }
 
   /** The low 64 bits of `value`, in eight bytes. */
   fixed64(value: bigint): void {
     this.#reserve(8);
     this.#at -= 8;
-    halves.setBigUint64(0, value, true);
-    for (let i = 0; i < 8; i++) this.#buffer[this.#at + i] = halves.getUint8(i);
+    new DataView(this.#memory).setBigUint64(this.#at, value, true);
   }
 
   /**
@@ -183,13 +191,20 @@ export class Writer {
 
   /** Makes room for `size` more bytes before those written. */
   #reserve(size: number): void {
-    if (size <= this.#at) return;
-    const used = this.length;
+    if (size > this.#at) this.#grow(size);
+  }
+
+  #grow(size: number): void {
+    const written = this.view();
     // Leaves room for the tags and lengths that come before a long value, lest they double it.
-    const grown = new Uint8Array(Math.max(this.#buffer.length * 2, used + size + INITIAL_BYTES));
-    grown.set(this.#buffer.subarray(this.#at), grown.length - used);
-    this.#buffer = grown;
-    this.#at = grown.length - used;
+    this.#renew(Math.max(this.#buffer.length * 2, written.length + size + INITIAL_BYTES));
+    this.fields(written);
+  }
+
+  #renew(size: number): void {
+    this.#memory = new ArrayBuffer(size);
+    this.#buffer = new Uint8Array(this.#memory);
+    this.#at = size;
   }
 }
 
@@ -210,3 +225,13 @@ function varintSize(low: number, high: number): number {
 
 /** The writer behind every `encode`: encoding is synchronous, so one is enough. */
 export const sharedWriter: Writer = new Writer();
+
+/** As the codec's `encode`, but see {@link Writer.finishBrief}. */
+export function encodeBrief<T>(
+  codec: { write(message: T, writer: Writer): void },
+  message: T,
+): Uint8Array {
+  sharedWriter.reset();
+  codec.write(message, sharedWriter);
+  return sharedWriter.finishBrief();
+}

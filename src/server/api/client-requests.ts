@@ -21,7 +21,7 @@ export class ClientRequests {
    * Returns false, and counts nothing, if it is not valid UTF-8.
    */
   count(kind: CallKind, header: string | undefined): boolean {
-    const version = header === undefined ? UNKNOWN : textOf(header);
+    const version = versionOf(header);
     if (version === undefined) return false;
     this.add(kind, version, 1);
     return true;
@@ -38,7 +38,9 @@ export class ClientRequests {
 /** Matches the versions that clients send in practice; their bytes need no decoding. */
 const PRINTABLE_ASCII = /^[ -~]*$/;
 
-function textOf(header: string): string | undefined {
+/** The version that a header names; undefined if it is not valid UTF-8. */
+export function versionOf(header: string | undefined): string | undefined {
+  if (header === undefined) return UNKNOWN;
   if (PRINTABLE_ASCII.test(header)) return header;
   return utf8Text(Uint8Array.from(header, (character) => character.charCodeAt(0)));
 }

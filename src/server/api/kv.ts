@@ -20,6 +20,8 @@ import {
   CompactionResponse,
   DeleteRangeRequest,
   DeleteRangeResponse,
+  encodeBrief,
+  type MessageCodec,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -108,7 +110,7 @@ class KvService {
         serializable: isSerializableTxn(request),
         request: wanted,
         read: () => this.#member.store.readTxn(request),
-        encode: (response) => TxnResponse.encode(response),
+        encode: (response) => encodeBrief(TxnResponse, response),
       });
       return;
     }
@@ -184,10 +186,10 @@ class KvService {
 
   /** Completes the header of a response, and encodes it. */
   #encoded<Response extends WithHeader>(
-    codec: { encode(message: Response): Uint8Array },
+    codec: MessageCodec<Response>,
     response: Response,
   ): Uint8Array {
-    return codec.encode(this.#complete(response));
+    return encodeBrief(codec, this.#complete(response));
   }
 
   #complete<Response extends WithHeader>(response: Response): Response {

@@ -1,5 +1,6 @@
 /** A watch of the server on its own Watch service, for locks and elections. */
 import { defined } from '../../base/assert.ts';
+import { copyBytes } from '../../base/bytes.ts';
 import type { BidiCall, Call, RpcFailure, ServiceMethod } from '../../grpc/index.ts';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../pb/index.ts';
 import { LocalCall, localError } from './local-call.ts';
@@ -60,7 +61,7 @@ export class LocalWatch extends LocalCall implements BidiCall {
 
   send(response: Uint8Array): boolean {
     if (this.isOver) return true;
-    this.#responses.push(response);
+    this.#responses.push(copyBytes(response));
     this.#wake?.();
     this.#drainOwed = this.#responses.length >= LOCAL_RESPONSES_MAX;
     return !this.#drainOwed;

@@ -26,7 +26,7 @@ const END = `${ROW_PREFIX.slice(0, -1)}0`;
 /** The same services, which refuse writes to reserved keys. */
 export function withReservedKeys(table: ServiceTable): ServiceTable {
   const guarded = new Map(table);
-  guard(guarded, '/etcdserverpb.KV/Put', PutRequest, ({ key }) => isReserved(latin1(key)));
+  guard(guarded, '/etcdserverpb.KV/Put', PutRequest, ({ key }) => isReserved(key));
   guard(guarded, '/etcdserverpb.KV/DeleteRange', DeleteRangeRequest, reaches);
   guard(guarded, '/etcdserverpb.KV/Txn', TxnRequest, writesReserved);
   return guarded;
@@ -54,19 +54,20 @@ function writesReserved({ success, failure }: TxnRequest): boolean {
 }
 
 function isReservedWrite({ requestPut, requestDeleteRange, requestTxn }: RequestOp): boolean {
-  if (requestPut !== undefined) return isReserved(latin1(requestPut.key));
+  if (requestPut !== undefined) return isReserved(requestPut.key);
   if (requestDeleteRange !== undefined) return reaches(requestDeleteRange);
   return requestTxn !== undefined && writesReserved(requestTxn);
 }
 
-function isReserved(key: string): boolean {
-  return key.startsWith(ROW_PREFIX);
+export function isReserved(key: Uint8Array): boolean {
+  for (let at = 0; at < ROW_PREFIX.length; at++)
+    if (key[at] !== ROW_PREFIX.charCodeAt(at)) return false;
+  return true;
 }
 
 /** Whether a range has reserved keys. */
 function reaches({ key, rangeEnd }: DeleteRangeRequest): boolean {
-  const from = latin1(key);
-  if (rangeEnd.length === 0) return isReserved(from);
+  if (rangeEnd.length === 0) return isReserved(key);
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  return from < END && (isOpen || latin1(rangeEnd) > ROW_PREFIX);
+  return latin1(key) < END && (isOpen || latin1(rangeEnd) > ROW_PREFIX);
 }

@@ -108,7 +108,9 @@ function usualRequest(data: Uint8Array): LoggedRequest | undefined {
     } else return undefined;
     reader.leave(outerEnd);
   }
-  return found && header && { ...found, id: header.ID, identity: identityOf(header) };
+  if (found === undefined || header === undefined) return undefined;
+  const { kind, request } = found;
+  return { kind, request, id: header.ID, identity: identityOf(header) } as LoggedRequest;
 }
 
 /** The request that `entry` holds. Its id is in the header, or with old members in field `ID`. */

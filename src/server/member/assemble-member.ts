@@ -166,6 +166,7 @@ function logParts(
       ...ports,
       raft: engine,
       entries: () => state.machine,
+      gather: (apply) => state.hub.gather(apply),
       states: installer,
       transport,
       ids,

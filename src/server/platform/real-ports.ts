@@ -1,5 +1,7 @@
 /** Clock, timers and random numbers of the machine, for the ports that the core has for them. */
 import { randomInt } from 'node:crypto';
+// The global of that name is a getter, which costs as much as the look at the clock.
+import { performance } from 'node:perf_hooks';
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Random } from '../../base/ports/random.ts';

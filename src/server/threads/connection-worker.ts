@@ -8,6 +8,7 @@ import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
 import { HeldTotal } from '../../http2/index.ts';
 import { ClientRequests } from '../api/client-requests.ts';
 import { ThreadReads } from '../api/relayed/thread-reads.ts';
+import { threadTable } from '../api/relayed/thread-table.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { listenPoints } from '../config/listen-points.ts';
 import { HttpAccess } from '../http/http-access.ts';
@@ -54,8 +55,9 @@ const core = new CallForwarder(
   failureOf('SERVER_TOO_MANY_REQUESTS'),
 );
 const { ranges } = meters;
-const reads = new ThreadReads(config, { member, core, clock, scheduler, requests, ranges });
-const grpc = new GrpcServer(reads.table, config, {
+const own = { member, core, clock, scheduler, requests, ranges };
+const reads = new ThreadReads(config, own);
+const grpc = new GrpcServer(threadTable(reads, own), config, {
   clock,
   scheduler,
   counters,

@@ -6,6 +6,7 @@ import type { Config } from '../config/config.ts';
 import type { CertificateFiles } from '../config/tls-config.ts';
 import type { SharedMember } from '../member/state/shared-state.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
+import { transferList } from '../platform/transfer-list.ts';
 import type { MeetingPoint } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 
@@ -44,9 +45,6 @@ export type FromThread =
     }
   | { readonly kind: 'closed' };
 
-/** Posts a batch of calls. A short one is copied: that is cheaper than handing its memory over. */
 export function postBatch(port: Pick<MessagePort, 'postMessage'>, batch: Uint8Array): void {
-  const buffer = batch.buffer as ArrayBuffer;
-  if (batch.length < 4096) port.postMessage(buffer);
-  else port.postMessage(buffer, [buffer]);
+  port.postMessage(batch.buffer, transferList(batch));
 }

@@ -18,7 +18,8 @@ const ROOMS = [1, 2, 5, Number.POSITIVE_INFINITY];
 
 type Step =
   | { readonly do: 'write'; readonly keys: readonly string[]; readonly isDelete: boolean }
-  | { readonly do: 'create'; readonly client: number; readonly watch: Watch }
+  | { readonly do: 'burst'; readonly keys: readonly string[] }
+  | { readonly do: 'create'; readonly clients: readonly number[]; readonly watch: Watch }
   | { readonly do: 'cancel'; readonly client: number; readonly nth: number }
   | { readonly do: 'compact'; readonly back: number }
   | { readonly do: 'replace'; readonly missed: number; readonly back: number | undefined }
@@ -71,7 +72,21 @@ const step: fc.Arbitrary<Step> = fc.oneof(
       isDelete: fc.boolean(),
     }),
   },
-  { weight: 3, arbitrary: fc.record({ do: fc.constant('create' as const), client, watch }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      do: fc.constant('burst' as const),
+      keys: fc.array(fc.constantFrom(...KEYS)),
+    }),
+  },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      do: fc.constant('create' as const),
+      clients: fc.array(client, { minLength: 1, maxLength: 3 }),
+      watch,
+    }),
+  },
   {
     weight: 1,
     arbitrary: fc.record({ do: fc.constant('cancel' as const), client, nth: fc.nat(5) }),
@@ -120,8 +135,13 @@ class Run {
       case 'write':
         this.#write(one.keys, one.isDelete);
         break;
+      case 'burst':
+        this.#bench.hub.gather(() =>
+          one.keys.forEach((key, at) => this.#write([key], at % 3 === 2)),
+        );
+        break;
       case 'create':
-        this.#create(one.client, one.watch);
+        one.clients.forEach((c) => this.#create(c, one.watch));
         break;
       case 'cancel':
         this.#cancel(one.client, one.nth);

@@ -1,6 +1,12 @@
 /** Calls without a transport: what a handler did with them, and what the client does next. */
 import { concatBytes } from '../../../src/base/bytes.ts';
-import type { BidiCall, RpcFailure, ServerStreamCall, UnaryCall } from '../../../src/grpc/index.ts';
+import type {
+  BidiCall,
+  MessageRun,
+  RpcFailure,
+  ServerStreamCall,
+  UnaryCall,
+} from '../../../src/grpc/index.ts';
 
 class FakeCall {
   readonly timeoutMs: number | undefined = undefined;
@@ -119,6 +125,10 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
   resume(): void {
     this.isPaused = false;
     this.#deliver();
+  }
+
+  sendRun(run: MessageRun): boolean {
+    return [...run.messages()].map((message) => this.send(message)).every(Boolean);
   }
 
   send(message: Uint8Array): boolean {

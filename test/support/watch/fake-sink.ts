@@ -21,6 +21,7 @@ export interface ResponseText {
 export class FakeSink implements ResponseSink {
   room: number;
   readonly responses: Uint8Array[] = [];
+  readonly runs: (readonly Uint8Array[])[] = [];
   #held = 0;
 
   constructor(room: number = Number.POSITIVE_INFINITY) {
@@ -30,6 +31,11 @@ export class FakeSink implements ResponseSink {
   send(response: Uint8Array): boolean {
     this.responses.push(response);
     return ++this.#held < this.room;
+  }
+
+  sendAll(responses: readonly Uint8Array[]): boolean {
+    this.runs.push(responses);
+    return responses.map((response) => this.send(response)).every(Boolean);
   }
 
   /** There is room again. */

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import {
   type BidiCall,
   CallForwarder,
+  MessageRun,
   RelayServer,
   type ServiceMethod,
   type UnaryCall,
@@ -166,5 +167,21 @@ describe('a relay between threads', () => {
     const call = relay.open(new FakeUnaryCall());
     relay.settle();
     assert.deepEqual([call.failure?.code, relay.seen.errors.length], ['Internal', 1]);
+  });
+});
+
+describe('runs over a relay', () => {
+  it('one run for many streams -> crosses once; each gets its messages, and what follows', () => {
+    const served: BidiCall[] = [];
+    const relay = relayTo({ kind: 'bidi', handler: (call) => void served.push(call) });
+    const calls = Array.from({ length: 10 }, () => relay.open(new FakeBidiCall()));
+    relay.settle();
+    const messages = [1, 2, 3].map((byte) => new Uint8Array(1000).fill(byte));
+    const last = Uint8Array.of(4);
+    for (const call of served) call.sendRun?.(MessageRun.of(messages));
+    for (const call of served) call.send(last);
+    relay.settle();
+    for (const call of calls) assert.deepEqual(call.take(), [...messages, last]);
+    assert.ok(relay.seen.bytesBack < 4000);
   });
 });

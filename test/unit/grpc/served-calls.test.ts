@@ -5,6 +5,7 @@ import { concatBytes, EMPTY_BYTES } from '../../../src/base/bytes.ts';
 import {
   type BidiCall,
   type Call,
+  MessageRun,
   SEND_BUFFER_BYTES_MAX,
   type ServerStreamCall,
   type ServiceMethod,
@@ -233,6 +234,25 @@ describe('GRPC-I3: sending', () => {
     assert.equal(stream.body[0], 1);
     assert.deepEqual(stream.body, whole.stream.body);
   });
+
+  for (const encoding of ['identity', 'gzip']) {
+    it(`a run of messages, ${encoding} -> sent, counted and held back as they are one by one`, () => {
+      const messages = [TEXT, EMPTY_BYTES, TEXT.subarray(1)];
+      const play = (send: (call: AnyCall) => boolean | undefined) => {
+        const { stream, call, user, server, events } = started('bidi', [
+          ['grpc-encoding', encoding],
+        ]);
+        stream.hasRoom = false;
+        assert.equal(send(call), false);
+        user.onDrain();
+        return [stream.headers, stream.body, events, server.counters.take()];
+      };
+      assert.deepEqual(
+        play((call) => call.sendRun?.(MessageRun.of(messages))),
+        play((call) => messages.map((message) => call.send?.(message)).at(-1)),
+      );
+    });
+  }
 
   it('room after the end -> nobody is told', () => {
     const { stream, user, call, events } = started('bidi');

@@ -332,3 +332,24 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.equal(peer.sink.writes[0]?.[3], FrameType.DATA);
   });
 });
+
+describe('http2 answers that have to wait', () => {
+  for (const reason of ['window', 'sink']) {
+    it(`for the ${reason} -> short ones let go of the buffer that they lay in`, () => {
+      const peer = requested(1, reason === 'window' ? 2 : LARGE);
+      const stream = peer.acceptor.stream(1);
+      peer.sink.isFull = reason === 'sink';
+      stream.sendHeaders(OK);
+      peer.turns();
+      for (const byte of [1, 2]) {
+        const shared = new Uint8Array(65_536).fill(byte);
+        stream.sendMessage(shared.subarray(8, 10));
+        peer.turns();
+        shared.fill(9);
+      }
+      peer.drain();
+      peer.send(windowUpdate(1, 100));
+      assert.deepEqual([...peer.readBytes().subarray(-9)], [1, 1, 0, 0, 0, 0, 2, 2, 2]);
+    });
+  }
+});

@@ -42,7 +42,8 @@ describe('shared rows', () => {
       }
       const [written, read] = [random.pick(keys), random.pick(keys)];
       const row = new Uint8Array(random.pick([0, 3, 100, 900, 3000])).fill(revision);
-      writer.set(written, row);
+      if (revision % 3 === 0) writer.update(written, row);
+      else writer.set(written, row);
       assert.equal(reader.read(read), undefined, 'nothing is read in the middle of a revision');
       writer.commit(revision);
       model.set(written, row);

@@ -4,9 +4,9 @@ import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { ServiceTable, UnaryCall } from '../../../grpc/index.ts';
 import { AuthRoleGetResponse, RangeRequest, ResponseHeader } from '../../../pb/index.ts';
-import type { MemberView } from '../../member/member-view.ts';
 import type { Callers } from '../callers.ts';
 import { rpcFailure } from '../rpc-errors.ts';
+import { proposePuts, type SharingMember } from './put-bundle.ts';
 
 /** All metadata that handlers look at. */
 export const RELAYED_METADATA: readonly string[] = [
@@ -18,6 +18,7 @@ export const RELAYED_METADATA: readonly string[] = [
 ];
 
 export const RANGE_PATH = '/etcdserverpb.KV/Range';
+export const PUT_PATH = '/etcdserverpb.KV/Put';
 
 export const CoreMethod = {
   /** Answers, with nothing, when the state is at least as new as the cluster's was at the call. */
@@ -26,6 +27,8 @@ export const CoreMethod = {
   MISSED_RANGE: 'missed range',
   /** The caller's permissions, as an AuthRoleGetResponse whose revision is that of auth. */
   PERMIT: 'permit',
+  /** See `put-bundle.ts`. */
+  PUTS: 'puts',
 } as const;
 
 export type UnaryHandler = (call: UnaryCall, request: Uint8Array) => void;
@@ -38,7 +41,7 @@ export function unaryHandler(table: ServiceTable, path: string): UnaryHandler {
 
 export function withCoreMethods(
   table: ServiceTable,
-  member: MemberView,
+  member: SharingMember,
   callers: Callers,
 ): ServiceTable {
   const range = unaryHandler(table, RANGE_PATH);
@@ -54,6 +57,8 @@ export function withCoreMethods(
     },
     [CoreMethod.PERMIT]: (call) =>
       callers.identify(call, (identity) => call.reply(permitOf(identity, member.auth))),
+    [CoreMethod.PUTS]: (call, request) =>
+      callers.identify(call, (identity) => proposePuts(call, request, identity, member)),
   };
   const all = new Map(table);
   for (const [path, handler] of Object.entries(handlers)) all.set(path, { kind: 'unary', handler });

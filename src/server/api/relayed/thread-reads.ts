@@ -9,11 +9,10 @@ import {
   type CallForwarder,
   RpcError,
   type RpcFailure,
-  type ServiceTable,
   type UnaryCall,
 } from '../../../grpc/index.ts';
 import { isPlainGet, SharedRowsReader } from '../../../mvcc/index.ts';
-import { RangeRequest, RangeResponse } from '../../../pb/index.ts';
+import { encodeBrief, RangeRequest, RangeResponse } from '../../../pb/index.ts';
 import { READS_WAITING_MAX } from '../../member/node/reads.ts';
 import {
   ASK_THE_CORE,
@@ -31,7 +30,7 @@ import { ReadPermits } from './read-permits.ts';
 /** A simple token may end up to a second early by a permit: that must be a small part of its time. */
 const PERMITTED_TOKEN_TTL_MS_MIN = 30_000;
 
-export interface ThreadReadPorts {
+export interface ThreadPorts {
   readonly member: SharedMember;
   readonly core: CallForwarder;
   readonly clock: Clock;
@@ -47,11 +46,9 @@ interface KeyRead {
 }
 
 export class ThreadReads {
-  /** The services for the clients of this thread. */
-  readonly table: ServiceTable;
   /** Reads that were answered here. */
   served = 0;
-  readonly #ports: ThreadReadPorts;
+  readonly #ports: ThreadPorts;
   readonly #rows: SharedRowsReader;
   readonly #standing: Standing;
   readonly #permits: ReadPermits | undefined;
@@ -60,7 +57,7 @@ export class ThreadReads {
   #forming: KeyRead[] = [];
   #waiting = 0;
 
-  constructor({ authTokenTtlMs }: { readonly authTokenTtlMs: number }, ports: ThreadReadPorts) {
+  constructor({ authTokenTtlMs }: { readonly authTokenTtlMs: number }, ports: ThreadPorts) {
     const { member, core, clock } = ports;
     this.#ports = ports;
     this.#rows = new SharedRowsReader(member.rows);
@@ -73,13 +70,9 @@ export class ThreadReads {
       missed: unaryHandler(core.table, CoreMethod.MISSED_RANGE),
       barrier: unaryHandler(core.table, CoreMethod.BARRIER),
     };
-    const table = new Map(core.table);
-    for (const path of Object.values(CoreMethod)) table.delete(path);
-    table.set(RANGE_PATH, { kind: 'unary', handler: (call, bytes) => this.#range(call, bytes) });
-    this.table = table;
   }
 
-  #range(call: UnaryCall, bytes: Uint8Array): void {
+  range(call: UnaryCall, bytes: Uint8Array): void {
     const request = decoded(RangeRequest, bytes, 'unary');
     if (request instanceof RpcError || !isPlainGet(request)) return this.#atCore.range(call, bytes);
     const read = { call, request, bytes };
@@ -127,7 +120,7 @@ export class ThreadReads {
     const header = { clusterId, memberId, revision, raftTerm: this.#standing.term };
     const kvs = row.length === 0 ? [] : [row];
     call.reads = 'range';
-    call.reply(RangeResponse.encode({ header, kvs, more: false, count: kvs.length }));
+    call.reply(encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length }));
   }
 
   #fail({ call }: KeyRead, failure: RpcFailure): void {

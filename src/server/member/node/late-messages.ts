@@ -40,8 +40,11 @@ export class LateMessages {
   /** To be called when all Readys up to `number` are on disk. */
   persisted(number: number): void {
     this.#persisted = number;
-    const behind = this.#waiting.findIndex(({ write }) => write > number);
-    const due = this.#waiting.splice(0, behind === -1 ? this.#waiting.length : behind);
-    if (due.length > 0) this.#transport.send(due.flatMap(({ messages }) => messages));
+    const due: Message[] = [];
+    while (this.#waiting[0] !== undefined && this.#waiting[0].write <= number) {
+      for (const message of this.#waiting[0].messages) due.push(message);
+      this.#waiting.shift();
+    }
+    if (due.length > 0) this.#transport.send(due);
   }
 }

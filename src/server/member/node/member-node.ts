@@ -452,19 +452,9 @@ export class MemberNode {
    * it leaves the rest to the next turn, so that other events get theirs.
    */
   #applySlice(): void {
-    const { raft, clock } = this.#ports;
-    const entries = this.#ports.entries();
+    const { raft, clock, gather } = this.#ports;
     const startMs = clock.monotonicMs();
-    let nowMs = startMs;
-    while (this.#committedAt < this.#committed.length && this.#canApply) {
-      const end = Math.min(this.#committed.length, this.#committedAt + APPLY_ENTRIES_PER_LOOK);
-      while (this.#committedAt < end && this.#canApply) {
-        const entry = this.#committed[this.#committedAt++] as Entry;
-        entries.apply(entry, nowMs, this.#own.take(entry)?.logged);
-      }
-      nowMs = clock.monotonicMs();
-      if (nowMs - startMs >= APPLY_SLICE_MS) break;
-    }
+    if (this.#committed.length > 0) gather(() => this.#applyCommitted(startMs));
     if (this.#committedAt === this.#committed.length) {
       this.#committed = [];
       this.#committedAt = 0;
@@ -478,5 +468,20 @@ export class MemberNode {
     if (areReadsLeft) this.wake();
     this.#appliedReads.applied(raft.appliedIndex);
     if (this.#hasReady) this.wake();
+  }
+
+  #applyCommitted(startMs: number): void {
+    const { clock } = this.#ports;
+    const entries = this.#ports.entries();
+    let nowMs = startMs;
+    while (this.#committedAt < this.#committed.length && this.#canApply) {
+      const end = Math.min(this.#committed.length, this.#committedAt + APPLY_ENTRIES_PER_LOOK);
+      while (this.#committedAt < end && this.#canApply) {
+        const entry = this.#committed[this.#committedAt++] as Entry;
+        entries.apply(entry, nowMs, this.#own.take(entry)?.logged);
+      }
+      nowMs = clock.monotonicMs();
+      if (nowMs - startMs >= APPLY_SLICE_MS) break;
+    }
   }
 }

@@ -36,6 +36,8 @@ export interface SnapshotInstaller {
 }
 
 export interface MemberNodePorts {
+  /** Runs the applying of several entries, whose events may reach watchers together. */
+  readonly gather: (apply: () => void) => void;
   readonly raft: Raft;
   readonly log: LogWriter;
   /** The state that entries are applied to now; another one when a snapshot was installed. */

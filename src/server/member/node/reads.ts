@@ -7,8 +7,9 @@
  * way.
  */
 import { assert, defined } from '../../../base/assert.ts';
-import { u64BeBytes } from '../../../base/bytes.ts';
+import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
+import { uint64Of } from '../../../base/halves.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { ServerError } from '../../cluster/server-error.ts';
@@ -192,7 +193,7 @@ export function readContext(id: bigint): Uint8Array {
 
 /** The name of the round that a message carries. */
 export function readContextId(context: Uint8Array): bigint {
-  return new DataView(context.buffer, context.byteOffset, 8).getBigUint64(0);
+  return uint64Of(readU32Be(context, 4), readU32Be(context, 0));
 }
 
 /** Time that a read may wait for its index to be applied, as in etcd. */

@@ -5,24 +5,25 @@
  * members differ, and so do those of two runs of one member.
  */
 import { assert } from '../../../base/assert.ts';
+import { lowHalf, uint64Of } from '../../../base/halves.ts';
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 
-const SUFFIX_BITS = 48n;
 const SUFFIX_SIZE = 2 ** 48;
 
 export class RequestIds {
-  readonly #prefix: bigint;
+  /** The member's bits, at their place in the high half. */
+  readonly #prefix: number;
   #suffix: number;
 
   constructor(member: MemberId, startWallMs: number) {
     assert(startWallMs >= 0, 'the wall clock is after 1970');
-    this.#prefix = BigInt.asUintN(16, member) << SUFFIX_BITS;
+    this.#prefix = lowHalf(member) << 16;
     this.#suffix = (Math.floor(startWallMs) * 256) % SUFFIX_SIZE;
   }
 
   next(): bigint {
-    this.#suffix = (this.#suffix + 1) % SUFFIX_SIZE;
-    return this.#prefix | BigInt(this.#suffix);
+    this.#suffix = this.#suffix + 1 < SUFFIX_SIZE ? this.#suffix + 1 : 0;
+    return uint64Of(this.#suffix >>> 0, this.#prefix | (this.#suffix / 2 ** 32));
   }
 
   /** An id for a lease: made in the same way, and positive. */

@@ -7,6 +7,7 @@
  * ones, and all requests in them, from cheap collection: 1.7 KB for each put.
  */
 import { assert } from '../../../base/assert.ts';
+import { lowHalf } from '../../../base/halves.ts';
 
 type Settle<Outcome> = (outcome: Outcome) => void;
 
@@ -30,11 +31,6 @@ export class Waiter<Outcome> {
 const BUCKETS_MIN = 64;
 /** A table with more chains is replaced by a small one when nobody waits any more. */
 const BUCKETS_KEPT_MAX = 4096;
-/**
- * Low bits of an id that choose its chain. Ids of one member grow by one, so this spreads them
- * well.
- */
-const HASH_BITS = 30;
 
 export class Waiters<Outcome> {
   readonly #timeoutMs: number;
@@ -126,8 +122,9 @@ export class Waiters<Outcome> {
     waiter.settle(outcome);
   }
 
+  /** Ids of one member grow by one, so their low bits spread them well. */
   #bucketOf(id: bigint): number {
-    return Number(BigInt.asUintN(HASH_BITS, id)) & this.#mask;
+    return lowHalf(id) & this.#mask;
   }
 
   #find(id: bigint): Waiter<Outcome> | undefined {

@@ -64,6 +64,11 @@ export class SharedState {
     this.#member = member;
   }
 
+  /** Whether no rule for calls, and no limit, can be against a call. */
+  get isUsual(): boolean {
+    return this.#standing.access !== ASK_THE_CORE;
+  }
+
   /** The memory for a thread. Simulations give a small `ringBytes`, so that rows are evicted. */
   open(ringBytes?: number): SharedMember {
     if (this.#rows === undefined) {
@@ -86,7 +91,7 @@ export class SharedState {
     this.changed();
   }
 
-  /** Has all reads come to the core, for as long as there is any reason. */
+  /** Has each call come to the core's services, for as long as there is any reason. */
   withhold(reason: string, holds: boolean): void {
     if (holds) this.#reasonsToWithhold.add(reason);
     else this.#reasonsToWithhold.delete(reason);

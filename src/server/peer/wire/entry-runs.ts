@@ -41,7 +41,7 @@ export class EntryRuns {
 
   /** Forgets all runs; called at the end of a turn, since the next one has other entries. */
   clear(): void {
-    this.#runs.clear();
+    if (this.#runs.size > 0) this.#runs.clear();
     this.#bytes = 0;
   }
 
@@ -54,6 +54,6 @@ export class EntryRuns {
       Entry.write(entries[at] as Entry, writer);
       writer.u64Be(writer.length - mark);
     }
-    return writer.finish();
+    return writer.finishBrief();
   }
 }

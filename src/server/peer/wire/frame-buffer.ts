@@ -1,10 +1,10 @@
 /** Collects the frames of a stream one behind the other, so that they leave in one write. */
-import { writeU64Be } from '../../../base/bytes.ts';
+import { EMPTY_BYTES, writeU64Be } from '../../../base/bytes.ts';
 
-const INITIAL_BYTES = 4096;
+const INITIAL_BYTES = 16_384;
 
 export class FrameBuffer {
-  #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
+  #buffer: Uint8Array = EMPTY_BYTES;
   #length = 0;
 
   get length(): number {
@@ -36,12 +36,11 @@ export class FrameBuffer {
     this.#length += bytes.length;
   }
 
-  /**
-   * Returns all that was added, and starts again with an empty buffer. The caller owns the result.
-   */
+  /** Returns all that was added, which never changes again: further frames lie behind it. */
   take(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
-    this.#buffer = new Uint8Array(INITIAL_BYTES);
+    const isLong = this.#length > INITIAL_BYTES;
+    this.#buffer = isLong ? EMPTY_BYTES : this.#buffer.subarray(this.#length);
     this.#length = 0;
     return written;
   }
@@ -49,7 +48,7 @@ export class FrameBuffer {
   #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#buffer.length) return;
-    const grown = new Uint8Array(Math.max(needed, this.#buffer.length * 2));
+    const grown = new Uint8Array(Math.max(INITIAL_BYTES, needed, this.#buffer.length * 2));
     grown.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = grown;
   }

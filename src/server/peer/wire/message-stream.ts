@@ -1,5 +1,5 @@
 /** The stream for messages of all types: each one encoded, behind its length in eight bytes. */
-import { Message } from '../../../pb/index.ts';
+import { encodeBrief, Message } from '../../../pb/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 import { checkLength, decodeAs, isLinkHeartbeat, LINK_HEARTBEAT } from './message-bytes.ts';
@@ -9,7 +9,7 @@ const LENGTH_BYTES = 8;
 
 export const messageEncoder: StreamEncoder = {
   encode(message: Message, to: FrameBuffer): void {
-    to.delimited(Message.encode(message));
+    to.delimited(encodeBrief(Message, message));
   },
   heartbeat(to: FrameBuffer): void {
     to.delimited(Message.encode(LINK_HEARTBEAT));

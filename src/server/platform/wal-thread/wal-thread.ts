@@ -15,6 +15,7 @@ import {
 } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
+import { transferList } from '../transfer-list.ts';
 import { DiskPace, InlineAppends } from './inline-appends.ts';
 import { measuredFiles } from './measured-files.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
@@ -126,7 +127,7 @@ export class WalThread implements LogWriter {
     }
   }
 
-  #send(command: LogCommand, done: LogDone, transferred?: Uint8Array): void {
+  #send(command: LogCommand, done: LogDone, bytes?: Uint8Array): void {
     assert(!this.#isClosing, 'close is the last command');
     assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
     if (this.#failure !== undefined) {
@@ -137,7 +138,7 @@ export class WalThread implements LogWriter {
       return;
     }
     this.#pending.push(done);
-    this.#worker.postMessage(command, transferred ? [transferred.buffer as ArrayBuffer] : []);
+    this.#worker.postMessage(command, transferList(bytes));
     Atomics.add(this.#sent, 0, 1);
     Atomics.notify(this.#sent, 0);
   }

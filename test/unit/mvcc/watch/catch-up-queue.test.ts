@@ -10,7 +10,14 @@ import {
 import { type Outlet, Watcher } from '../../../../src/mvcc/watch/watcher.ts';
 
 function newOutlet(): Outlet {
-  return { isFull: false, lagging: new Set(), deliver: () => {}, deliverCompacted: () => {} };
+  return {
+    isFull: false,
+    lagging: new Set(),
+    deliver: () => {},
+    takesRuns: false,
+    deliverRun: () => {},
+    deliverCompacted: () => {},
+  };
 }
 
 function newWatcher(next: number, outlet: Outlet = newOutlet()): Watcher {

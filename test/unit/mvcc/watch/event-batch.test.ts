@@ -30,6 +30,8 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
     isFull: false,
     lagging: new Set<Watcher>(),
     deliver() {},
+    takesRuns: false,
+    deliverRun() {},
     deliverCompacted() {},
   };
   const none = { dropsPuts: false, dropsDeletes: false, withPrevKv: false };

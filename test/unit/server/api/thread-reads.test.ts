@@ -42,8 +42,10 @@ describe('reads in a connection thread', () => {
     await written(sim, 'new', '2');
     assert.deepEqual(
       [await inThread('old'), await inThread('new'), await inThread('none')],
-      [9, 10, 9],
+      [9, 9, 9],
     );
+    await written(sim, 'new', '3');
+    assert.equal(await inThread('new'), 10, 'a key that was read stays shared when it is written');
     for (const fields of [
       { serializable: true },
       { limit: 1 },

@@ -152,6 +152,7 @@ describe('member node: proposals that raft does not take', () => {
         raft,
         log: { pending: 0 } as never,
         entries: () => ({ apply: () => undefined, hasRoom: true }),
+        gather: (apply) => apply(),
         states: undefined,
         transport: { send: () => undefined },
         ids: new RequestIds(1n, 0),

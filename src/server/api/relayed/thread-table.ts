@@ -1,0 +1,23 @@
+import type { ServiceMethod, ServiceTable } from '../../../grpc/index.ts';
+import { CoreMethod, PUT_PATH, RANGE_PATH, type UnaryHandler } from './core-methods.ts';
+import { ThreadPuts } from './thread-puts.ts';
+import type { ThreadPorts, ThreadReads } from './thread-reads.ts';
+
+/** The services for the clients of a connection thread. */
+export function threadTable(reads: ThreadReads, ports: ThreadPorts): ServiceTable {
+  const puts = new ThreadPuts(ports);
+  const table = new Map<string, ServiceMethod>(ports.core.table);
+  const serve = (path: string, handler: UnaryHandler): void =>
+    void table.set(path, { kind: 'unary', handler });
+  for (const path of Object.values(CoreMethod)) table.delete(path);
+  for (const [path, method] of table) {
+    if (method.kind !== 'unary') continue;
+    serve(path, (call, bytes) => {
+      puts.send();
+      method.handler(call, bytes);
+    });
+  }
+  serve(RANGE_PATH, (call, bytes) => reads.range(call, bytes));
+  serve(PUT_PATH, (call, bytes) => puts.put(call, bytes));
+  return table;
+}

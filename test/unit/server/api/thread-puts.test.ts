@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import type { ServiceTable } from '../../../../src/grpc/index.ts';
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  PutRequest,
+  PutResponse,
+} from '../../../../src/pb/index.ts';
+import { PUT_PATH, unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { BUNDLE_PUTS_MAX } from '../../../../src/server/api/relayed/thread-puts.ts';
+import { withReservedKeys } from '../../../../src/server/api/reserved-keys.ts';
+import { ROW_PREFIX } from '../../../../src/v2/index.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { SimThreads } from '../../../sim/sim-threads.ts';
+import { usersMember } from '../../../support/auth/sim-users.ts';
+import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+
+function putOf(key: string, fields: Partial<PutRequest> = {}): Uint8Array {
+  return PutRequest.encode(PutRequest.create({ key: fromLatin1(key), ...fields }));
+}
+
+function send(table: ServiceTable, bytes: Uint8Array, call = new FakeUnaryCall()): FakeUnaryCall {
+  unaryHandler(table, PUT_PATH)(call, bytes);
+  return call;
+}
+
+function withThread(sim: SimMember) {
+  const core = withReservedKeys(sim.services);
+  const { table, requests } = new SimThreads(1, sim.member, core, {
+    time: sim.scheduler,
+    random: sim.random,
+  });
+  const ended = (calls: FakeUnaryCall[]) => sim.until(() => calls.every(({ isOver }) => isOver));
+  return { sim, core, table, ended, bundled: () => requests.counts.unary.get('unknown') ?? 0 };
+}
+
+async function started() {
+  const sim = new SimMember(1);
+  await sim.start();
+  return withThread(sim);
+}
+
+describe('puts in a connection thread', () => {
+  it('THREAD-I4: each kind of put in one turn -> the answers of the core, in its order', async () => {
+    const play = async (way: 'core' | 'table') => {
+      const member = await started();
+      const calls = [
+        putOf('a'),
+        putOf('a', { lease: 5n }),
+        putOf('b', { ignoreValue: true }),
+        putOf('a', { ignoreValue: true }),
+        putOf('a', { prevKv: true }),
+        putOf(''),
+        putOf('a', { ignoreLease: true, lease: 1n }),
+        putOf(`${ROW_PREFIX}x`),
+        putOf('a').subarray(0, 2),
+        putOf('c', { value: new Uint8Array(40_000) }),
+        putOf('c', { value: new Uint8Array(2_000_000) }),
+        Uint8Array.of(...putOf('unknown field'), 0x78, 1),
+      ].map((bytes) => send(member[way], bytes));
+      calls.push(
+        send(member[way], putOf('a'), new FakeUnaryCall({ 'client-api-version': '\xff' })),
+      );
+      await member.ended(calls);
+      assert.equal(member.bundled(), way === 'core' ? 0 : 5);
+      return calls.map(({ response, failure }) => [response, failure?.code, failure?.message]);
+    };
+    assert.deepEqual(await play('table'), await play('core'));
+  });
+
+  it('THREAD-I4: several callers in one turn -> each is judged, and recorded, as who it is', async () => {
+    const users = await usersMember();
+    const { table, ended, bundled } = withThread(users.sim);
+    const by = (user: string) => new FakeUnaryCall({ token: users.token(user) });
+    const certified = (clientCommonName: string) =>
+      Object.assign(new FakeUnaryCall(), { clientCommonName });
+    const calls = [
+      by('root'),
+      by('root'),
+      by('u'),
+      certified('root'),
+      new FakeUnaryCall(),
+      by('stranger'),
+      by('u'),
+    ].map((call) => send(table, putOf('x'), call));
+    calls.push(send(table, putOf('u'), by('u')));
+    await ended(calls);
+    assert.deepEqual(
+      calls.map(({ user = '-', failure }) => `${user} ${failure?.code ?? 'OK'}`),
+      [
+        'root OK',
+        'root OK',
+        'u PermissionDenied',
+        'root OK',
+        '- InvalidArgument',
+        '- Unauthenticated',
+        'u PermissionDenied',
+        'u OK',
+      ],
+    );
+    assert.equal(bundled(), 4);
+  });
+
+  it('more than BUNDLE_PUTS_MAX, the first cancelled, then a delete -> applied as they came', async () => {
+    const { table, ended } = await started();
+    const calls = Array.from({ length: 2 * BUNDLE_PUTS_MAX + 1 }, (_, at) =>
+      send(table, putOf(`k${at}`)),
+    );
+    calls.shift()?.cancel();
+    const last = new FakeUnaryCall();
+    const all = DeleteRangeRequest.create({ key: fromLatin1('k'), rangeEnd: fromLatin1('l') });
+    unaryHandler(table, '/etcdserverpb.KV/DeleteRange')(last, DeleteRangeRequest.encode(all));
+    await ended([...calls, last]);
+    assert.deepEqual(
+      calls.map(({ response }) => response && PutResponse.decode(response).header?.revision),
+      calls.map((_, at) => at + 3),
+    );
+    assert.equal(
+      last.response && DeleteRangeResponse.decode(last.response).deleted,
+      calls.length + 1,
+    );
+  });
+
+  it('no room -> refused, and nothing is written', async () => {
+    const { sim, table, ended } = await started();
+    sim.member.quota.bytes = 1;
+    const call = send(table, putOf('a'));
+    await ended([call]);
+    assert.equal(call.failure?.message, 'etcdserver: mvcc: database space exceeded');
+    assert.equal(sim.member.store.currentRevision, 1);
+  });
+
+  it('limits begin while a bundle is on its way -> its puts pass the services, once each', async () => {
+    const { sim, table, ended, bundled } = await started();
+    const calls = [send(table, putOf('a')), send(table, putOf('b'))];
+    sim.member.shared.withhold('limits', true);
+    await ended(calls);
+    assert.deepEqual([bundled(), sim.member.store.currentRevision], [0, 3]);
+  });
+});
