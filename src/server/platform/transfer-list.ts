@@ -1,13 +1,20 @@
+/**
+ * Decides whether bytes are copied to another thread, or their buffer is given away. Once a thread has
+ * given one away, V8 checks for that at each access to any typed array: 6 % of a put of a short value,
+ * which is more than its copy costs.
+ */
 import type { TransferListItem } from 'node:worker_threads';
 
-/** Fewer bytes are copied on their way to another thread. */
-const TRANSFERRED_BYTES_MIN = 1024 * 1024;
+/** Bytes of a message, and of each request in it, from which on a copy costs more than those checks. */
+const FIRST_BYTES = 131_072;
+const REQUEST_BYTES = 2048;
+/** Fewer bytes are copied in less time than a buffer changes hands. */
+const LATER_BYTES = 4096;
 
-/**
- * The second argument of `postMessage` for bytes that own their buffer. Once a thread has given away
- * a buffer, V8 checks each access to any typed array for that: 6 % of a put, more than copies cost.
- */
-export function transferList(bytes: Uint8Array | undefined): TransferListItem[] | undefined {
-  if (bytes === undefined || bytes.length < TRANSFERRED_BYTES_MIN) return undefined;
-  return [bytes.buffer as ArrayBuffer];
+let hasGiven = false;
+
+/** The second argument of `postMessage`, for `bytes` that own their buffer. */
+export function transferList({ length, buffer }: Uint8Array, requests = 1): TransferListItem[] {
+  hasGiven ||= length >= Math.max(FIRST_BYTES, requests * REQUEST_BYTES);
+  return hasGiven && length >= LATER_BYTES ? [buffer as ArrayBuffer] : [];
 }

@@ -1,4 +1,4 @@
-import { Worker } from 'node:worker_threads';
+import { type TransferListItem, Worker } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { Snapshot } from '../../../pb/index.ts';
@@ -45,6 +45,8 @@ export class WalThread implements LogWriter {
   readonly #inline: InlineAppends;
   #failure: WalError | undefined;
   #isClosing = false;
+  /** Of the batch before: tells roughly how many entries the next one has. */
+  #lastIndex = 0;
 
   constructor(options: WalThreadOptions) {
     const { logger, onFatal, meters = new WalMeters(), pace = new DiskPace(), ...rest } = options;
@@ -88,9 +90,11 @@ export class WalThread implements LogWriter {
   }
 
   append(batch: WalBatch, done: LogDone): void {
+    const entries = batch.lastIndex - this.#lastIndex;
+    if (batch.lastIndex > 0) this.#lastIndex = batch.lastIndex;
     const isIdle = this.#pending.length === 0 && this.#failure === undefined && !this.#isClosing;
     if (isIdle && this.#inline.mayTake(batch)) this.#appendInline(batch, done);
-    else this.#send({ kind: 'append', batch }, done, batch.bytes);
+    else this.#send({ kind: 'append', batch }, done, transferList(batch.bytes, entries));
   }
 
   saveSnapshot(snapshot: Snapshot, done: LogDone): void {
@@ -102,7 +106,7 @@ export class WalThread implements LogWriter {
       if (error === undefined) snapshotSaveSeconds.observe((performance.now() - startMs) / 1000);
       done(error);
     };
-    this.#send({ kind: 'snapshot', bytes }, saved, bytes);
+    this.#send({ kind: 'snapshot', bytes }, saved);
   }
 
   purge(limits: LogLimits, done: LogDone): void {
@@ -127,7 +131,7 @@ export class WalThread implements LogWriter {
     }
   }
 
-  #send(command: LogCommand, done: LogDone, bytes?: Uint8Array): void {
+  #send(command: LogCommand, done: LogDone, given?: TransferListItem[]): void {
     assert(!this.#isClosing, 'close is the last command');
     assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
     if (this.#failure !== undefined) {
@@ -138,7 +142,7 @@ export class WalThread implements LogWriter {
       return;
     }
     this.#pending.push(done);
-    this.#worker.postMessage(command, transferList(bytes));
+    this.#worker.postMessage(command, given);
     Atomics.add(this.#sent, 0, 1);
     Atomics.notify(this.#sent, 0);
   }
