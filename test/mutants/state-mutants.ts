@@ -75,8 +75,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'watch-loses-when-full',
     file: 'src/mvcc/watch/watcher-groups.ts',
-    text: '    watcher.next = this.revision;\n',
-    replacement: '    watcher.next = this.revision + 1;\n',
+    text: '    watcher.next = revision;\n',
+    replacement: '    watcher.next = revision + 1;\n',
     breaks: 'a watcher whose client is slow loses events',
   },
   {
