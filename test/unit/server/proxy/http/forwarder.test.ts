@@ -8,7 +8,7 @@ import {
   request,
   type Server,
 } from 'node:http';
-import { type AddressInfo, createServer as createTcpServer } from 'node:net';
+import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { after, describe, it } from 'node:test';
 import { PeerAgents } from '../../../../../src/server/client/peer-agents.ts';
 import { MetricsPage } from '../../../../../src/server/metrics/metrics-page.ts';
@@ -38,14 +38,15 @@ async function serving(handler: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** An address that nobody listens on. */
+/** An address that nobody listens on. A connection holds the port: a free one may go to the proxy. */
 async function silent(): Promise<string> {
   const server = createTcpServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return `http://127.0.0.1:${port}`;
+  const holder = connect({ port, host: '127.0.0.1', localAddress: '127.0.0.1' });
+  servers.push(server, { close: () => holder.destroy() });
+  await once(holder, 'connect');
+  return `http://127.0.0.1:${holder.localPort}`;
 }
 
 interface Setup {
