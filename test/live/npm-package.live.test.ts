@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 
-/** 2.0 MB with modules, bundled program and console: what makes it much larger does not belong into it. */
+/** 2.1 MB with modules, bundled program and console: what makes it much larger does not belong into it. */
 const PACKAGE_BYTES_MAX = 2_300_000;
 
 interface Packed {

@@ -110,7 +110,7 @@ export class WriteTxn {
   }
 
   /**
-   * Owned copy of the value before this txn, which is what events call the former value: a
+   * A copy of the value before this txn, which is what events call the former value: a
    * change that the same txn made to the key earlier does not count.
    */
   #before(slot: Slot): Uint8Array | undefined {
