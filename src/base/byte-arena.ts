@@ -12,6 +12,11 @@ const BUFFER_BYTES = 65_536;
 /** From here on a string gets a buffer of its own. */
 const LARGE_BYTES = 4096;
 
+/** The next multiple of 8. Between other places V8 copies from and to shared memory byte by byte. */
+export function aligned(length: number): number {
+  return length + (-length & 7);
+}
+
 export class ByteArena {
   #buffer = new ArrayBuffer(0);
   #fill = BUFFER_BYTES;
@@ -25,7 +30,7 @@ export class ByteArena {
       this.#fill = 0;
     }
     const start = this.#fill;
-    this.#fill += length;
+    this.#fill += aligned(length);
     return new Uint8Array(this.#buffer, start, length);
   }
 

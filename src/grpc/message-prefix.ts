@@ -18,7 +18,7 @@ export function framedMessage(flag: 0 | 1, message: Uint8Array): Uint8Array {
   return frame;
 }
 
-export function writePrefix(target: Uint8Array, flag: 0 | 1, length: number, at = 0): void {
-  target[at] = flag;
-  writeU32Be(target, at + 1, length);
+function writePrefix(target: Uint8Array, flag: 0 | 1, length: number): void {
+  target[0] = flag;
+  writeU32Be(target, 1, length);
 }

@@ -6,8 +6,8 @@ import { type AnswerFormat, failureTrailers, OK_TRAILERS } from './answer-format
 import type { Call } from './call.ts';
 import type { Expiring } from './deadlines.ts';
 import type { EndedCall } from './ended-calls.ts';
-import { framedMessage, messagePrefix } from './message-prefix.ts';
-import type { MessageRun } from './message-run.ts';
+import { framedMessage, messagePrefix, PREFIX_BYTES } from './message-prefix.ts';
+import { type MessageRun, messagesOf } from './message-run.ts';
 import type { CallOrigin, MethodScope } from './server-scope.ts';
 import { INTERNAL_FAILURE, type RpcFailure, StatusCode } from './status.ts';
 
@@ -189,9 +189,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   protected sendMessageRun(run: MessageRun): boolean {
     const { stream, format } = this.#request;
     if (format.isGzip) {
-      for (const message of run.messages()) this.sendMessage(message);
+      for (const message of messagesOf(run)) this.sendMessage(message);
     } else {
-      this.#beginMessage(run.bytes, run.count);
+      this.#beginMessage(run.frames.length - run.count * PREFIX_BYTES, run.count);
       this.#isBlocked = !stream.send(run.frames);
     }
     return !this.#isBlocked;

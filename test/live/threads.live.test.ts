@@ -1,15 +1,19 @@
 /** Members with connection threads. `READS=10000000` makes the first test a long one. */
 import assert from 'node:assert/strict';
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Event, KeyValue, WatchResponse } from '../../src/pb/index.ts';
 import { CORE_CONNECTIONS_MAX } from '../../src/server/threads/connection-threads.ts';
 import { FreshReads } from '../support/fresh-reads.ts';
-import { call, grpcClient, KV } from '../support/grpc-client.ts';
+import { call, encodeRequest, grpcClient, KV, openStream } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { MemberProcess, temporaryFolder } from '../support/processes.ts';
 
+const WATCH = '/etcdserverpb.Watch/Watch';
 const THREE = ['--connection-threads=3'];
 
 async function samples({ endpoint }: MemberProcess, start: string): Promise<number[]> {
@@ -40,6 +44,29 @@ async function startWith(t: TestContext, script: string, flags: string[]): Promi
   return member;
 }
 
+function digest(value: Uint8Array): string {
+  return createHash('sha1').update(value).digest('hex');
+}
+
+/** Watches `key` on a connection of its own; `values` are digests, in the order of the events. */
+async function watch(t: TestContext, { endpoint }: MemberProcess, key: Uint8Array, id: number) {
+  const client = grpcClient(endpoint);
+  const stream = openStream(client, WATCH).on('error', () => undefined);
+  t.after(() => client.close());
+  t.after(() => stream.cancel());
+  const values: string[] = [];
+  stream.write(encodeRequest(WATCH, { createRequest: { key, watchId: id } }));
+  await once(stream, 'data');
+  stream.on('data', (bytes: Buffer) => {
+    const { watchId, events } = WatchResponse.decode(bytes);
+    assert.equal(watchId, BigInt(id));
+    for (const event of events) {
+      values.push(digest(KeyValue.decode(Event.decode(event).kv as Uint8Array).value));
+    }
+  });
+  return { stream, values };
+}
+
 describe('connection threads', () => {
   it('THREAD-I1: reads under writes, compactions and changes of leader -> none is stale', async (t) => {
     const cluster = await LiveCluster.start(3, { flags: THREE });
@@ -66,6 +93,32 @@ describe('connection threads', () => {
       `${load.reads} reads, ${inThreads} in threads; revision ${load.revision}; ${moves} leaders`,
     );
     assert.ok(inThreads > load.reads / 2);
+  });
+
+  it('RELAY-I3: short and long values of many writers -> quick and stalled watchers get each, in order', {
+    timeout: 120_000,
+  }, async (t) => {
+    const member = await startWith(t, '', THREE);
+    const key = Buffer.from('k');
+    const watchers = await Promise.all(
+      Array.from({ length: 9 }, (_, at) => watch(t, member, key, 1 + (at % 2))),
+    );
+    for (const { stream } of watchers.slice(6)) stream.pause();
+    const client = grpcClient(member.endpoint);
+    t.after(() => client.close());
+    const written: string[] = [];
+    const write = async (_: unknown, writer: number): Promise<void> => {
+      for (let at = 0; at < 30; at++) {
+        const value = randomBytes((writer + at) % 100 === 0 ? 700_000 : 37 * writer);
+        written[(await KV.put(client, key, value)) - 2] = digest(value);
+      }
+    };
+    await Promise.all(Array.from({ length: 100 }, write));
+    for (const { stream, values } of watchers) {
+      stream.resume();
+      while (values.length < written.length) await once(stream, 'data');
+      assert.deepEqual(values, written);
+    }
   });
 
   it('auto on six cores -> none for a few clients, then four with equal shares, and one count', async (t) => {

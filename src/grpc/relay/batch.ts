@@ -16,27 +16,34 @@ export const Relayed = {
   CANCEL: 3,
   /** Both ways. Body: a message of a stream; with an argument, a run of so many. */
   MESSAGE: 4,
-  /** Both ways. Argument: weight of the messages that were taken. */
+  /** Both ways. Argument: weight of the messages that were taken; below 0, weight that is held back. */
   CREDIT: 5,
-  /** From the core: the last MESSAGE once more, for this call. */
+  /** From the core: the last MESSAGE or SHARED once more, for this call. */
   AGAIN: 6,
   /** From the core. Body: name of the user. */
   USER: 7,
   /** From the core. Argument: 0 for a range, 1 for a transaction. */
   READS: 8,
+  /** From the core: as MESSAGE, whose body is among the shared messages. Body: its place there. */
+  SHARED: 9,
   /** From the core, last of its call. Body: the answer. */
-  REPLY: 9,
+  REPLY: 10,
   /** From the core, last of its call. Body: the failure. */
-  FAIL: 10,
+  FAIL: 11,
   /** From the core, last of its call. */
-  END: 11,
+  END: 12,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 
-/** Weight of the messages of one stream that may be on their way, in each direction. */
-export const WINDOW_BYTES = 131_072;
-/** Weight of taken messages from which on the sender hears of them. */
-export const CREDIT_BYTES: number = WINDOW_BYTES / 4;
+/** Weight of the client's messages of one stream that may be on their way to the core. */
+export const REQUEST_WINDOW_BYTES = 131_072;
+/**
+ * The same for the core's messages. It holds the events of a thousand short writes: a watcher beyond it
+ * has to be read for, only because its thread has not had a turn yet.
+ */
+export const ANSWER_WINDOW_BYTES = 524_288;
+/** Part of a window that is taken before the sender hears of it. */
+export const CREDIT_SHARE: number = 1 / 4;
 /** Weight of a message beside its bytes: empty ones take memory, too. */
 export const MESSAGE_WEIGHT = 32;
 

@@ -1,6 +1,6 @@
 /** The end of a relay that has the clients: a table of methods whose handlers are in another thread. */
 import { assert, defined } from '../../base/assert.ts';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import type {
@@ -11,19 +11,21 @@ import type {
   StreamCall,
   UnaryCall,
 } from '../call.ts';
-import { MessageRun } from '../message-run.ts';
+import type { MessageRun } from '../message-run.ts';
 import type { RpcFailure } from '../status.ts';
 import {
+  ANSWER_WINDOW_BYTES,
   BatchWriter,
-  CREDIT_BYTES,
+  CREDIT_SHARE,
   MESSAGE_WEIGHT,
+  REQUEST_WINDOW_BYTES,
   type RecordTaker,
   Relayed,
   type RelayPort,
   readBatch,
-  WINDOW_BYTES,
 } from './batch.ts';
 import { CallerSlots } from './caller-slots.ts';
+import { SharedMessagesReader } from './shared-messages.ts';
 
 /** Weight of the calls of one thread that the core has not done with; more are refused. */
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -35,6 +37,8 @@ export interface RelayPlan {
   readonly methods: readonly (readonly [path: string, kind: ServiceMethod['kind']])[];
   /** The metadata that handlers may ask for. */
   readonly metadata: readonly string[];
+  /** The memory of the shared messages. */
+  readonly shared: SharedArrayBuffer;
 }
 
 /** A call from its OPEN until the core has ended it; only then its id is free again. */
@@ -60,8 +64,10 @@ class Forwarded {
 
 export class CallForwarder {
   readonly table: ServiceTable;
+  readonly #scheduler: RelayPort['scheduler'];
   readonly #out: BatchWriter;
   readonly #callers: CallerSlots;
+  readonly #shared: SharedMessagesReader;
   readonly #busy: RpcFailure;
   readonly #calls: (Forwarded | undefined)[] = [];
   readonly #freeIds: number[] = [];
@@ -71,10 +77,12 @@ export class CallForwarder {
   #lastRun: MessageRun | undefined;
 
   /** `busy` ends the calls beyond {@link FORWARDED_BYTES_MAX}. */
-  constructor({ methods, metadata }: RelayPlan, port: RelayPort, busy: RpcFailure) {
+  constructor({ methods, metadata, shared }: RelayPlan, port: RelayPort, busy: RpcFailure) {
     assert(methods.length <= 256, 'the number of a method is a byte');
+    this.#scheduler = port.scheduler;
     this.#out = new BatchWriter(port);
     this.#callers = new CallerSlots(metadata, this.#out);
+    this.#shared = new SharedMessagesReader(shared);
     this.#busy = busy;
     this.table = new Map(methods.map(([path, kind], at) => [path, this.#method(kind, at)]));
   }
@@ -135,7 +143,7 @@ export class CallForwarder {
     call.onMessage((message) => {
       this.#out.write(Relayed.MESSAGE, forwarded.id, 0, message);
       forwarded.unconfirmed += MESSAGE_WEIGHT + message.length;
-      if (forwarded.unconfirmed >= WINDOW_BYTES) call.pause();
+      if (forwarded.unconfirmed >= REQUEST_WINDOW_BYTES) call.pause();
     });
   }
 
@@ -147,9 +155,9 @@ export class CallForwarder {
       case Relayed.REPLY:
         return (call as UnaryCall).reply(body);
       case Relayed.MESSAGE:
-        this.#lastMessage = body;
-        this.#lastRun = argument === 0 ? undefined : new MessageRun(body, argument);
-        return this.#send(forwarded);
+        return this.#sendNew(forwarded, body, argument);
+      case Relayed.SHARED:
+        return this.#sendNew(forwarded, this.#shared.take(readU32Be(body, 0)), argument);
       case Relayed.AGAIN:
         return this.#send(forwarded);
       case Relayed.CREDIT:
@@ -168,18 +176,36 @@ export class CallForwarder {
     }
   };
 
+  #sendNew(forwarded: Forwarded, message: Uint8Array, runLength: number): void {
+    this.#lastMessage = message;
+    this.#lastRun = runLength === 0 ? undefined : { frames: message, count: runLength };
+    this.#send(forwarded);
+  }
+
   #send(forwarded: Forwarded): void {
     forwarded.owed += MESSAGE_WEIGHT + this.#lastMessage.length;
     const call = forwarded.call as Required<StreamCall>;
     const run = this.#lastRun;
     const hasRoom = run === undefined ? call.send(this.#lastMessage) : call.sendRun(run);
     if (hasRoom) return this.#credit(forwarded);
+    if (forwarded.isBlocked) return;
     forwarded.isBlocked = true;
     pace(forwarded);
+    this.#scheduler.defer(() => this.#holdBack(forwarded));
+  }
+
+  /**
+   * Closes the window of a client that has not taken its messages by the end of the turn, until it has.
+   * Otherwise each slow client would have a whole window waiting here.
+   */
+  #holdBack(forwarded: Forwarded): void {
+    if (!forwarded.isBlocked || this.#calls[forwarded.id] !== forwarded) return;
+    forwarded.owed += ANSWER_WINDOW_BYTES;
+    this.#out.write(Relayed.CREDIT, forwarded.id, -ANSWER_WINDOW_BYTES);
   }
 
   #credit(forwarded: Forwarded): void {
-    if (forwarded.owed < CREDIT_BYTES || forwarded.isBlocked) return;
+    if (forwarded.owed < CREDIT_SHARE * ANSWER_WINDOW_BYTES || forwarded.isBlocked) return;
     this.#out.write(Relayed.CREDIT, forwarded.id, forwarded.owed);
     forwarded.owed = 0;
   }
@@ -196,6 +222,6 @@ export class CallForwarder {
  * stay with the connection, whose limits they count for.
  */
 function pace({ intake, isBlocked, unconfirmed }: Forwarded): void {
-  if (isBlocked || unconfirmed >= WINDOW_BYTES) intake?.pause();
+  if (isBlocked || unconfirmed >= REQUEST_WINDOW_BYTES) intake?.pause();
   else intake?.resume();
 }

@@ -20,14 +20,15 @@ export class RelayServer {
   constructor(
     table: ServiceTable,
     metadata: readonly string[],
-    ports: RelayPort & FairTurnPorts & Pick<RelayScope, 'onHandlerError'>,
+    ports: RelayPort & FairTurnPorts & Pick<RelayScope, 'shared' | 'onHandlerError'>,
   ) {
-    const { onHandlerError } = ports;
+    const { shared, onHandlerError } = ports;
     const out = new BatchWriter(ports);
     this.#methods = [...table].map(([path, method]) => ({ path, method }));
     this.#turns = new FairTurns(ports);
-    this.#scope = { out, metadata, calls: [], lastMessage: undefined, onHandlerError };
-    this.plan = { metadata, methods: [...table].map(([path, { kind }]) => [path, kind]) };
+    this.#scope = { out, shared, metadata, calls: [], lastMessage: undefined, onHandlerError };
+    const methods = [...table].map(([path, { kind }]) => [path, kind] as const);
+    this.plan = { metadata, methods, shared: shared.memory };
   }
 
   /** Takes a batch of the other thread. */

@@ -1,24 +1,30 @@
 /** Calls whose clients are in another thread, as their handlers see them. */
 import { assert } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
+import { copyBytes, writeU32Be } from '../../base/bytes.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
 import type { MessageRun } from '../message-run.ts';
 import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
 import {
+  ANSWER_WINDOW_BYTES,
   type BatchWriter,
-  CREDIT_BYTES,
+  CREDIT_SHARE,
   lengthOf,
   MESSAGE_WEIGHT,
+  REQUEST_WINDOW_BYTES,
   Relayed,
-  WINDOW_BYTES,
 } from './batch.ts';
 import type { RelayedCaller } from './caller-slots.ts';
+import type { SharedMessages } from './shared-messages.ts';
+
+const placeBytes = new Uint8Array(4);
 
 /** Shared by all calls that come from one thread. */
 export interface RelayScope {
   readonly out: BatchWriter;
+  /** One for the relays of all threads. */
+  readonly shared: SharedMessages;
   readonly metadata: readonly string[];
   /** The open calls, by id. */
   readonly calls: (RelayedCall | undefined)[];
@@ -153,6 +159,8 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   #unconfirmed = 0;
   /** Weight of the client's messages that the other thread was not given credit for. */
   #owed = 0;
+  /** Whether `send` has returned false, and there was no room since. */
+  #isBlocked = false;
   #isPaused = false;
   #isDelivering = false;
   #drainListener: (() => void) | undefined = undefined;
@@ -172,11 +180,17 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     const { scope, id } = this;
     // Watchers of one key get the same bytes: those cross once for each thread.
     if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
-    else {
-      scope.out.write(Relayed.MESSAGE, id, runLength, message);
-      scope.lastMessage = message;
-    }
+    else this.#sendNew(message, runLength);
     return this.#sent(message.length);
+  }
+
+  #sendNew(message: Uint8Array, runLength: number): void {
+    const { scope, id } = this;
+    scope.lastMessage = message;
+    const place = scope.shared.offer(message);
+    if (place === undefined) return scope.out.write(Relayed.MESSAGE, id, runLength, message);
+    writeU32Be(placeBytes, 0, place);
+    scope.out.write(Relayed.SHARED, id, runLength, placeBytes);
   }
 
   sendPieces(pieces: readonly Uint8Array[]): boolean {
@@ -213,16 +227,18 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     this.#deliver();
   }
 
-  /** To be called when the client has taken messages of this weight. */
+  /** To be called when the other thread gives room in the window, or takes it away. */
   credited(weight: number): void {
-    const wasBlocked = this.#unconfirmed >= WINDOW_BYTES;
     this.#unconfirmed -= weight;
-    if (wasBlocked && this.#unconfirmed < WINDOW_BYTES) this.tell(this.#drainListener);
+    if (!this.#isBlocked || this.#unconfirmed >= ANSWER_WINDOW_BYTES) return;
+    this.#isBlocked = false;
+    this.tell(this.#drainListener);
   }
 
   #sent(bytes: number): boolean {
     this.#unconfirmed += MESSAGE_WEIGHT + bytes;
-    return this.#unconfirmed < WINDOW_BYTES;
+    this.#isBlocked = this.#unconfirmed >= ANSWER_WINDOW_BYTES;
+    return !this.#isBlocked;
   }
 
   #deliver(): void {
@@ -237,7 +253,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
       }
     }
     this.#isDelivering = false;
-    if (!this.isOpen || this.#owed < CREDIT_BYTES) return;
+    if (!this.isOpen || this.#owed < CREDIT_SHARE * REQUEST_WINDOW_BYTES) return;
     this.scope.out.write(Relayed.CREDIT, this.id, this.#owed);
     this.#owed = 0;
   }

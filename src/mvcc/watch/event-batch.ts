@@ -9,7 +9,7 @@ export class EventBatch {
   readonly #events: WatchEvent[] = [];
   #revisions = 0;
   /** The parts due to watchers that drop puts, deletes, both or none: by their next revision. */
-  readonly #parts: Map<Revision, EventBatch>[] = [];
+  #parts: Map<Revision, EventBatch>[] | undefined;
   #plain: EventResponses | undefined;
   #withPrevKv: EventResponses | undefined;
 
@@ -39,6 +39,7 @@ export class EventBatch {
     const { dropsPuts, dropsDeletes } = watcher.options;
     // Watchers that are alike share a part: those of a slow stream, say, are all at one revision.
     const next = Math.max(first, watcher.next);
+    this.#parts ??= [];
     const parts = (this.#parts[2 * Number(dropsPuts) + Number(dropsDeletes)] ??= new Map());
     let part = parts.get(next);
     if (part === undefined) parts.set(next, (part = this.#partOf(watcher)));
@@ -68,6 +69,16 @@ export class EventBatch {
 /** Tag of WatchResponse.events, its last field. */
 const EVENTS_TAG = (11 << 3) | 2;
 
+/** Writes the end of a WatchResponse. */
+export function writeEvents(to: Writer, events: readonly WatchEvent[], withPrevKv: boolean): void {
+  for (let i = events.length - 1; i >= 0; i--) {
+    const mark = to.length;
+    events[i]?.write(to, withPrevKv);
+    to.delimit(mark);
+    to.tag(EVENTS_TAG);
+  }
+}
+
 const writer = new Writer();
 /** The head of the response being written; one object for all of them. */
 const head = WatchResponse.create();
@@ -93,12 +104,7 @@ class EventResponses {
     this.header = header;
     this.#firstId = id;
     writer.reset();
-    for (let i = events.length - 1; i >= 0; i--) {
-      const mark = writer.length;
-      events[i]?.write(writer, withPrevKv);
-      writer.delimit(mark);
-      writer.tag(EVENTS_TAG);
-    }
+    writeEvents(writer, events, withPrevKv);
     this.#endingBytes = writer.length;
     this.#writeHead(id);
     this.#first = writer.finishBrief();

@@ -1,11 +1,10 @@
-import type { Revision } from '../../base/ids.ts';
 import type { EventBatch } from './event-batch.ts';
-import type { ResponseEncoder } from './response-encoder.ts';
+import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
 import type { Watcher, WatchId } from './watcher.ts';
 import type { Audience } from './watcher-index.ts';
 
 /** Bytes of a run's responses, roughly, beyond which a commit begins the next run. */
-export const RUN_BYTES_MAX = 32_768;
+export const RUN_BYTES_MAX = 61_440;
 /** Bytes of a response beside its keys and values, roughly. */
 const ENVELOPE_BYTES = 64;
 
@@ -19,15 +18,11 @@ export class EventRun {
   readonly batches: EventBatch[] = [];
   events = 0;
   #bytes = 0;
-  /** By the two options that shape a response, then by id. */
-  readonly #responses: Map<WatchId, readonly Uint8Array[]>[] = [];
+  /** Without and with former values, then by id. */
+  readonly #responses: Map<WatchId, ResponseRun>[] = [];
 
   constructor(audience: Audience) {
     this.audience = audience;
-  }
-
-  get #first(): Revision {
-    return this.batches[0]?.firstRevision ?? 0;
   }
 
   /** Adds the events of a commit; false if they have to begin another run. */
@@ -41,22 +36,20 @@ export class EventRun {
     return true;
   }
 
-  /** Whether there are several commits, and each of their events is due to the watcher. */
+  /** Whether there are several commits, and each of them is due to the watcher as one whole response. */
   suits(watcher: Watcher): boolean {
-    return this.batches.length > 1 && watcher.wantsAllFrom(this.#first);
+    const { batches } = this;
+    if (batches.length < 2 || (watcher.options.isFragmented && this.events > batches.length))
+      return false;
+    return watcher.wantsAllFrom((batches[0] as EventBatch).firstRevision);
   }
 
-  /** The responses for a watcher that it suits: one array for all who get the same. */
-  responses(watcher: Watcher, encoder: ResponseEncoder): readonly Uint8Array[] {
-    const { withPrevKv, isFragmented } = watcher.options;
-    const byId = (this.#responses[(withPrevKv ? 2 : 0) + (isFragmented ? 1 : 0)] ??= new Map());
-    const known = byId.get(watcher.id);
-    if (known !== undefined) return known;
-    const responses: Uint8Array[] = [];
-    for (const batch of this.batches) {
-      for (const part of encoder.events(batch.firstRevision, watcher, batch)) responses.push(part);
-    }
-    byId.set(watcher.id, responses);
+  /** The responses for a watcher that it suits: one object for all who get the same. */
+  responses(watcher: Watcher, encoder: ResponseEncoder): ResponseRun {
+    const byId = (this.#responses[Number(watcher.options.withPrevKv)] ??= new Map());
+    let responses = byId.get(watcher.id);
+    if (responses === undefined)
+      byId.set(watcher.id, (responses = encoder.run(watcher, this.batches)));
     return responses;
   }
 }

@@ -1,6 +1,6 @@
 import type { ClusterId, MemberId, Revision, Term } from '../../base/ids.ts';
-import { type ResponseHeader, WatchResponse } from '../../pb/index.ts';
-import type { EventBatch } from './event-batch.ts';
+import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
+import { type EventBatch, writeEvents } from './event-batch.ts';
 import type { Watcher } from './watcher.ts';
 
 /** The part of a response's header that tells of the member: all but the revision. */
@@ -16,6 +16,14 @@ export interface ResponseEncoderOptions {
   /** A response of this many bytes or more is split for watchers that asked for fragments. */
   readonly fragmentBytesMin: number;
 }
+
+/** Responses in one piece, each behind the prefix that it has in a gRPC stream. */
+export interface ResponseRun {
+  readonly frames: Uint8Array;
+  readonly count: number;
+}
+
+const writer = new Writer();
 
 /** Encodes watch responses. Equal ones share their bytes: nobody may change them. */
 export class ResponseEncoder {
@@ -43,6 +51,23 @@ export class ResponseEncoder {
     }
     const events = batch.events.map((event) => event.encoded(options.withPrevKv));
     return fragments(WatchResponse.create({ header, watchId, events }), fragmentBytesMin);
+  }
+
+  /** A whole response for each batch, stamped with the revision of its events. */
+  run({ id: watchId, options }: Watcher, batches: readonly EventBatch[]): ResponseRun {
+    const { clusterId, memberId, raftTerm } = this.#options.header();
+    const header = { clusterId, memberId, revision: 0, raftTerm };
+    const head = WatchResponse.create({ header, watchId });
+    writer.reset();
+    for (let at = batches.length - 1; at >= 0; at--) {
+      const batch = batches[at] as EventBatch;
+      const mark = writer.length;
+      writeEvents(writer, batch.events, options.withPrevKv);
+      header.revision = batch.firstRevision;
+      WatchResponse.write(head, writer);
+      writer.grpcPrefix(mark);
+    }
+    return { frames: writer.finishBrief(), count: batches.length };
   }
 
   /** The header for `revision`: the same object as long as it says the same. */

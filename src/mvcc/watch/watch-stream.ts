@@ -5,7 +5,7 @@ import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { EventRun } from './event-run.ts';
-import type { ResponseEncoder } from './response-encoder.ts';
+import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
 import { type Outlet, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 
@@ -17,10 +17,10 @@ export interface ResponseSink {
    */
   send(response: Uint8Array): boolean;
   /**
-   * As `send` for each; sinks that get the same responses get the same array. A sink without it gets
+   * As `send` for each; sinks that get the same responses get the same run. A sink without it gets
    * each event while that is committed.
    */
-  readonly sendAll?: ((responses: readonly Uint8Array[]) => boolean) | undefined;
+  readonly sendRun?: ((run: ResponseRun) => boolean) | undefined;
 }
 
 /** Watch id of a response that is about no watcher, or about all. */
@@ -72,7 +72,7 @@ export class WatchStream implements Outlet {
   }
 
   get takesRuns(): boolean {
-    return this.#sink.sendAll !== undefined;
+    return this.#sink.sendRun !== undefined;
   }
 
   /** Watchers that hold an id, those that compaction cancelled among them. */
@@ -134,8 +134,8 @@ export class WatchStream implements Outlet {
   }
 
   deliverRun(watcher: Watcher, run: EventRun): void {
-    assert(this.#sink.sendAll !== undefined, 'watch stream: a run for a sink that takes none');
-    if (!this.#sink.sendAll(run.responses(watcher, this.#encoder))) this.#isFull = true;
+    assert(this.#sink.sendRun !== undefined, 'watch stream: a run for a sink that takes none');
+    if (!this.#sink.sendRun(run.responses(watcher, this.#encoder))) this.#isFull = true;
     watcher.isIdle = false;
     this.#groups.eventsSent += run.events;
     this.#groups.responsesSent += run.batches.length;

@@ -5,7 +5,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
-import { writeU64Be } from '../../base/bytes.ts';
+import { writeU32Be, writeU64Be } from '../../base/bytes.ts';
 import { highHalf, lowHalf } from '../../base/halves.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 
@@ -142,6 +142,15 @@ export class Writer {
     this.#reserve(8);
     this.#at -= 8;
     writeU64Be(this.#buffer, this.#at, value);
+  }
+
+  /** Makes what was written since `length` was `mark` a message of a gRPC stream, not compressed. */
+  grpcPrefix(mark: number): void {
+    const length = this.length - mark;
+    this.#reserve(5);
+    this.#at -= 5;
+    this.#buffer[this.#at] = 0;
+    writeU32Be(this.#buffer, this.#at + 1, length);
   }
 
   /** Copies `value`, with its length before it. */

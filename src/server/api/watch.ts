@@ -3,7 +3,7 @@ import type { AuthStore, Identity } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { type BidiCall, MessageRun, RpcError } from '../../grpc/index.ts';
+import { type BidiCall, RpcError } from '../../grpc/index.ts';
 import type { WatchHub, WatchStream } from '../../mvcc/index.ts';
 import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
@@ -64,7 +64,7 @@ class WatchCall {
     const sendRun = call.sendRun?.bind(call);
     this.#stream = hub.openStream({
       send: (response) => this.#sent(call.send(response)),
-      sendAll: sendRun && ((responses) => this.#sent(sendRun(MessageRun.of(responses)))),
+      sendRun: sendRun && ((run) => this.#sent(sendRun(run))),
     });
     // Up to a tenth longer, so that streams which were opened together do not all report together.
     const jitterMs = random.below(Math.max(1, Math.floor(progressIntervalMs / 10)));

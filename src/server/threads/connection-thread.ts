@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads';
 import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import { RelayServer, type ServiceTable } from '../../grpc/index.ts';
+import { RelayServer, type ServiceTable, type SharedMessages } from '../../grpc/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/core-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -30,6 +30,7 @@ class ThreadError extends CodedError<'THREAD_FAILED'> {
 export interface ConnectionThreadPorts {
   /** etcd's services and the core's own methods. */
   readonly table: ServiceTable;
+  readonly shared: SharedMessages;
   readonly http: HttpServer;
   readonly loggers: Readonly<Record<'etcd-ts' | 'rpc', Logger>>;
   readonly writeAudit: (lines: string) => void;
@@ -59,6 +60,7 @@ export class ConnectionThread {
       clock: realClock,
       scheduler: realScheduler,
       post: (batch) => postBatch(this.#worker, batch),
+      shared: ports.shared,
       onHandlerError: ports.onHandlerError,
     });
     const workerData: ConnectionThreadData = {

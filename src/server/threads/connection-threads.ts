@@ -1,6 +1,7 @@
 /** The connection threads of a member: starts them, and decides which thread gets a new connection. */
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SharedMessages } from '../../grpc/index.ts';
 import type { Config } from '../config/config.ts';
 import type { Member } from '../member/member.ts';
 import { counter, type SeriesGroup } from '../metrics/series.ts';
@@ -19,7 +20,7 @@ export const CORE_CONNECTIONS_MAX = 16;
 const COUNTS_MS = 1000;
 
 export interface ConnectionThreadsPorts
-  extends Omit<ConnectionThreadPorts, 'http' | 'onCounts'>,
+  extends Omit<ConnectionThreadPorts, 'shared' | 'http' | 'onCounts'>,
     CallMeters {
   readonly member: Pick<Member, 'shared' | 'store'>;
 }
@@ -116,6 +117,7 @@ export class ConnectionThreads implements ClientThreads {
     const data = { config: this.#config, member: member.shared.open(), held, certificate, threads };
     const ports: ConnectionThreadPorts = {
       ...this.#ports,
+      shared: new SharedMessages(),
       http,
       onCounts: (counts, reads) => {
         addCounts(this.#ports, counts);

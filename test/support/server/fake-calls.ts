@@ -1,12 +1,8 @@
 /** Calls without a transport: what a handler did with them, and what the client does next. */
 import { concatBytes } from '../../../src/base/bytes.ts';
-import type {
-  BidiCall,
-  MessageRun,
-  RpcFailure,
-  ServerStreamCall,
-  UnaryCall,
-} from '../../../src/grpc/index.ts';
+import type { BidiCall, RpcFailure, ServerStreamCall, UnaryCall } from '../../../src/grpc/index.ts';
+import { framedMessage } from '../../../src/grpc/message-prefix.ts';
+import { type MessageRun, messagesOf } from '../../../src/grpc/message-run.ts';
 
 class FakeCall {
   readonly timeoutMs: number | undefined = undefined;
@@ -128,7 +124,7 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
   }
 
   sendRun(run: MessageRun): boolean {
-    return [...run.messages()].map((message) => this.send(message)).every(Boolean);
+    return [...messagesOf(run)].map((message) => this.send(message)).every(Boolean);
   }
 
   send(message: Uint8Array): boolean {
@@ -179,4 +175,9 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
     this.#isHalfClosed = false;
     this.#onHalfClose?.();
   }
+}
+
+export function runOf(messages: readonly Uint8Array[]): MessageRun {
+  const frames = concatBytes(messages.map((message) => framedMessage(0, message)));
+  return { frames, count: messages.length };
 }

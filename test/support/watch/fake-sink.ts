@@ -1,4 +1,5 @@
 import { latin1 } from '../../../src/base/bytes.ts';
+import { type MessageRun, messagesOf } from '../../../src/grpc/message-run.ts';
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
 import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
 
@@ -21,7 +22,7 @@ export interface ResponseText {
 export class FakeSink implements ResponseSink {
   room: number;
   readonly responses: Uint8Array[] = [];
-  readonly runs: (readonly Uint8Array[])[] = [];
+  readonly runs: MessageRun[] = [];
   #held = 0;
 
   constructor(room: number = Number.POSITIVE_INFINITY) {
@@ -33,9 +34,9 @@ export class FakeSink implements ResponseSink {
     return ++this.#held < this.room;
   }
 
-  sendAll(responses: readonly Uint8Array[]): boolean {
-    this.runs.push(responses);
-    return responses.map((response) => this.send(response)).every(Boolean);
+  sendRun(run: MessageRun): boolean {
+    this.runs.push(run);
+    return [...messagesOf(run)].map((response) => this.send(response)).every(Boolean);
   }
 
   /** There is room again. */

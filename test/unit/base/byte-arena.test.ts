@@ -15,6 +15,7 @@ describe('byte arena', () => {
     }
     for (const [at, copy] of copies.entries()) {
       assert.equal(copy.length, 7 * at);
+      assert.equal(copy.byteOffset % 8, 0);
       assert.ok(copy.every((byte) => byte === (7 * at) % 251));
     }
   });

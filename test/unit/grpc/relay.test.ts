@@ -3,26 +3,31 @@ import { describe, it } from 'node:test';
 import {
   type BidiCall,
   CallForwarder,
-  MessageRun,
   RelayServer,
   type ServiceMethod,
+  SharedMessages,
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
-import { WINDOW_BYTES } from '../../../src/grpc/relay/batch.ts';
+import {
+  ANSWER_WINDOW_BYTES,
+  CREDIT_SHARE,
+  REQUEST_WINDOW_BYTES,
+} from '../../../src/grpc/relay/batch.ts';
 import { FORWARDED_BYTES_MAX } from '../../../src/grpc/relay/call-forwarder.ts';
 import { CALLER_SLOTS_MAX } from '../../../src/grpc/relay/caller-slots.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { FakeBidiCall, FakeUnaryCall } from '../../support/server/fake-calls.ts';
+import { FakeBidiCall, FakeUnaryCall, runOf } from '../../support/server/fake-calls.ts';
 
 const BUSY = { code: 'ResourceExhausted', message: 'busy' } as const;
 
 /** A relay to one method, whose three queues move only when they are told to. */
-function relayTo(method: ServiceMethod) {
+function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
   const queues: (() => void)[][] = [[], [], []];
   const scheduler = { defer: (task: () => void) => void queues[0]?.push(task) };
   const seen = { errors: [] as unknown[], bytesBack: 0, nowMs: 0 };
   const core: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
     scheduler,
+    shared,
     clock: { monotonicMs: () => seen.nowMs, wallMs: () => 0 },
     post: (batch) => {
       seen.bytesBack += batch.length;
@@ -104,7 +109,7 @@ describe('a relay between threads', () => {
     const call = relay.open(Object.assign(new FakeBidiCall(), { sendMax: 1 }));
     for (let at = 0; at < 1000; at++) call.receive(new Uint8Array(1024));
     relay.settle();
-    assert.ok(call.waiting >= 1000 - WINDOW_BYTES / 1024, `${call.waiting}`);
+    assert.ok(call.waiting >= 1000 - REQUEST_WINDOW_BYTES / 1024, `${call.waiting}`);
   });
 
   it('RELAY-I2: FORWARDED_BYTES_MAX wait at the core -> further calls are refused, until there is room', () => {
@@ -170,6 +175,86 @@ describe('a relay between threads', () => {
   });
 });
 
+/** One stream, as its handler and its client have it. */
+function streamOver(shared?: SharedMessages) {
+  const served: BidiCall[] = [];
+  const relay = relayTo({ kind: 'bidi', handler: (call) => void served.push(call) }, shared);
+  const client = relay.open(new FakeBidiCall());
+  relay.settle();
+  const stream = { relay, client, call: served[0] as BidiCall, drains: 0 };
+  stream.call.onDrain(() => stream.drains++);
+  return stream;
+}
+
+/** How many messages of 1000 bytes are sent until there is no room. */
+function fill(call: BidiCall, between = (): void => undefined): number {
+  let count = 1;
+  for (; call.send(new Uint8Array(1000)); count++) between();
+  return count;
+}
+
+describe('the window of answers', () => {
+  it('RELAY-I2: a thread that has no turn -> one window is sent, and more after its turn', () => {
+    const stream = streamOver();
+    const count = fill(stream.call);
+    assert.ok(
+      count > ANSWER_WINDOW_BYTES / 1100 && count <= ANSWER_WINDOW_BYTES / 1000,
+      `${count}`,
+    );
+    stream.relay.settle();
+    assert.deepEqual([stream.client.take().length, stream.drains], [count, 1]);
+    assert.ok(fill(stream.call) >= (1 - CREDIT_SHARE) * count);
+  });
+
+  it('RELAY-I2: a client that stops reading -> gets one message more, and a whole window when it reads', () => {
+    const stream = streamOver();
+    stream.client.sendMax = 3;
+    assert.equal(
+      fill(stream.call, () => stream.relay.settle()),
+      4,
+    );
+    stream.relay.settle();
+    assert.equal(stream.drains, 0);
+    stream.client.take();
+    stream.relay.settle();
+    assert.equal(stream.drains, 1);
+    assert.equal(fill(stream.call), fill(streamOver().call));
+  });
+
+  it('a client that is full within a turn only -> the core hears nothing of it', () => {
+    const { relay, client, call } = streamOver();
+    client.sendMax = 1;
+    call.send(Uint8Array.of(1));
+    for (const queue of [0, 1]) relay.step(queue);
+    assert.equal(client.take().length, 1);
+    relay.settle();
+    assert.equal(call.send(Uint8Array.of(2)), true);
+  });
+});
+
+describe('long messages over relays', () => {
+  it('RELAY-I3: for several threads -> in no batch while the ring has room, in each when it has none', () => {
+    const shared = new SharedMessages(15_000);
+    const streams = [streamOver(shared), streamOver(shared), streamOver(shared)];
+    const messages = [1, 2].map((byte) => new Uint8Array(10_000).fill(byte));
+    for (const message of messages) for (const { call } of streams) call.send(message);
+    for (const { relay, client } of streams) {
+      relay.settle();
+      assert.deepEqual(client.take(), messages);
+      assert.equal(Math.floor(relay.seen.bytesBack / 10_000), 1);
+    }
+  });
+
+  it('RELAY-I3: for a client that has gone meanwhile -> its room in the ring is free again', () => {
+    const shared = new SharedMessages(15_000);
+    const { relay, client, call } = streamOver(shared);
+    call.send(new Uint8Array(10_000));
+    client.cancel();
+    relay.settle();
+    assert.equal(shared.offer(new Uint8Array(10_000)), 0);
+  });
+});
+
 describe('runs over a relay', () => {
   it('one run for many streams -> crosses once; each gets its messages, and what follows', () => {
     const served: BidiCall[] = [];
@@ -178,7 +263,8 @@ describe('runs over a relay', () => {
     relay.settle();
     const messages = [1, 2, 3].map((byte) => new Uint8Array(1000).fill(byte));
     const last = Uint8Array.of(4);
-    for (const call of served) call.sendRun?.(MessageRun.of(messages));
+    const run = runOf(messages);
+    for (const call of served) call.sendRun?.(run);
     for (const call of served) call.send(last);
     relay.settle();
     for (const call of calls) assert.deepEqual(call.take(), [...messages, last]);

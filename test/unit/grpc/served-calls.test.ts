@@ -5,7 +5,6 @@ import { concatBytes, EMPTY_BYTES } from '../../../src/base/bytes.ts';
 import {
   type BidiCall,
   type Call,
-  MessageRun,
   SEND_BUFFER_BYTES_MAX,
   type ServerStreamCall,
   type ServiceMethod,
@@ -16,6 +15,7 @@ import {
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { ErrorCode, SEND_BUFFER_BYTES } from '../../../src/http2/index.ts';
 import { type FakeCall, FakeServer } from '../../support/grpc/fake-server.ts';
+import { runOf } from '../../support/server/fake-calls.ts';
 
 const TEXT = new TextEncoder().encode('text');
 const BODY = framedMessage(0, TEXT);
@@ -248,7 +248,7 @@ describe('GRPC-I3: sending', () => {
         return [stream.headers, stream.body, events, server.counters.take()];
       };
       assert.deepEqual(
-        play((call) => call.sendRun?.(MessageRun.of(messages))),
+        play((call) => call.sendRun?.(runOf(messages))),
         play((call) => messages.map((message) => call.send?.(message)).at(-1)),
       );
     });
