@@ -33,7 +33,7 @@ export class FuzzFinding extends Error {
 }
 
 /** Throws FuzzFinding with the smallest script that still fails. */
-export function fuzz(seed: number, framesMin: number): FuzzReport {
+export function fuzz(seed: number, framesMin: number, threads = 0): FuzzReport {
   const captures = readCaptures();
   const handlers = new FuzzHandlers();
   const report: FuzzReport = {
@@ -46,14 +46,18 @@ export function fuzz(seed: number, framesMin: number): FuzzReport {
   };
   while (report.frames < framesMin) {
     if (report.scripts % HEAP_EVERY === 0) report.heapBytes.push(heapBytes());
-    const script = drawScript(seed, report.scripts, captures);
+    const script = { ...drawScript(seed, report.scripts, captures), threads };
     try {
       const { frames, outcome } = runScript(script, handlers, report.coverage);
       report.frames += frames;
       report.streams += outcome.streams;
       report.answered += outcome.answered;
     } catch (error) {
-      throw findingOf(script, error, `--seed ${seed} --script ${report.scripts}`);
+      throw findingOf(
+        script,
+        error,
+        `--seed ${seed} --script ${report.scripts} --threads ${threads}`,
+      );
     }
     report.scripts++;
   }

@@ -1,5 +1,5 @@
 /**
- * `npm run fuzz -- --seed N --frames N`, or `--seed N --script N` for one script;
+ * `npm run fuzz -- --seed N --frames N`, or `--seed N --script N` for one script, both with `--threads N`;
  * `npm run fuzz -- files …` for files instead of the transport.
  */
 import { parseArgs } from 'node:util';
@@ -13,17 +13,23 @@ const FRAMES_DEFAULT = 1_000_000;
 
 function main(): void {
   const { values } = parseArgs({
-    options: { seed: { type: 'string' }, frames: { type: 'string' }, script: { type: 'string' } },
+    options: {
+      seed: { type: 'string' },
+      frames: { type: 'string' },
+      script: { type: 'string' },
+      threads: { type: 'string' },
+    },
   });
   const seed = Number(values.seed ?? Date.now() % 0x1_0000_0000);
+  const threads = Number(values.threads ?? 0);
   if (values.script === undefined) {
     console.log(`fuzz --seed ${seed}`);
     const startMs = performance.now();
-    const report = fuzz(seed, Number(values.frames ?? FRAMES_DEFAULT));
+    const report = fuzz(seed, Number(values.frames ?? FRAMES_DEFAULT), threads);
     print(report, (performance.now() - startMs) / 1000);
     return;
   }
-  const script = drawScript(seed, Number(values.script), readCaptures());
+  const script = { ...drawScript(seed, Number(values.script), readCaptures()), threads };
   console.log(describeScript(script));
   console.log(runScript(script));
 }

@@ -59,7 +59,7 @@ export function runScript(
   coverage: Coverage = new Coverage(),
 ): RunResult {
   handlers.reset(script.handlerSeed);
-  return new Run(script, new World(handlers), coverage).run();
+  return new Run(script, new World(handlers, script.threads), coverage).run();
 }
 
 class Run {

@@ -36,11 +36,13 @@ export interface Script {
   readonly answers: boolean;
   /** Whether nothing was changed in it: all of its calls must succeed. */
   readonly isValid: boolean;
+  /** Connection threads between the transport and the handlers; none unless given. */
+  readonly threads?: number;
 }
 
 export function describeScript(script: Script): string {
-  const { handlerSeed, pieces, answers } = script;
-  const head = JSON.stringify({ handlerSeed, pieces, answers });
+  const { handlerSeed, pieces, answers, threads } = script;
+  const head = JSON.stringify({ handlerSeed, pieces, answers, threads });
   return [head, ...script.steps.map(describeStep)].join('\n  ');
 }
 

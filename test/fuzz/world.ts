@@ -21,12 +21,12 @@ import type { Coverage } from './coverage.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
 import { type FuzzHandlers, HandlerBug } from './fuzz-handlers.ts';
 import { FuzzSink } from './fuzz-sink.ts';
+import { behindThreads, peerOf } from './fuzz-threads.ts';
 import { FuzzTime } from './fuzz-time.ts';
 import { ServerSide } from './server-side.ts';
 import { StreamTap } from './stream-tap.ts';
 import { WebUser } from './web-user.ts';
 
-const ORIGIN = { peer: '127.0.0.1:1', clientCommonName: undefined };
 /** Small, so that messages are too large now and then: 512 KiB are added to it. */
 const REQUEST_BYTES_MAX = 1000;
 
@@ -69,7 +69,10 @@ export class Peer implements StreamAcceptor {
     this.taps.set(stream.id, tap);
     const type = request.fields.find(({ name }) => name === 'content-type')?.value ?? '';
     tap.user = type.startsWith('application/grpc')
-      ? this.#world.grpc.accept(tap, request, ORIGIN)
+      ? this.#world.grpc.accept(tap, request, {
+          peer: peerOf(stream.id),
+          clientCommonName: undefined,
+        })
       : new WebUser(tap, handlers);
     return tap;
   }
@@ -91,7 +94,7 @@ export class World {
   /** What the handlers threw that they were not meant to. */
   readonly bugs: Error[] = [];
 
-  constructor(handlers: FuzzHandlers) {
+  constructor(handlers: FuzzHandlers, threads = 0) {
     this.handlers = handlers;
     const ports = { clock: this.time, scheduler: this.time };
     this.shared = new Http2Shared(
@@ -103,18 +106,16 @@ export class World {
       },
       ports,
     );
+    const onHandlerError = (error: unknown): void => {
+      if (error instanceof HandlerBug) return;
+      this.bugs.push(error instanceof Error ? error : new FuzzFailure('no error was thrown'));
+    };
     this.grpc = new GrpcServer(
-      handlers.table,
+      threads === 0
+        ? handlers.table
+        : behindThreads(handlers, threads, { time: this.time, onHandlerError }),
       { requestBytesMax: REQUEST_BYTES_MAX },
-      {
-        ...ports,
-        gzip: GZIP,
-        counters: this.counters,
-        onHandlerError: (error) => {
-          if (error instanceof HandlerBug) return;
-          this.bugs.push(error instanceof Error ? error : new FuzzFailure('no error was thrown'));
-        },
-      },
+      { ...ports, gzip: GZIP, counters: this.counters, onHandlerError },
     );
   }
 

@@ -19,14 +19,16 @@ function statesVisited(coverage: Coverage): Set<string> {
 }
 
 describe(`http2 and grpc: fuzzed (SEED=${SEED})`, () => {
-  it(`${FRAMES} frames -> every rule is kept, every state visited, nothing left`, (t) => {
-    const { coverage, frames, heapBytes, scripts } = fuzz(SEED, FRAMES);
-    t.diagnostic(`${scripts} scripts, ${frames} frames, ${coverage.visits.size} pairs`);
-    assert.deepEqual(statesVisited(coverage), new Set([...STREAM_STATES, ...CONNECTION_STATES]));
-    assert.ok(coverage.missed().length <= PAIRS_MISSED_MAX, coverage.missed().join('\n'));
-    const [first = 0] = heapBytes;
-    assert.ok(Math.max(...heapBytes) - first <= HEAP_GROWTH_BYTES_MAX, 'the heap grows');
-  });
+  for (const threads of [0, 3]) {
+    it(`${FRAMES} frames, ${threads} threads -> every rule is kept, every state visited, nothing left`, (t) => {
+      const { coverage, frames, heapBytes, scripts } = fuzz(SEED, FRAMES, threads);
+      t.diagnostic(`${scripts} scripts, ${frames} frames, ${coverage.visits.size} pairs`);
+      assert.deepEqual(statesVisited(coverage), new Set([...STREAM_STATES, ...CONNECTION_STATES]));
+      assert.ok(coverage.missed().length <= PAIRS_MISSED_MAX, coverage.missed().join('\n'));
+      const [first = 0] = heapBytes;
+      assert.ok(Math.max(...heapBytes) - first <= HEAP_GROWTH_BYTES_MAX, 'the heap grows');
+    });
+  }
 
   it('the same seed -> the same scripts', () => {
     const captures = readCaptures();
