@@ -42,7 +42,8 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
 /** Runs a command by the shell, as it is written down. */
 async function runStep(step: Step, side: Side): Promise<Printed> {
   const { member, aliases } = side;
-  const before = step.meanwhile.length > 0 ? await watchersOf(member) : 0;
+  // The member may not have heard yet that the client of the last watch has gone.
+  if (step.meanwhile.length > 0) await until(async () => (await watchersOf(member)) === 0);
   const env = {
     ...process.env,
     PATH: `${dirname(realTool('etcdctl') ?? '')}:${process.env['PATH']}`,
@@ -58,7 +59,7 @@ async function runStep(step: Step, side: Side): Promise<Printed> {
   const closed = once(child, 'close', { signal: AbortSignal.timeout(2 * PATIENCE_MS) });
   child.stdin.end(step.stdin);
   if (step.meanwhile.length > 0) {
-    await until(async () => (await watchersOf(member)) > before);
+    await until(async () => (await watchersOf(member)) > 0);
     for (const command of step.meanwhile) {
       const write = { command, meanwhile: [], isInterrupted: false, stdin: '' };
       await runStep({ ...write, stdout: '', stderr: '', exit: 0 }, side);

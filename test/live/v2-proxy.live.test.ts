@@ -44,6 +44,8 @@ describe('proxy for the first API', { skip }, () => {
       const killed = cluster.members.find(({ endpoint }) => first === `http://${endpoint}`);
       assert.ok(killed !== undefined);
       await killed.kill();
+      // The proxy needs a turn to see its idle connection end: it repeats no write that it has sent.
+      await endpoints();
       let answer = await put(proxy.endpoint, 'a', '1');
       // On a busy machine an election may take longer than a write may wait.
       for (let tries = 0; answer.status === 500 && tries < 10; tries++) {
