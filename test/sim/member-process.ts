@@ -77,7 +77,8 @@ export class MemberProcess {
   readonly #ports: MemberProcessPorts;
   readonly #time: LifeTime;
   readonly #calls = new OpenCalls();
-  #commits: HeldCommits | undefined;
+  /** Of each backend that there has been, the member's last: a replaced one still has to end. */
+  readonly #commits: HeldCommits[] = [];
   #holdsCommits = false;
   #log: SimLogWriter | undefined;
   #member: Member | undefined;
@@ -98,7 +99,7 @@ export class MemberProcess {
   }
 
   get backend(): MemoryBackend {
-    return defined(this.#commits, 'the backend is open').backend;
+    return defined(this.#commits.at(-1), 'the backend is open').backend;
   }
 
   /** When set, commits wait for `backend.showCommit` and `answerCommit`. */
@@ -108,9 +109,10 @@ export class MemberProcess {
 
   set holdsCommits(holds: boolean) {
     this.#holdsCommits = holds;
-    if (this.#commits === undefined) return;
-    this.#commits.isPaused = holds;
-    this.#commits.plan();
+    for (const commits of this.#commits) {
+      commits.isPaused = holds;
+      commits.plan();
+    }
   }
 
   get log(): SimLogWriter {
@@ -198,8 +200,9 @@ export class MemberProcess {
     const scheduler = this.#time;
     const { files } = disks;
     const ports = { files, folder: BACKEND_DIR, scheduler, random, onPowerLoss };
-    this.#commits = new HeldCommits(backend, ports);
-    this.#commits.isPaused = this.#holdsCommits;
+    const commits = new HeldCommits(backend, ports);
+    commits.isPaused = this.#holdsCommits;
+    this.#commits.push(commits);
     return backend;
   }
 
