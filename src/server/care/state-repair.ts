@@ -26,6 +26,8 @@ export class StateRepair implements Chore {
   readonly pauseMs = 250;
   readonly comparisons = { same: 0, different: 0, undecided: 0 };
   repairs = 0;
+  /** How often this member, as leader, sent its state for a repair. */
+  statesSent = 0;
   readonly #intervalMs: number;
   readonly #ports: StateRepairPorts;
   /** Voters whose state is right, while this member's is wrong and has not been replaced. */
@@ -71,7 +73,22 @@ export class StateRepair implements Chore {
       );
     }
     raft.renewal.send(to.id);
+    this.statesSent++;
     return '';
+  }
+
+  /**
+   * Compares hashes now. Resolves only if a majority of independent voters has this member's hash;
+   * otherwise rejects with a CareError that says why.
+   */
+  async confirmState(): Promise<void> {
+    const { member, askPeers } = this.#ports;
+    const vote = await hashVote(member, askPeers);
+    if (vote !== undefined && vote.majority.length > 0 && !vote.wrong.includes(member.raft.id))
+      return;
+    const reason =
+      vote === undefined ? 'hashes cannot be compared now' : 'no majority of voters has its hash';
+    throw new CareError('CARE_REFUSED', `failed to confirm the state of this member: ${reason}`);
   }
 
   async #compare(): Promise<void> {
