@@ -9,7 +9,12 @@ export function memoryStore(
   step = () => Promise.resolve(),
 ): BackupStore {
   return {
-    list: () => step().then(() => [...files.keys()]),
+    list: (prefix = '') =>
+      step().then(() => [...files.keys()].filter((name) => name.startsWith(prefix))),
+    directories: () =>
+      step().then(() => [
+        ...new Set([...files.keys()].flatMap((name) => name.split('/').slice(0, -1).slice(0, 1))),
+      ]),
     remove: (name) => step().then(() => void files.delete(name)),
     close: () => undefined,
     async write(name, content) {
@@ -22,7 +27,7 @@ export function memoryStore(
     async *read(name) {
       await step();
       const bytes = files.get(name);
-      if (bytes === undefined) throw new CareError('BACKUP_STORE', `there is no ${name}`);
+      if (bytes === undefined) throw new CareError('BACKUP_MISSING', `there is no ${name}`);
       yield* [bytes.subarray(0, -5), bytes.subarray(-5)];
     },
   };

@@ -10,7 +10,9 @@ import type { PeerActivity } from '../cluster/peer-activity.ts';
 import type { Member } from '../member/member.ts';
 import type { ReconfigurationDone } from '../member/peers/reconfiguration.ts';
 
-export class CareError extends CodedError<'CARE_REFUSED' | 'BACKUP_STORE' | 'BACKUP_DAMAGED'> {
+export class CareError extends CodedError<
+  'CARE_REFUSED' | 'BACKUP_STORE' | 'BACKUP_DAMAGED' | 'BACKUP_MISSING'
+> {
   override readonly name = 'CareError';
 
   constructor(code: CareError['code'], message: string, cause?: unknown) {

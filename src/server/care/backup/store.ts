@@ -7,9 +7,13 @@ export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Files that are named `series/file`. Calls reject with BACKUP_STORE. */
 export interface BackupStore {
-  list(): Promise<string[]>;
+  /** The names that start with `prefix`, such as `series/` or a whole name; all names without it. */
+  list(prefix?: string): Promise<string[]>;
+  /** The names of the top-level directories, without a slash. Does not list their files. */
+  directories(): Promise<string[]>;
   /** The file is there as a whole and for good, or not at all. A chunk may change when the next is asked for. */
   write(name: string, content: Chunks): Promise<void>;
+  /** Rejects with BACKUP_MISSING if the file does not exist. */
   read(name: string): AsyncIterable<Uint8Array>;
   remove(name: string): Promise<void>;
   close(): void;

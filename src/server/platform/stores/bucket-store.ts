@@ -8,6 +8,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
 import type { BackupStore, Chunks } from '../../care/backup/store.ts';
+import { CareError } from '../../care/chore.ts';
 import type { BucketPlace } from '../../config/backup-url.ts';
 
 /** With S3's 10 000 parts a snapshot may have 156 GiB. */
@@ -36,16 +37,14 @@ export class BucketStore implements BackupStore {
     });
   }
 
-  async list(): Promise<string[]> {
-    const { bucket, prefix } = this.#place;
-    const names: string[] = [];
-    for await (const page of paginateListObjectsV2(
-      { client: this.#client },
-      { Bucket: bucket, Prefix: prefix },
-    )) {
-      for (const { Key = '' } of page.Contents ?? []) names.push(Key.slice(prefix.length));
-    }
-    return names;
+  async list(prefix = ''): Promise<string[]> {
+    return this.#listNames(prefix);
+  }
+
+  async directories(): Promise<string[]> {
+    // A server that ignores the delimiter returns every file, whose names give the same result.
+    const nested = (await this.#listNames('', '/')).filter((name) => name.indexOf('/') > 0);
+    return [...new Set(nested.map((name) => name.slice(0, name.indexOf('/'))))];
   }
 
   async write(name: string, content: Chunks): Promise<void> {
@@ -61,8 +60,13 @@ export class BucketStore implements BackupStore {
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
-    const body = (await this.#client.send(new GetObjectCommand(this.#object(name))))
-      .Body as Readable;
+    const response = await this.#client
+      .send(new GetObjectCommand(this.#object(name)))
+      .catch((error: Error) => {
+        if (error.name !== 'NoSuchKey' && error.name !== 'NotFound') throw error;
+        throw new CareError('BACKUP_MISSING', `${name} does not exist`, error);
+      });
+    const body = response.Body as Readable;
     const silence = setTimeout(() => body.destroy(), SILENCE_MS);
     try {
       for await (const chunk of body) {
@@ -80,6 +84,20 @@ export class BucketStore implements BackupStore {
 
   close(): void {
     this.#client.destroy();
+  }
+
+  async #listNames(start: string, delimiter?: string): Promise<string[]> {
+    const { bucket, prefix } = this.#place;
+    const request = { Bucket: bucket, Prefix: prefix + start, Delimiter: delimiter };
+    const keys: string[] = [];
+    for await (const page of paginateListObjectsV2({ client: this.#client }, { ...request })) {
+      for (const { Key = '' } of page.Contents ?? []) keys.push(Key);
+      for (const { Prefix = '' } of page.CommonPrefixes ?? []) keys.push(Prefix);
+    }
+    // Some servers ignore the prefix.
+    return keys
+      .filter((key) => key.startsWith(request.Prefix))
+      .map((key) => key.slice(prefix.length));
   }
 
   #object(name: string) {

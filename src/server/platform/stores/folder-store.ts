@@ -4,7 +4,9 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { BackupStore, Chunks } from '../../care/backup/store.ts';
+import { CareError } from '../../care/chore.ts';
 
+const SERIES = /^[\da-f]+-\d+-[\dT.]+Z(-[\da-f]+)?$/;
 /** Files that are being written; one that has not grown for a day is what a crash left. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
 const ABANDONED_MS = 86_400_000;
@@ -16,16 +18,22 @@ export class FolderStore implements BackupStore {
     this.#folder = folder;
   }
 
-  async list(): Promise<string[]> {
-    const series = (await namesIn(this.#folder)).filter((name) =>
-      /^[\da-f]+-\d+-[\dT.]+Z$/.test(name),
+  async list(prefix = ''): Promise<string[]> {
+    const slash = prefix.indexOf('/');
+    const candidates = slash < 0 ? await this.directories() : [prefix.slice(0, slash)];
+    const series = candidates.filter(
+      (one) => SERIES.test(one) && (slash >= 0 || one.startsWith(prefix)),
     );
     const names: string[] = [];
     // One call at a time: a mount that hangs keeps a thread of the pool for each, and the backend needs some.
     for (const one of series) {
       for (const name of await namesIn(join(this.#folder, one))) names.push(`${one}/${name}`);
     }
-    return names;
+    return names.filter((name) => name.startsWith(prefix));
+  }
+
+  async directories(): Promise<string[]> {
+    return (await namesIn(this.#folder)).filter((name) => SERIES.test(name));
   }
 
   async write(name: string, content: Chunks): Promise<void> {
@@ -44,8 +52,14 @@ export class FolderStore implements BackupStore {
     await sync(this.#folder);
   }
 
-  read(name: string): AsyncIterable<Uint8Array> {
-    return createReadStream(join(this.#folder, name));
+  async *read(name: string): AsyncIterable<Uint8Array> {
+    const path = join(this.#folder, name);
+    try {
+      yield* createReadStream(path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      throw new CareError('BACKUP_MISSING', `${path} does not exist`, error);
+    }
   }
 
   async remove(name: string): Promise<void> {

@@ -18,7 +18,8 @@ export function openStore(place: BackupPlace): BackupStore {
       : new CareError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
   };
   return {
-    list: () => opened.then((store) => store.list()).catch(failed),
+    list: (prefix) => opened.then((store) => store.list(prefix)).catch(failed),
+    directories: () => opened.then((store) => store.directories()).catch(failed),
     write: (name, content) => opened.then((store) => store.write(name, content)).catch(failed),
     remove: (name) => opened.then((store) => store.remove(name)).catch(failed),
     close: () => void opened.then((store) => store.close()),
