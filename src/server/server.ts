@@ -10,6 +10,7 @@ import { writeStateInThread } from './backend/database-thread.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { ThreadSnapshot } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
+import { checkRecipients } from './care/backup/encryption.ts';
 import { checkDisk } from './care/disk-check.ts';
 import { planRejoining } from './care/rejoin.ts';
 import type { DialTls } from './client/peer-agents.ts';
@@ -151,6 +152,7 @@ export class Server {
 
   async #start(config: Config): Promise<void> {
     this.#databaseStopMsMax = config.databaseStopMsMax;
+    await checkRecipients(config.care.backup?.recipients ?? []);
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
     const settings = await openLiveSettings(config, this.#logger);
     if (config.hasProfiles) this.#profiler = await MainThreadProfiler.open();

@@ -39,6 +39,7 @@ import { PasswordThreads } from './platform/password-threads.ts';
 import type { MainThreadProfiler } from './platform/profiler.ts';
 import { putStateAside } from './platform/put-aside.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
+import { readRestoredFrom } from './platform/stores/restored-from.ts';
 import { openStore } from './platform/stores/open-store.ts';
 import { type CallRecords, openCallRecords } from './records/call-records.ts';
 import type { LiveSettings } from './reload/live-settings.ts';
@@ -160,6 +161,8 @@ export class Serving implements Reloadable {
       member,
       askPeers,
       openStore,
+      random: realRandom,
+      restoredFrom: () => readRestoredFrom(this.#config.dataDir),
       peers: transport,
       ask: questions.askText,
       syncs: disk.wal.syncSeconds,

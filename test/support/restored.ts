@@ -3,35 +3,52 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import { catalogOf } from '../../src/server/care/backup/catalog.ts';
+import type { Moment } from '../../src/server/care/backup/catalog.ts';
+import { loadCatalog } from '../../src/server/care/backup/manifest.ts';
 import type { Member } from '../../src/server/member/member.ts';
+import type { MemberState } from '../../src/server/member/state/member-state.ts';
 import { rangeOf } from '../../src/server/rescue/differences.ts';
 import { PastState } from '../../src/server/rescue/past-state.ts';
-import { planRestore, type Target } from '../../src/server/rescue/restore-plan.ts';
+import { planRestore, type RestorePlan, type Target } from '../../src/server/rescue/restore-plan.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimDisks } from '../sim/sim-disks.ts';
 import { RecordingLogger } from './recording-logger.ts';
 
-export async function restored(backup: Map<string, Uint8Array>, target: Partial<Target> = {}) {
-  const { files, openFolder } = new SimDisks();
-  const plan = planRestore(catalogOf([...backup.keys()]), {
-    revision: Infinity,
-    atMs: Infinity,
-    ...target,
-  });
-  let found = { revision: 0, keys: new Map<string, string>() };
+export interface RestoreWish extends Partial<Target> {
+  readonly series?: string;
+  readonly nowMs?: number;
+  readonly identities?: readonly string[];
+}
+
+/** Resolves to what `use` makes of the restored state. */
+export async function withRestored<T>(
+  files: Map<string, Uint8Array>,
+  wish: RestoreWish,
+  use: (state: MemberState, plan: RestorePlan, moment: Moment) => Promise<T>,
+): Promise<T> {
+  const { revision = Infinity, atMs = Infinity, series = '', nowMs = Infinity } = wish;
+  const [disks, backup] = [new SimDisks(), memoryStore(files)];
+  const plan = planRestore(await loadCatalog(backup), { target: { revision, atMs }, series, nowMs });
+  const results: T[] = [];
   await new PastState(plan, {
-    files,
-    openBackend: openFolder,
-    backup: memoryStore(backup),
+    files: disks.files,
+    openBackend: disks.openFolder,
+    backup,
+    identities: wish.identities ?? [],
     logger: new RecordingLogger(),
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     yieldTurn: () => Promise.resolve(),
-  }).lend('/work', async ({ store }, { revision }) => {
-    found = { revision, keys: await contentOf(store) };
-  });
-  assert.equal(files.stat('/work'), undefined);
-  return found;
+  }).lend('/work', async (state, moment) => void results.push(await use(state, plan, moment)));
+  assert.equal(disks.files.stat('/work'), undefined);
+  assert.equal(results.length, 1);
+  return results[0] as T;
+}
+
+export function restored(files: Map<string, Uint8Array>, wish: RestoreWish = {}) {
+  return withRestored(files, wish, async ({ store }, _plan, { revision }) => ({
+    revision,
+    keys: await contentOf(store),
+  }));
 }
 
 export async function contentOf(store: Member['store']): Promise<Map<string, string>> {

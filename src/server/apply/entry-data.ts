@@ -39,6 +39,8 @@ const KINDS = [...REQUESTS.values()]
   .map(({ name }) => name)
   .filter((name) => name !== HEADER.name) as RequestKind[];
 
+const LOGIN_TAG = tagOf(FIELDS.get('authenticate') as FieldDescriptor);
+
 const writer = new Writer();
 
 /**
@@ -111,6 +113,17 @@ function usualRequest(data: Uint8Array): LoggedRequest | undefined {
   if (found === undefined || header === undefined) return undefined;
   const { kind, request } = found;
   return { kind, request, id: header.ID, identity: identityOf(header) } as LoggedRequest;
+}
+
+/** Whether an entry's data, which has been applied, is a login. Cheap for all others: none is decoded. */
+export function isLogin(data: Uint8Array): boolean {
+  const reader = new Reader(data);
+  while (!reader.done) {
+    const tag = reader.tag();
+    if (tag === LOGIN_TAG) return true;
+    reader.skipUnknown(tag, []);
+  }
+  return false;
 }
 
 /** The request that `entry` holds. Its id is in the header, or with old members in field `ID`. */

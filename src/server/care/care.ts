@@ -34,11 +34,11 @@ export class Care {
   constructor(config: CareConfig, ports: CarePorts) {
     const { backup, reclaimRetentionMs, absentMemberMs, repairIntervalMs, slowDiskMs } = config;
     this.#ports = ports;
-    if (backup !== undefined) this.backups = new Backups(backup, ports);
     if (reclaimRetentionMs !== undefined) this.space = new SpaceReclaim(reclaimRetentionMs, ports);
     if (config.promotesLearners) this.learners = new LearnerPromotion(ports);
     if (absentMemberMs > 0) this.absences = new AbsentMembers(absentMemberMs, ports);
     if (repairIntervalMs > 0) this.repair = new StateRepair(repairIntervalMs, ports);
+    if (backup !== undefined) this.backups = new Backups(backup, ports, this.repair);
     if (slowDiskMs > 0) this.disk = new SlowDisk(slowDiskMs, ports);
   }
 
@@ -69,7 +69,7 @@ export class Care {
       case 'sync-ms':
         return this.disk?.worstMs.toString();
       case 'archived':
-        return this.backups?.log.archivedIndex.toString();
+        return this.backups?.log.describe(text);
       case 'send-state':
         return this.repair?.sendState(text);
       case 'rejoin':

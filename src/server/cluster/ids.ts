@@ -12,12 +12,15 @@ export function memberId(peerURLs: readonly string[], tokenOrSeconds: string): M
   return firstEightBytes(Buffer.from([...peerURLs].sort().join('') + tokenOrSeconds));
 }
 
-/** Id of a cluster: SHA-1 over the sorted ids of its initial members. It never changes later. */
-export function clusterId(memberIds: readonly MemberId[]): ClusterId {
+/**
+ * Id of a cluster: SHA-1 over the sorted ids of its initial members. It never changes later. A point-in-time restore
+ * adds `stateId`; members read such an ID from their WAL, and never compute it.
+ */
+export function clusterId(memberIds: readonly MemberId[], stateId = ''): ClusterId {
   const ids = [...memberIds].sort((a, b) => (a < b ? -1 : 1));
   const bytes = Buffer.alloc(8 * ids.length);
   ids.forEach((id, at) => bytes.writeBigUInt64BE(id, 8 * at));
-  return firstEightBytes(bytes);
+  return firstEightBytes(Buffer.concat([bytes, Buffer.from(stateId)]));
 }
 
 function firstEightBytes(input: Buffer): bigint {

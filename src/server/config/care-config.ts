@@ -3,14 +3,17 @@ import { type BackupPlace, backupPlace } from './backup-url.ts';
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
 
-export interface BackupSchedule {
+export interface BackupConfig {
+  readonly place: BackupPlace;
+  /** age public keys; without any, nothing is encrypted. */
+  readonly recipients: readonly string[];
   readonly snapshotMs: number;
   readonly logMs: number;
   readonly retentionMs: number;
 }
 
 export interface CareConfig {
-  readonly backup: (BackupSchedule & { readonly place: BackupPlace }) | undefined;
+  readonly backup: BackupConfig | undefined;
   /** History that is kept near the quota; undefined when space is not reclaimed. */
   readonly reclaimRetentionMs: number | undefined;
   readonly promotesLearners: boolean;
@@ -42,6 +45,7 @@ export function careConfig(values: FlagValues): CareConfig {
     snapshotMs: values['backup-interval'],
     logMs: values['backup-log-interval'],
     retentionMs: values['backup-retention'],
+    recipients: values['backup-age-recipients'],
   };
   return {
     backup: url === '' ? undefined : { ...schedule, place: backupPlace(url) },

@@ -1,6 +1,6 @@
 /**
  * Kinds of flag values. A kind reads the same value from text (argument or environment) and from
- * YAML, where numbers are numbers and durations are integer nanoseconds.
+ * YAML, where numbers are numbers and a duration without a unit is nanoseconds.
  */
 import { shortDurationText } from '../../base/go-duration.ts';
 import { ConfigError } from './errors.ts';
@@ -41,7 +41,7 @@ export const bool: Kind<boolean> = {
   format: String,
 };
 
-/** Milliseconds, as `5s` or `1h30m` in text and as integer nanoseconds in YAML. */
+/** Milliseconds, as `5s` or `1h30m`; in YAML also as integer nanoseconds. */
 export const duration: Kind<number> = {
   label: 'string',
   standsAlone: false,
@@ -54,6 +54,7 @@ export const duration: Kind<number> = {
     }
   },
   fromYaml: (value) => {
+    if (typeof value === 'string' && /^[-+]?[\d.]+[a-zµμ]/.test(value)) return duration.parse(value);
     const nanoseconds = yamlInteger(value) ?? mismatch('a number of nanoseconds', value);
     return nanosecondsToMs(withinRange(nanoseconds, INT64, 'value out of range'));
   },

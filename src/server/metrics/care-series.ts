@@ -22,7 +22,7 @@ function backupSeries({ backups }: Care): Series[] {
     gauge(
       'etcd_ts_backup_snapshot_timestamp_seconds',
       'Time of the newest snapshot in the backup; on the leader.',
-      () => log?.series && (log.series.snapshotMs ?? 0) / 1000,
+      () => log?.series && (log.series.base?.atMs ?? 0) / 1000,
     ),
     counted(
       'etcd_ts_backup_failures_total',

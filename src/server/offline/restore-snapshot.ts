@@ -38,6 +38,9 @@ export interface RestoreOptions {
   readonly skipsDigest: boolean;
   /** Raises the revision by so much and marks all older ones as compacted; 0 changes nothing. */
   readonly bumpsRevision: number;
+  /** Goes into the cluster ID, so that members with different states reject one another's messages. */
+  readonly stateId?: string;
+  readonly memberFiles?: DataDirPlan['memberFiles'];
   /** Size of the log's segments; tests use a small one. */
   readonly segmentBytes?: number;
   /** Fields of the log lines: paths as the user gave them. */
@@ -97,7 +100,7 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
   const { commit: index, term } = hardState;
   const place = { index, term, confState: ConfState.create({ voters: ids }) };
   const edits = editsOf({ file, members, place, bumpsRevision: options.bumpsRevision }, logger);
-  const cluster = clusterId(ids);
+  const cluster = clusterId(ids, options.stateId);
   for (const member of members) logAdded(cluster, member, logger);
   const { name } = options.cluster.own;
   const own = defined(

@@ -47,6 +47,8 @@ export interface DataDirPlan {
   readonly document?: Uint8Array | undefined;
   /** Writes the database into a new file and syncs it, as `writeDatabase` does. */
   readonly database: (file: FileHandle) => Promise<unknown>;
+  /** Further files for `member/`, by name. */
+  readonly memberFiles?: ReadonlyMap<string, Uint8Array> | undefined;
   /** Size of the log's segment; tests use a small one. */
   readonly segmentBytes?: number;
 }
@@ -94,6 +96,13 @@ export async function writeDataDir(plan: DataDirPlan, ports: DataDirPorts): Prom
     makeLasting(files, folders.dataDir);
     files.makeDirectory(folders.snap);
     await writeFile(`${folders.snap}/db`, plan.database, files);
+    for (const [name, bytes] of plan.memberFiles ?? []) {
+      const fill = async (file: FileHandle): Promise<void> => {
+        file.write(bytes, 0);
+        file.dataSync();
+      };
+      await writeFile(`${folders.member}/${name}`, fill, files);
+    }
     makeLasting(files, dirname(folders.wal));
     writeLog(plan, folders, ports);
     files.syncDirectory(folders.snap);

@@ -1,41 +1,147 @@
-/** Chooses the files of a backup that lead to a moment. */
-import { type BackupFile, endOf, type Moment, type Series } from '../care/backup/catalog.ts';
+/** Chooses the history and the files of a backup that lead to a moment. It never guesses between histories. */
+import type { LogIndex } from '../../base/ids.ts';
+import {
+  endOf,
+  filesOf,
+  inLogOrder,
+  type Moment,
+  type SegmentFile,
+  type SnapshotFile,
+} from '../care/backup/catalog.ts';
+import { type History, hasOutlived, historiesOf } from '../care/backup/history.ts';
+import type { Series } from '../care/backup/manifest.ts';
 import { CareError } from '../care/chore.ts';
+
+/** The clocks of two members may differ by this much without making a time ambiguous. */
+const SKEW_MS = 1000;
+/** Wall clocks decide between a branch and its ancestor only once the branch's first hour is deleted. */
+const CONCURRENT_MS = 3_600_000;
 
 /** The moment to restore; Infinity where it is not bounded. */
 export type Target = Pick<Moment, 'revision' | 'atMs'>;
 
+export interface RestoreRequest {
+  readonly target: Target;
+  /** Only histories up to a series whose name begins so are considered. */
+  readonly series: string;
+  readonly nowMs: number;
+}
+
 export interface RestorePlan {
   readonly target: Target;
-  readonly series: Series;
-  /** Snapshots from which the log leads there, the nearest first. */
-  readonly bases: readonly BackupFile[];
+  readonly history: History;
+  /** Snapshots from which the log leads to the target, the nearest first. */
+  readonly bases: readonly SnapshotFile[];
+  /** The entries up to this one belong to the target, whatever times they have. */
+  readonly dueIndex: LogIndex;
+  /** Other histories that have the target, too, and ended before this one began. */
+  readonly earlier: readonly History[];
 }
 
-/** Takes the newest series that has the moment. Throws CARE_REFUSED with what there is instead. */
-export function planRestore(all: readonly Series[], target: Target): RestorePlan {
-  const usable = all.filter(({ snapshots }) => snapshots.length > 0);
+type HistoryPlan = Omit<RestorePlan, 'earlier'>;
+
+export function selectHistories(all: readonly Series[], prefix: string): History[] {
+  const selected = all.filter(({ name }) => name.startsWith(prefix));
+  return historiesOf(all, selected);
+}
+
+/** Throws CARE_REFUSED with what there is instead. */
+export function planRestore(all: readonly Series[], request: RestoreRequest): RestorePlan {
+  const { target } = request;
+  const usable = selectHistories(all, request.series).filter((one) => one.snapshots.length > 0);
   const refused = (reason: string): CareError =>
-    new CareError('CARE_REFUSED', [reason, ...usable.map(seriesText)].join('\n'));
+    new CareError('CARE_REFUSED', [reason, ...usable.map(historyText)].join('\n'));
   if (usable.length === 0) throw refused('there is no backup at this place');
-  if (new Set(usable.map(({ cluster }) => cluster)).size > 1) {
-    throw refused('these are backups of several clusters; choose with --series:');
-  }
-  for (const series of usable.toReversed()) {
-    const bases = series.snapshots.filter(
-      ({ revision, atMs }) => revision <= target.revision && atMs <= target.atMs,
+  const plans = usable.flatMap((history) => planIn(history, target) ?? []);
+  // A history whose files of that time are deleted may be the one that was meant.
+  const pruned = usable.filter(
+    (history) => wasRunningAt(history, target.atMs) && !plans.some((one) => one.history === history),
+  );
+  if (plans.length === 0 || pruned.length > 0)
+    throw refused('the backup does not have that moment, but these:');
+  const plan = plans.findLast((one) =>
+    plans.every((other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history)),
+  );
+  if (plan === undefined) {
+    throw refused(
+      new Set(plans.map(({ history }) => history.tip.origin)).size > 1
+        ? 'these are backups of several clusters; choose with --series:'
+        : 'these histories overlap in time, as those of a cluster and of a drill or a clone do; choose with --series:',
     );
-    const isReached =
-      target.revision === Infinity || target.revision <= (endOf(series)?.revision ?? 0);
-    if (bases.length > 0 && isReached) return { target, series, bases: bases.toReversed() };
   }
-  throw refused('the backup does not have that moment, but these:');
+  checkClock(plan, request.nowMs);
+  const others = plans.filter((other) => lastFileOf(other) !== lastFileOf(plan));
+  return { ...plan, earlier: others.map(({ history }) => history) };
 }
 
-export function seriesText(series: Series): string {
-  const [first, last] = [series.snapshots[0], endOf(series)];
-  if (first === undefined || last === undefined) return `${series.name}: no snapshot yet`;
-  return `${series.name}: from ${momentText(first)} to ${momentText(last)}`;
+function planIn(history: History, target: Target): HistoryPlan | undefined {
+  if (target.revision !== Infinity && target.revision > (endOf(history)?.revision ?? 0))
+    return undefined;
+  // A revision of 0 is unknown. A file from before the target proves that all entries up to it are, too.
+  const dueIndex = filesOf(history)
+    .filter(({ revision, atMs }) => (revision || Infinity) <= target.revision && atMs <= target.atMs)
+    .reduce((last, { index }) => Math.max(last, index), 0);
+  const bases = history.snapshots.filter(({ index }) => index <= dueIndex).reverse();
+  return bases.length === 0 ? undefined : { target, history, bases, dueIndex };
+}
+
+function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
+  if (first === undefined || atMs === Infinity) return false;
+  const relation = first.ancestor?.relation;
+  return first.startMs <= atMs || relation === 'restart' || relation === 'failover';
+}
+
+/** The file in which the target ends. Two histories that share it give the same state. */
+function lastFileOf({ history, dueIndex }: HistoryPlan): SegmentFile | Series {
+  return history.segments.find(({ index }) => index > dueIndex) ?? history.tip;
+}
+
+/** Whether all that is kept of `later` comes after the end of `earlier`, whose place it has taken. */
+function follows(later: History, earlier: History): boolean {
+  if (replaces(later, earlier)) return true;
+  const [snapshot, end] = [later.snapshots[0], endOf(earlier)];
+  if (snapshot === undefined || end === undefined || replaces(earlier, later)) return false;
+  const [first = snapshot] = filesOf(later).sort(inLogOrder);
+  const ancestor = later.chain[0]?.ancestor;
+  // The two are known to have run together, whatever their clocks say, and that time is still in the backup.
+  const isBranch = earlier.chain.some(({ name }) => name === ancestor?.series);
+  if (isBranch && first.uptimeMs < (ancestor?.endUptimeMs ?? 0) + CONCURRENT_MS) return false;
+  // Without a common origin it may be an empty cluster that has started after a loss of all disks.
+  const isRelated =
+    later.tip.origin === earlier.tip.origin ||
+    (later.tip.cluster === earlier.tip.cluster && snapshot.revision >= end.revision);
+  return isRelated && end.atMs < first.atMs;
+}
+
+/** Whether `child` branched off `parent`, which has written nothing since. No clock takes part in this. */
+function replaces({ chain: [first] }: History, { tip }: History): boolean {
+  return first?.ancestor?.series === tip.name && !hasOutlived(tip, first.ancestor);
+}
+
+/**
+ * After a clock was set back, a time occurs twice in the log. Times later than now are evidently wrong, and ignored.
+ */
+function checkClock({ history, target, dueIndex }: HistoryPlan, nowMs: number): void {
+  const due = history.segments.filter(({ index }) => index <= dueIndex);
+  const at = due.findIndex(({ atMs }) => atMs > target.atMs + SKEW_MS && atMs <= nowMs);
+  const [odd, last] = [due[at], due.at(-1)];
+  if (odd === undefined || last === undefined) return;
+  throw new CareError(
+    'CARE_REFUSED',
+    `a clock was set back, so that time is ambiguous: it is before ${momentText(odd)}, ` +
+      `and also after revision ${last.revision}; choose with --to-revision`,
+  );
+}
+
+export function historyText(history: History): string {
+  const [first, last] = [history.snapshots[0], endOf(history)];
+  const { name } = history.tip;
+  if (first === undefined || last === undefined) return `${name}: no snapshot yet`;
+  const { relation, series, revision } = history.chain[0]?.ancestor ?? {};
+  const how = relation === 'restore' ? 'restored from' : 'branched off';
+  const isBranch = relation === 'restore' || relation === 'copy';
+  const origin = isBranch ? `, ${how} ${series} at r${revision}` : '';
+  return `${name}: from ${momentText(first)} to ${momentText(last)}${origin}`;
 }
 
 export function momentText({ revision, atMs }: Target): string {

@@ -280,6 +280,8 @@ export class SimMachine {
         scheduler: host.time,
         syncs: log.syncs,
         openStore: () => care.openStore(host.time),
+        random: this.#ports.random.fork(),
+        restoredFrom: () => undefined,
         putAside: () => Promise.resolve('nowhere'),
         onServing: () => calls.endAll(),
       })

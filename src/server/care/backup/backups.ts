@@ -1,75 +1,85 @@
-/** The backups of a member: the log, snapshots beside it when they are due, and the removal of old files. */
+/** The backups of a member: runs the log, the snapshots and the retention, and reports their failures. */
 import { messageOf } from '../../../base/error-text.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
 import type { BackupPlace } from '../../config/backup-url.ts';
-import type { BackupSchedule } from '../../config/care-config.ts';
-import { CareError, type Chore, type ChorePorts } from '../chore.ts';
-import { fileName, outdated } from './catalog.ts';
-import { LogArchive, type OpenSeries } from './log-archive.ts';
-import { type BackupStore, type Chunks, writeVerified } from './store.ts';
+import type { BackupConfig } from '../../config/care-config.ts';
+import type { Chore, ChorePorts } from '../chore.ts';
+import { LogArchive } from './log-archive.ts';
+import type { OpenSeriesPorts } from './open-series.ts';
+import { Pruning } from './pruning.ts';
+import { SnapshotArchive, type StateWitness } from './snapshot-archive.ts';
+import type { BackupStore } from './store.ts';
 
 const LOOK_MS = 100;
-/** The pause after a failure doubles up to this. */
-const RETRY_MS = { log: 5000, snapshot: 60_000 };
-/** Time that a member which stops gives its last piece. */
-const CLOSING_MS = 1500;
+/** The pause after a failure doubles up to this. Each attempt of the retention reads a whole snapshot. */
+const RETRY_MS = { log: 5000, snapshot: 60_000, retention: 3_600_000 };
+/** Time that a member which stops gives its last segment. */
+const CLOSING_MS = 3000;
 
 type Part = keyof typeof RETRY_MS;
 
-export interface BackupPorts extends ChorePorts {
+export interface BackupPorts extends Omit<OpenSeriesPorts, 'store'> {
   readonly openStore: (place: BackupPlace) => BackupStore;
 }
 
 export class Backups {
   readonly log: LogArchive;
-  /** Two, so that the log does not wait for a snapshot. */
+  /** Separate, so that the log waits for no snapshot, and no snapshot for a deletion. */
   readonly chores: readonly Chore[];
-  readonly failures = { log: 0, snapshot: 0 };
-  readonly #schedule: BackupSchedule;
+  readonly failures = { log: 0, snapshot: 0, retention: 0 };
+  readonly #snapshots: SnapshotArchive;
+  readonly #pruning: Pruning;
   readonly #store: BackupStore;
   readonly #ports: ChorePorts;
   readonly #trouble = new Map<Part, string>();
-  #isClosing = false;
 
-  constructor(config: BackupSchedule & { readonly place: BackupPlace }, ports: BackupPorts) {
-    this.#schedule = config;
+  /** `witness` is given when auto-repair is on. */
+  constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
+    const store = ports.openStore(config.place);
+    const log = new LogArchive(config.logMs, { ...ports, store, recipients: config.recipients });
     this.#ports = ports;
-    this.#store = ports.openStore(config.place);
-    this.log = new LogArchive(config.logMs, this.#store, ports);
+    this.#store = store;
+    this.log = log;
+    this.#snapshots = new SnapshotArchive(config, { ...ports, store, log, witness });
+    this.#pruning = new Pruning(config.retentionMs, { ...ports, store, log, witness });
     this.chores = [
-      this.#chore('log', () => this.log.look()),
-      this.#chore('snapshot', () => this.#snapshot()),
+      this.#chore('log', log),
+      this.#chore('snapshot', this.#snapshots),
+      ...(config.retentionMs > 0 ? [this.#chore('retention', this.#pruning)] : []),
     ];
   }
 
   async close(): Promise<void> {
     const { scheduler, logger } = this.#ports;
-    this.#isClosing = true;
-    if (this.log.series !== undefined) {
-      await new Promise<void>((resolve, reject) => {
-        const timer = scheduler.after(CLOSING_MS, resolve);
-        this.log
-          .flush()
-          .finally(() => timer.cancel())
-          .then(resolve, reject);
-      }).catch((error: unknown) => logger.warn('failed to back up the log', { error }));
-    }
+    this.#snapshots.close();
+    this.#pruning.close();
+    await new Promise<void>((resolve, reject) => {
+      const timer = scheduler.after(CLOSING_MS, () => {
+        logger.warn('stopping before the last writes are in the backup', { 'waited-ms': CLOSING_MS });
+        resolve();
+      });
+      this.log
+        .close()
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
+    }).catch((error: unknown) => logger.warn('failed to back up the log', { error }));
     this.#store.close();
   }
 
-  #chore(part: Part, work: () => Promise<void>): Chore {
+  #chore(part: Part, work: { look(): Promise<void> }): Chore {
+    const isRetention = part === 'retention';
+    const subject = isRetention ? 'the retention of the backup' : `the backup of the ${part}`;
     const chore = {
-      purpose: `back up the ${part}`,
+      purpose: isRetention ? 'remove old files of the backup' : `back up the ${part}`,
       pauseMs: LOOK_MS,
       look: async (): Promise<void> => {
         try {
-          await work();
+          await work.look();
           this.#trouble.delete(part);
           chore.pauseMs = LOOK_MS;
         } catch (error) {
           this.failures[part]++;
-          this.#trouble.set(part, `the backup of the ${part} fails: ${messageOf(error)}`);
-          chore.pauseMs = Math.min(2 * chore.pauseMs, RETRY_MS[part]);
+          this.#trouble.set(part, `${subject} fails: ${messageOf(error)}`);
+          chore.pauseMs = Math.min((isRetention ? 8 : 2) * chore.pauseMs, RETRY_MS[part]);
           throw error;
         } finally {
           this.#ports.member.concerns.backup = [...this.#trouble.values()][0];
@@ -77,53 +87,5 @@ export class Backups {
       },
     };
     return chore;
-  }
-
-  async #snapshot(): Promise<void> {
-    const { member, logger } = this.#ports;
-    const { series } = this.log;
-    if (series === undefined) return;
-    if (member.clock.wallMs() < (series.snapshotMs ?? -Infinity) + this.#schedule.snapshotMs)
-      return;
-    const state = await member.stateSnapshot();
-    try {
-      const { index } = state.facts;
-      // A later revision or time than the true one only keeps a restore from beginning here.
-      const revision = this.log.recent.at(index)?.revision ?? member.store.currentRevision;
-      const atMs = member.clock.wallMs();
-      const name = fileName(series.name, { index, revision, atMs }, 'db');
-      await writeVerified(this.#store, name, this.#whileOpen(series, state.chunks()));
-      series.snapshotMs = atMs;
-      this.log.saved();
-      logger.info('saved and verified a snapshot in the backup', {
-        name,
-        size: humanBytes(state.sizeBytes),
-      });
-    } finally {
-      await state.close();
-    }
-    if (this.#schedule.retentionMs > 0) await this.#removeOld();
-  }
-
-  /** The next leader takes a snapshot of its own, and a member that stops must not wait for this one. */
-  async *#whileOpen(series: OpenSeries, chunks: Chunks): AsyncIterable<Uint8Array> {
-    for await (const chunk of chunks) {
-      if (this.#isClosing || this.log.series !== series)
-        throw new CareError('CARE_REFUSED', 'this member no longer writes that series');
-      yield chunk;
-    }
-  }
-
-  async #removeOld(): Promise<void> {
-    const { member, logger } = this.#ports;
-    const files = outdated(
-      await this.log.catalog(),
-      member.clock.wallMs() - this.#schedule.retentionMs,
-    );
-    for (const { name } of files) await this.#store.remove(name);
-    if (files.length > 0)
-      logger.info('removed files of the backup that are beyond the retention', {
-        files: files.length,
-      });
   }
 }

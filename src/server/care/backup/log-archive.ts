@@ -1,38 +1,47 @@
-/** The leader writes the applied entries to the backup, piece by piece, from where the last leader stopped. */
+/** The leader writes the applied entries to the backup, segment by segment. Followers keep track, to take over. */
 import type { LogIndex, Term } from '../../../base/ids.ts';
 import type { Entry } from '../../../pb/index.ts';
-import { hexId } from '../../cluster/member.ts';
-import { type ChorePorts, caughtUp } from '../chore.ts';
-import { catalogOf, fileName, type Series, seriesName } from './catalog.ts';
-import { encodePiece, readPiece } from './log-piece.ts';
-import { PIECE_BYTES, RecentEntries } from './recent-entries.ts';
-import { type BackupStore, isDamage, writeVerified } from './store.ts';
+import { CareError } from '../chore.ts';
+import { HEAD_REQUEST, type OpenSeriesPorts, openSeries, parseHead } from './open-series.ts';
+import { RecentEntries, SEGMENT_BYTES } from './recent-entries.ts';
+import { SeriesCheck } from './series-check.ts';
+import { type SeriesHead, SeriesWriter } from './series-writer.ts';
+import type { Upload } from './store.ts';
 
-/** The series that this member writes to, for one term. */
-export interface OpenSeries {
-  readonly name: string;
+/** A follower that knows no series yet asks this often: it cannot continue a series that it has not heard of. */
+const FIRST_HEAD_MS = 500;
+
+export interface LogArchivePorts extends OpenSeriesPorts {
+  readonly recipients: readonly string[];
+}
+
+/** This member's right to write, for one term. */
+interface Session {
   readonly term: Term;
-  archivedIndex: LogIndex;
-  /** Wall time of its newest snapshot. Without one nothing of it can be restored. */
-  snapshotMs: number | undefined;
+  readonly writer: SeriesWriter;
+  readonly check: SeriesCheck;
+  manifest: Upload | undefined;
 }
 
 export class LogArchive {
   readonly recent = new RecentEntries();
   readonly #intervalMs: number;
-  readonly #store: BackupStore;
-  readonly #ports: ChorePorts;
-  #series: OpenSeries | undefined;
-  #dueMs = -Infinity;
+  readonly #ports: LogArchivePorts;
+  #session: Session | undefined;
+  /** The series of the running cluster, as this member last wrote it or heard of it. */
+  #known: SeriesWriter | undefined;
   /** The last entry that is in the backup, as far as this member knows. */
   #knownIndex: LogIndex = 0;
-  /** Wall time of the oldest entry that was seen to wait, even if it has been given up since. */
+  #dueMs = -Infinity;
+  /** Monotonic time of the oldest entry that was seen to wait, even if it has been discarded since. */
   #waitingSinceMs: number | undefined;
+  #keepsEntries = false;
+  /** Writes run one after the other. */
+  #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(intervalMs: number, store: BackupStore, ports: ChorePorts) {
+  constructor(intervalMs: number, ports: LogArchivePorts) {
     const { member } = ports;
     this.#intervalMs = intervalMs;
-    this.#store = store;
     this.#ports = ports;
     member.observers.push({ entry: (entry) => this.#note(entry, member.store.currentRevision) });
   }
@@ -49,20 +58,20 @@ export class LogArchive {
   }
 
   /** Undefined unless this member is in charge, and has all entries that follow the series. */
-  get series(): OpenSeries | undefined {
-    const series = this.#series;
-    if (!this.isInCharge || series?.term !== this.#ports.member.raft.term) return undefined;
-    return (this.recent.first?.index ?? 0) <= series.archivedIndex + 1 ? series : undefined;
+  get series(): SeriesWriter | undefined {
+    const session = this.#currentSession;
+    return session?.manifest === undefined ? session?.writer : undefined;
   }
 
-  get archivedIndex(): LogIndex {
-    return this.#knownIndex;
+  /** The response to the peer request `archived`. */
+  describe(request: string): string {
+    return JSON.stringify((request === HEAD_REQUEST && this.#known?.head) || this.#knownIndex);
   }
 
   /** Age of the oldest write that no restore would bring back. */
   unsavedMs(): number {
-    this.#waitingSinceMs ??= this.recent.pieceAfter(this.#knownIndex, 1).at(-1)?.atMs;
-    return Math.max(0, this.#ports.member.clock.wallMs() - (this.#waitingSinceMs ?? Infinity));
+    this.#waitingSinceMs ??= this.recent.segmentAfter(this.#knownIndex, 1).at(-1)?.monotonicMs;
+    return Math.max(0, this.#ports.member.clock.monotonicMs() - (this.#waitingSinceMs ?? Infinity));
   }
 
   /** To be called when more can be restored than before. */
@@ -70,98 +79,137 @@ export class LogArchive {
     this.#waitingSinceMs = undefined;
   }
 
-  async look(): Promise<void> {
-    const nowMs = this.#ports.member.clock.monotonicMs();
-    const isUrgent =
-      this.recent.bytes >= PIECE_BYTES || (this.isInCharge && this.series === undefined);
-    if (nowMs < this.#dueMs && !isUrgent) return;
-    await (this.isInCharge ? this.flush() : this.#follow());
-    this.#dueMs = nowMs + this.#intervalMs;
-  }
-
-  /** Writes all that is applied by now. */
-  async flush(): Promise<void> {
-    const { member } = this.#ports;
-    this.unsavedMs();
-    const series = this.series ?? (await this.#open());
-    const { appliedIndex } = member.raft;
-    this.#series = series;
-    this.#reached(series);
-    while (this.series === series && series.archivedIndex < appliedIndex) {
-      const piece = this.recent.pieceAfter(series.archivedIndex);
-      const last = piece.at(-1);
-      if (last === undefined) return;
-      await writeVerified(this.#store, fileName(series.name, last, 'log'), [encodePiece(piece)]);
-      series.archivedIndex = Math.max(series.archivedIndex, last.index);
-      this.#reached(series);
+  /** Keeps archived entries in {@link recent} while `work` runs. */
+  async keepingEntries<T>(work: () => Promise<T>): Promise<T> {
+    this.#keepsEntries = true;
+    try {
+      return await work();
+    } finally {
+      this.#keepsEntries = false;
     }
   }
 
-  /** The series of this cluster, the oldest first. */
-  async catalog(): Promise<Series[]> {
-    const own = hexId(this.#ports.member.cluster.id);
-    return catalogOf(await this.#store.list()).filter(({ cluster }) => cluster === own);
+  async look(): Promise<void> {
+    const nowMs = this.#ports.member.clock.monotonicMs();
+    const isDue = nowMs >= this.#dueMs;
+    const isUrgent =
+      this.recent.bytes >= SEGMENT_BYTES || (this.isInCharge && this.series === undefined);
+    if (!isDue && !isUrgent) return;
+    if (this.isInCharge) {
+      if (isDue) await this.#checkBase();
+      await this.flush();
+      if (isDue) await this.#enqueue(async () => this.#currentSession?.check.markIfNeeded());
+    } else await this.#follow();
+    const pauseMs = this.#known === undefined ? FIRST_HEAD_MS : Infinity;
+    if (isDue) this.#dueMs = nowMs + Math.min(pauseMs, this.#intervalMs);
   }
 
-  #note(entry: Entry, revision: number): void {
-    this.recent.add({
-      entry,
-      index: entry.index,
-      revision,
-      atMs: this.#ports.member.clock.wallMs(),
+  /** As leader, writes all that is applied by now. */
+  flush(): Promise<void> {
+    return this.#enqueue(async () => {
+      this.unsavedMs();
+      const session = this.#currentSession ?? (await this.#open());
+      await session.manifest?.finish();
+      session.manifest = undefined;
+      this.#known = session.writer;
+      await this.#append(session.writer, () => this.#currentSession === session);
     });
   }
 
-  #reached({ archivedIndex, snapshotMs }: OpenSeries): void {
-    this.#knownIndex = archivedIndex;
-    this.recent.dropBefore(archivedIndex);
-    if (snapshotMs !== undefined) this.saved();
+  /**
+   * The last flush of a member that stops, in any role: when all members stop together, leadership moves to one that
+   * will never write. Applied entries are committed, so two members can only write the same ones twice.
+   */
+  async close(): Promise<void> {
+    const { member, store } = this.#ports;
+    if (this.isInCharge) {
+      await this.flush();
+      return this.#enqueue(async () => this.series?.mark());
+    }
+    await this.#enqueue(async () => {
+      const writer = this.#known;
+      if (writer === undefined || member.concerns.state !== undefined) return;
+      if (this.recent.segmentAfter(writer.index).length === 0) return;
+      // A member whose location is not the leader's would begin a directory that nothing can be restored from.
+      if (!(await store.directories()).includes(writer.name)) return;
+      await this.#append(writer, () => this.#canAppendTo(writer));
+    });
+  }
+
+  get #currentSession(): Session | undefined {
+    const session = this.#session;
+    if (!this.isInCharge || session?.term !== this.#ports.member.raft.term) return undefined;
+    return this.#canAppendTo(session.writer) ? session : undefined;
+  }
+
+  #canAppendTo({ index }: SeriesWriter): boolean {
+    return (this.recent.first?.index ?? 0) <= index + 1;
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const result = this.#queue.then(work);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+
+  #note(entry: Entry, revision: number): void {
+    const monotonicMs = this.#ports.member.clock.monotonicMs();
+    this.recent.add({ entry, index: entry.index, revision, monotonicMs });
+  }
+
+  async #open(): Promise<Session> {
+    const { member } = this.#ports;
+    const { term } = member.raft;
+    const { head, manifest } = await openSeries(this.#known?.head, this.recent, this.#ports);
+    if (!this.isInCharge || member.raft.term !== term)
+      throw new CareError('CARE_REFUSED', 'this member is no longer the leader');
+    const writer = this.#writerAt(head);
+    this.#session = { term, writer, manifest, check: new SeriesCheck(writer, this.#ports) };
+    return this.#session;
+  }
+
+  #writerAt(head: SeriesHead): SeriesWriter {
+    const { store, member, recipients } = this.#ports;
+    return new SeriesWriter(head, { store, clock: member.clock, recipients });
+  }
+
+  async #append(writer: SeriesWriter, mayWrite: () => boolean): Promise<void> {
+    const { appliedIndex } = this.#ports.member.raft;
+    for (;;) {
+      this.#reached(writer.index, writer.base !== undefined);
+      if (!mayWrite() || writer.index >= appliedIndex) return;
+      const entries = this.recent.segmentAfter(writer.index);
+      if (entries.length === 0) return;
+      await writer.append(entries);
+    }
+  }
+
+  #reached(index: LogIndex, isRestorable: boolean): void {
+    this.#knownIndex = index;
+    if (!this.#keepsEntries) this.recent.dropBefore(index);
+    if (isRestorable) this.saved();
+  }
+
+  /** After a loss the series is opened again, which finds that it needs a snapshot. */
+  async #checkBase(): Promise<void> {
+    const session = this.#currentSession;
+    if (session === undefined || (await session.check.isIntact())) return;
+    const { writer } = session;
+    const lost = `${writer.base?.name} or a segment after it is missing from the backup`;
+    writer.base = undefined;
+    this.#session = undefined;
+    this.#waitingSinceMs ??= this.#ports.member.clock.monotonicMs();
+    throw new CareError('BACKUP_MISSING', lost);
   }
 
   async #follow(): Promise<void> {
     const { member, ask } = this.#ports;
     const leader = member.cluster.member(member.raft.leader);
     if (leader === undefined || member.raft.isLeader) return;
-    this.#knownIndex = Number(await ask(leader, 'archived', ''));
-    this.recent.dropBefore(this.#knownIndex);
-    this.saved();
-  }
-
-  async #open(): Promise<OpenSeries> {
-    const { member, logger } = this.#ports;
-    const { term } = member.raft;
-    const newest = (await this.catalog()).at(-1);
-    await caughtUp(member);
-    const last = await this.#lastEntryOf(newest);
-    if (newest !== undefined && last !== undefined && this.recent.has(last)) {
-      logger.info('going on with the backup', { series: newest.name, index: last.index });
-      return {
-        name: newest.name,
-        term,
-        archivedIndex: last.index,
-        snapshotMs: newest.snapshots.at(-1)?.atMs,
-      };
-    }
-    const name = seriesName(
-      hexId(member.cluster.id),
-      (newest?.number ?? 0) + 1,
-      member.clock.wallMs(),
-    );
-    const reason =
-      newest === undefined ? 'there is none' : `this member's log does not continue ${newest.name}`;
-    logger.info('beginning a series of the backup', { series: name, reason });
-    const firstIndex = this.recent.first?.index ?? member.raft.appliedIndex + 1;
-    return { name, term, archivedIndex: firstIndex - 1, snapshotMs: undefined };
-  }
-
-  async #lastEntryOf(series: Series | undefined): Promise<Entry | undefined> {
-    const piece = series?.logs.at(-1);
-    try {
-      return piece && (await readPiece(this.#store, piece.name)).at(-1)?.entry;
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      this.#ports.logger.error('the backup is damaged', { error });
-      return undefined;
-    }
+    const head = parseHead(await ask(leader, 'archived', HEAD_REQUEST));
+    // A leader that has not opened its series yet knows less than this member may.
+    if (head === 0 || this.isInCharge) return;
+    if (typeof head === 'object') this.#known = this.#writerAt(head);
+    this.#reached(typeof head === 'object' ? head.index : head, true);
   }
 }

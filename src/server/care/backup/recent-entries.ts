@@ -1,12 +1,18 @@
 /** The applied entries that may not be in the backup yet. Every member keeps them: it may lead next. */
-import { equalBytes } from '../../../base/bytes.ts';
-import type { LogIndex } from '../../../base/ids.ts';
-import { Entry } from '../../../pb/index.ts';
-import type { AppliedEntry } from './log-piece.ts';
+import type { LogIndex, Revision } from '../../../base/ids.ts';
+import type { Entry } from '../../../pb/index.ts';
 
-/** Beyond this the older half is given up, and the backup goes on with a new series. */
+export interface AppliedEntry {
+  readonly entry: Entry;
+  readonly index: LogIndex;
+  /** 0 for an entry that was applied before the member's start. */
+  readonly revision: Revision;
+  readonly monotonicMs: number;
+}
+
+/** Beyond this the older half is discarded, and the backup continues with a new series. */
 export const RECENT_BYTES_MAX: number = 128 * 1024 * 1024;
-export const PIECE_BYTES: number = 4 * 1024 * 1024;
+export const SEGMENT_BYTES: number = 4 * 1024 * 1024;
 /** Memory of the objects around an entry's data. */
 const ENTRY_BYTES = 256;
 
@@ -22,7 +28,7 @@ export class RecentEntries {
     return this.#entries[0];
   }
 
-  /** Entries before a gap, which a snapshot of another member leaves, are given up. */
+  /** Entries before a gap, which a snapshot of another member leaves, are discarded. */
   add(applied: AppliedEntry): void {
     if (this.#entries.at(-1)?.index !== applied.index - 1) this.dropBefore(applied.index);
     this.#entries.push(applied);
@@ -40,14 +46,17 @@ export class RecentEntries {
     return this.#entries[this.#placeOf(index)];
   }
 
-  /** Whether this very entry is among them. Requests have ids of their own, so no other history has it. */
-  has(entry: Entry): boolean {
-    const own = this.at(entry.index);
-    return own !== undefined && equalBytes(Entry.encode(own.entry), Entry.encode(entry));
+  /** Whether the entries from `first` to `last` are all here, and change nothing. */
+  areEmpty(first: LogIndex, last: LogIndex): boolean {
+    for (let index = first; index <= last; index++) {
+      const applied = this.at(index);
+      if (applied === undefined || bytesOf(applied) > ENTRY_BYTES) return false;
+    }
+    return true;
   }
 
-  /** Entries for one piece. It never ends with an empty one, by which no history could be told from another. */
-  pieceAfter(index: LogIndex, bytesMax = PIECE_BYTES): AppliedEntry[] {
+  /** Entries for one segment. It never ends with an empty one, which would not identify a history. */
+  segmentAfter(index: LogIndex, bytesMax = SEGMENT_BYTES): AppliedEntry[] {
     const start = Math.max(0, this.#placeOf(index + 1));
     let end = start;
     for (let at = start, bytes = 0; at < this.#entries.length && bytes < bytesMax; at++) {

@@ -30,37 +30,76 @@ export async function* sealed(content: Chunks): AsyncIterable<Uint8Array> {
   yield hash.digest();
 }
 
-/** Hands all of a file to `take`, its seal too. Rejects with BACKUP_DAMAGED when they do not match. */
-export async function readSealed(
-  store: BackupStore,
-  name: string,
-  take?: (chunk: Uint8Array) => void,
-): Promise<void> {
+/** Passes a sealed file through, its seal too. At its end, throws BACKUP_DAMAGED if they do not match. */
+export async function* checked(content: Chunks, name: string): AsyncIterable<Uint8Array> {
   const hash = createHash('sha256');
   let tail = EMPTY_BYTES;
-  for await (const chunk of store.read(name)) {
-    take?.(chunk);
+  for await (const chunk of content) {
+    yield chunk;
     const bytes = concatBytes([tail, chunk]);
     hash.update(bytes.subarray(0, -SEAL_BYTES));
     tail = bytes.slice(-SEAL_BYTES);
   }
-  if (!equalBytes(tail, hash.digest()))
-    throw new CareError('BACKUP_DAMAGED', `${name} does not match its SHA-256`);
+  if (!equalBytes(tail, hash.digest())) throw mismatch(name);
 }
 
-/** Writes a file and reads it back; one that has come back otherwise is removed. */
-export async function writeVerified(
-  store: BackupStore,
-  name: string,
-  content: Chunks,
-): Promise<void> {
-  await store.write(name, sealed(content));
-  await readSealed(store, name).catch(async (error: unknown) => {
-    if (isDamage(error)) await store.remove(name);
-    throw error;
-  });
+/** Reads a file back. Rejects with BACKUP_DAMAGED unless all its bytes have this SHA-256, given in hex. */
+export async function verify(store: BackupStore, name: string, sha256: string): Promise<void> {
+  const hash = createHash('sha256');
+  for await (const chunk of store.read(name)) hash.update(chunk);
+  if (hash.digest('hex') !== sha256) throw mismatch(name);
 }
 
-export function isDamage(error: unknown): boolean {
-  return error instanceof CareError && error.code === 'BACKUP_DAMAGED';
+function mismatch(name: string): CareError {
+  return new CareError('BACKUP_DAMAGED', `${name} does not match its SHA-256`);
+}
+
+/** A small file on its way to the store. After a failure, `finish` repeats only the steps that are left. */
+export class Upload {
+  readonly #store: BackupStore;
+  readonly #name: string;
+  readonly #bytes: Uint8Array;
+  #isWritten = false;
+
+  constructor(store: BackupStore, name: string, bytes: Uint8Array) {
+    this.#store = store;
+    this.#name = name;
+    this.#bytes = bytes;
+  }
+
+  /** Resolves when the file has been written and read back. */
+  async finish(): Promise<void> {
+    if (!this.#isWritten) await this.#store.write(this.#name, [this.#bytes]);
+    this.#isWritten = true;
+    try {
+      if (!equalBytes(await readWhole(this.#store, this.#name), this.#bytes))
+        throw mismatch(this.#name);
+    } catch (error) {
+      this.#isWritten = !isLost(error);
+      throw error;
+    }
+  }
+}
+
+export function readWhole(store: BackupStore, name: string): Promise<Uint8Array> {
+  return gather(store.read(name));
+}
+
+/** For chunks that keep their bytes. */
+export async function gather(content: Chunks): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of content) chunks.push(chunk);
+  return concatBytes(chunks);
+}
+
+export function hex(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('hex');
+}
+
+/** Whether a file is corrupt or missing, as opposed to out of reach. */
+export function isLost(error: unknown): boolean {
+  return (
+    error instanceof CareError &&
+    (error.code === 'BACKUP_DAMAGED' || error.code === 'BACKUP_MISSING')
+  );
 }

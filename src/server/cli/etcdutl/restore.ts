@@ -2,17 +2,19 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import { catalogOf, endOf } from '../../care/backup/catalog.ts';
+import { parseIdentities } from '../../care/backup/encryption.ts';
+import type { Moment } from '../../care/backup/catalog.ts';
+import { loadCatalog } from '../../care/backup/manifest.ts';
 import { backupPlace } from '../../config/backup-url.ts';
 import { ownHash } from '../../member/corruption/peer-hashes.ts';
 import type { MemberState } from '../../member/state/member-state.ts';
-import { writeSnapshotFile } from '../../offline/export/save-snapshot.ts';
-import { restoreSnapshot } from '../../offline/restore-snapshot.ts';
 import { checkFree } from '../../offline/write-data-dir.ts';
 import { openStore } from '../../platform/stores/open-store.ts';
 import { keysUnder } from '../../rescue/differences.ts';
 import { PastState } from '../../rescue/past-state.ts';
-import { momentText, planRestore, seriesText } from '../../rescue/restore-plan.ts';
+import { historyText, momentText, planRestore, type RestorePlan, selectHistories } from '../../rescue/restore-plan.ts';
+import { writeRestoredMember } from '../../rescue/restored-member.ts';
+import { warnOfPlan } from '../../rescue/restore-warnings.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { BRING_BACK_FLAGS, bringBack } from './bring-back.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
@@ -33,7 +35,8 @@ export const restoreCommand: Command = {
       about: 'Time to restore: 2026-03-01T09:30:00Z, or 15m for so long ago',
     },
     { name: 'series', type: 'string', about: 'Use only series whose name begins so' },
-    { name: 'list', type: 'bool', about: 'Print the moments that the backup has' },
+    { name: 'age-identity', type: 'strings', about: 'File with age private keys, for an encrypted backup' },
+    { name: 'list', type: 'bool', about: 'Print the first and last moment of each history' },
     { name: 'trial', type: 'bool', about: 'Restore, print the result, and keep nothing' },
     { name: 'prefix', type: 'string', about: 'Bring these keys back into a running cluster' },
     {
@@ -65,40 +68,45 @@ async function run(call: CommandCall): Promise<void> {
       ExitCode.badArguments,
     );
   }
-  const target = targetOf(flags, ports.clock.wallMs());
+  const nowMs = ports.clock.wallMs();
+  const request = { target: targetOf(flags, nowMs), series: flags.text('series'), nowMs };
   const folder = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
   const use = await useOf(call, folder);
+  const identities = await readIdentities(call);
   const backup = openStore(backupPlace(flags.text('backup-url')));
   try {
-    const all = catalogOf(await backup.list()).filter(({ name }) =>
-      name.startsWith(flags.text('series')),
-    );
-    if (flags.isSet('list') && all.length > 0)
-      return print(all.map((series) => `${seriesText(series)}\n`).join(''));
-    const plan = planRestore(all, target);
-    if (target.atMs !== Infinity && target.atMs > (endOf(plan.series)?.atMs ?? 0)) {
-      logger.warn(
-        'the series ends before that time: later writes, if there were any, are not in it',
-        { series: seriesText(plan.series) },
-      );
-    }
-    await new PastState(plan, { ...ports, backup, logger }).lend(folder, async (state, moment) => {
+    const all = await loadCatalog(backup);
+    const histories = selectHistories(all, request.series);
+    if (flags.isSet('list') && histories.length > 0)
+      return print(histories.map((history) => `${historyText(history)}\n`).join(''));
+    const plan = planRestore(all, request);
+    warnOfPlan(plan, histories, logger);
+    const past = new PastState(plan, { ...ports, backup, identities, logger });
+    await past.lend(folder, async (state, moment) => {
       const { hash } = await ownHash(state.store);
       print(
         `The state of ${momentText(moment)} has ${state.store.keyCount} keys and the hash ${hash}.\n`,
       );
-      await use?.(state);
+      await use?.(state, plan, moment);
     });
   } finally {
     backup.close();
   }
 }
 
+async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> {
+  const paths = flags.texts('age-identity');
+  const keys = paths.map((path) => parseIdentities(ports.files.readFile(path), path));
+  return (await Promise.all(keys)).flat();
+}
+
+type UseState = (state: MemberState, plan: RestorePlan, moment: Moment) => Promise<void>;
+
 /** Checks the flags that say where the state goes, before anything is fetched. */
 async function useOf(
   call: CommandCall,
   folder: string,
-): Promise<((state: MemberState) => Promise<void>) | undefined> {
+): Promise<UseState | undefined> {
   const {
     flags,
     ports: { files },
@@ -111,10 +119,7 @@ async function useOf(
   if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must lie outside of --data-dir', ExitCode.badArguments);
   }
-  return async ({ backend }) => {
-    await writeSnapshotFile(backend, options.path, files);
-    await restoreSnapshot(options, { files, logger });
-  };
+  return (state, plan, moment) => writeRestoredMember({ state, plan, moment }, options, { files, logger });
 }
 
 function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {

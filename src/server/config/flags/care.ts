@@ -1,14 +1,42 @@
 /** Flags with which a cluster looks after itself; etcd has none of them. */
 import { flag } from '../flag.ts';
-import { bool, duration, text } from '../kinds.ts';
+import { bool, duration, fail, type Kind, strings, text } from '../kinds.ts';
 
 const HOUR_MS = 3_600_000;
+
+/** The shortest retention that a number without a unit may give. */
+const PLAIN_RETENTION_MS = 1000;
+
+/** In YAML a number is nanoseconds, and `168`, meant as hours, would delete all earlier backups. */
+const retention: Kind<number> = {
+  ...duration,
+  fromYaml: (value) => {
+    const ms = duration.fromYaml(value);
+    if (typeof value === 'string' || ms <= 0 || ms >= PLAIN_RETENTION_MS) return ms;
+    return fail(
+      `${String(value)} without a unit means nanoseconds, which would delete nearly all backups; write the unit, as in "backup-retention: 168h"`,
+    );
+  },
+};
+
+/** A YAML list, or one text with commas or white space between the keys. */
+const keyList: Kind<readonly string[]> = {
+  ...strings,
+  parse: (given) => given.split(/[\s,]+/).filter((key) => key !== ''),
+  fromYaml: (value) =>
+    keyList.parse(typeof value === 'string' ? value : strings.fromYaml(value).join()),
+};
 
 export const CARE_FLAGS = {
   'backup-url': flag(text, '', 'Where backups go: a folder, or s3://bucket/prefix.'),
   'backup-interval': flag(duration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
   'backup-log-interval': flag(duration, 10_000, 'Time within which a write is in the backup.'),
-  'backup-retention': flag(duration, 168 * HOUR_MS, 'How far back a restore can go; 0 keeps all.'),
+  'backup-retention': flag(retention, 168 * HOUR_MS, 'How far back a restore can go; 0 keeps all.'),
+  'backup-age-recipients': flag(
+    keyList,
+    [],
+    'Comma-separated age public keys (age1...) to which backups are encrypted.',
+  ),
   'auto-reclaim-space': flag(
     bool,
     false,

@@ -1,0 +1,83 @@
+/** A simulated member whose backup runs when a test says so. */
+import assert from 'node:assert/strict';
+import { Backups } from '../../src/server/care/backup/backups.ts';
+import type { Manifest } from '../../src/server/care/backup/manifest.ts';
+import type { StateWitness } from '../../src/server/care/backup/snapshot-archive.ts';
+import type { BackupStore } from '../../src/server/care/backup/store.ts';
+import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
+import type { BackupConfig } from '../../src/server/config/care-config.ts';
+import { memoryStore } from '../sim/memory-store.ts';
+import { SimMember } from '../sim/sim-member.ts';
+import { RecordingLogger } from './recording-logger.ts';
+import { written } from './server/requests.ts';
+
+export type Files = Map<string, Uint8Array>;
+
+export interface BackupSettings extends Partial<BackupConfig> {
+  readonly store?: BackupStore;
+  readonly witness?: StateWitness;
+  readonly restoredFrom?: Manifest;
+}
+
+export class BackedUpMember {
+  readonly sim: SimMember;
+  readonly backups: Backups;
+
+  /** By default a snapshot is due at every third {@link step}. */
+  static async start(sim: SimMember, files: Files, settings: BackupSettings = {}) {
+    const opened = await sim.open();
+    const member = await sim.run(opened);
+    const config = { place: { folder: '' }, recipients: [], logMs: 100, snapshotMs: 2900, retentionMs: 0 };
+    const ports = {
+      member,
+      peers: NO_PEERS,
+      ask: () => assert.fail(),
+      scheduler: sim.scheduler,
+      logger: new RecordingLogger(),
+      random: sim.random,
+      restoredFrom: () => settings.restoredFrom,
+      openStore: () => settings.store ?? memoryStore(files),
+    };
+    const backups = new Backups({ ...config, ...settings }, ports, settings.witness);
+    backups.log.remember(opened.entries);
+    await sim.settled(member.published);
+    return new BackedUpMember(sim, backups);
+  }
+
+  private constructor(sim: SimMember, backups: Backups) {
+    this.sim = sim;
+    this.backups = backups;
+  }
+
+  get wallMs(): number {
+    return this.sim.scheduler.wallMs();
+  }
+
+  stepClock(ms: number): void {
+    this.sim.scheduler.skew.wallOffsetMs += ms;
+  }
+
+  /** Another machine with a copy of the disks, and the same wall time. */
+  clone(seed: number): SimMember {
+    const sim = new SimMember(seed, {}, this.sim.disks.afterProcessDeath());
+    sim.scheduler.skew.wallOffsetMs = this.wallMs - sim.scheduler.wallMs() + seed;
+    return sim;
+  }
+
+  /** Puts each value into `k`, with a second and a run of the backup after it. */
+  async step(...values: (string | number)[]): Promise<void> {
+    for (const value of values) {
+      await written(this.sim, 'k', String(value));
+      assert.deepEqual(await this.idle(), []);
+    }
+  }
+
+  /** Lets a second pass and the backup run; resolves to its failures. */
+  async idle(): Promise<string[]> {
+    const failures: string[] = [];
+    await this.sim.pass(1000);
+    for (const chore of this.backups.chores)
+      await this.sim.settled(Promise.resolve(chore.look())).catch((error) => failures.push(String(error)));
+    return failures;
+  }
+}
