@@ -280,7 +280,7 @@ describe('backups: content', () => {
     member.sim.crash('kill');
     await (await start(member.sim, files)).step(5);
     const usersAt = (revision: number) =>
-      withRestored(files, { revision }, async ({ auth, store }) => [store.currentRevision, auth.userNames().join('')]);
+      withRestored(files, { revision }, async ({ auth, store }) => [store.currentRevision, auth.users().join('')]);
     assert.deepEqual(await Promise.all([2, 3, 4].map(usersAt)), [[2, 'a'], [3, 'ab'], [4, 'abc']]);
   });
 
