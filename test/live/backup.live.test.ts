@@ -116,11 +116,11 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
 
   it('a snapshot of several parts -> the trial has the hash of the member; old files go', async (t) => {
     const url = `--backup-url=s3://backups/two?endpoint=${s3.endpoint}`;
-    const cluster = await clusterWith(t, 1, url, '--backup-interval=3s', '--backup-retention=1s');
+    const cluster = await clusterWith(t, 1, url, '--backup-interval=1s', '--backup-retention=1s');
     const member = await cluster.leader();
     for (let at = 0; at < 40; at++)
       await KV.put(cluster.client(member), Buffer.from(`k${at}`), randomBytes(1e6));
-    await comes(/-r41-.*-r41-.*removed files/s, () => member.log);
+    await comes(/(?:-r41-[^\n]*size.*){3}removed files/s, () => member.log);
     await ctl(member, 'put', 'just before', 'the stop');
     const [hash] = (await cluster.equalHash()).split(' ');
     await member.stop();

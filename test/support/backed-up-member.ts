@@ -1,5 +1,6 @@
 /** A simulated member whose backup runs when a test says so. */
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { Backups } from '../../src/server/care/backup/backups.ts';
 import type { Manifest } from '../../src/server/care/backup/manifest.ts';
 import type { StateWitness } from '../../src/server/care/backup/snapshot-archive.ts';
@@ -27,7 +28,13 @@ export class BackedUpMember {
   static async start(sim: SimMember, files: Files, settings: BackupSettings = {}) {
     const opened = await sim.open();
     const member = await sim.run(opened);
-    const config = { place: { folder: '' }, recipients: [], logMs: 100, snapshotMs: 2900, retentionMs: 0 };
+    const config = {
+      place: { folder: '' },
+      recipients: [],
+      logMs: 100,
+      snapshotMs: 2900,
+      retentionMs: 0,
+    };
     const ports = {
       member,
       peers: NO_PEERS,
@@ -76,8 +83,14 @@ export class BackedUpMember {
   async idle(): Promise<string[]> {
     const failures: string[] = [];
     await this.sim.pass(1000);
-    for (const chore of this.backups.chores)
-      await this.sim.settled(Promise.resolve(chore.look())).catch((error) => failures.push(String(error)));
+    for (const chore of this.backups.chores) {
+      let isRunning = true;
+      void Promise.resolve(chore.look())
+        .catch((error) => failures.push(String(error)))
+        .finally(() => (isRunning = false));
+      // Encryption waits for WebCrypto, which needs turns of the real event loop.
+      while (isRunning) await Promise.all([setImmediate(), this.sim.step()]);
+    }
     return failures;
   }
 }

@@ -9,7 +9,11 @@ import type { Member } from '../../src/server/member/member.ts';
 import type { MemberState } from '../../src/server/member/state/member-state.ts';
 import { rangeOf } from '../../src/server/rescue/differences.ts';
 import { PastState } from '../../src/server/rescue/past-state.ts';
-import { planRestore, type RestorePlan, type Target } from '../../src/server/rescue/restore-plan.ts';
+import {
+  planRestore,
+  type RestorePlan,
+  type Target,
+} from '../../src/server/rescue/restore-plan.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimDisks } from '../sim/sim-disks.ts';
 import { RecordingLogger } from './recording-logger.ts';
@@ -28,11 +32,15 @@ export async function withRestored<T>(
 ): Promise<T> {
   const { revision = Infinity, atMs = Infinity, series = '', nowMs = Infinity } = wish;
   const [disks, backup] = [new SimDisks(), memoryStore(files)];
-  const plan = planRestore(await loadCatalog(backup), { target: { revision, atMs }, series, nowMs });
+  const plan = planRestore(await loadCatalog(backup), {
+    target: { revision, atMs },
+    series,
+    nowMs,
+  });
   const results: T[] = [];
   await new PastState(plan, {
     files: disks.files,
-    openBackend: disks.openFolder,
+    openBackend: (folder, mode) => new SimDisks().openFolder(folder, mode),
     backup,
     identities: wish.identities ?? [],
     logger: new RecordingLogger(),

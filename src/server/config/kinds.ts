@@ -54,8 +54,10 @@ export const duration: Kind<number> = {
     }
   },
   fromYaml: (value) => {
-    if (typeof value === 'string' && /^[-+]?[\d.]+[a-zµμ]/.test(value)) return duration.parse(value);
-    const nanoseconds = yamlInteger(value) ?? mismatch('a number of nanoseconds', value);
+    if (typeof value === 'string' && /^[-+]?[\d.]+[a-zµμ]/.test(value))
+      return duration.parse(value);
+    const nanoseconds =
+      yamlInteger(value) ?? mismatch('a duration such as 5s, or a number of nanoseconds', value);
     return nanosecondsToMs(withinRange(nanoseconds, INT64, 'value out of range'));
   },
   format: shortDurationText,

@@ -141,7 +141,11 @@ export class PastState {
   async *#entries(store: Store): AsyncIterable<Entry> {
     const { target, history, dueIndex } = this.#plan;
     try {
-      for await (const next of archivedEntries(history.segments, this.#reached.index, this.#ports)) {
+      for await (const next of archivedEntries(
+        history.segments,
+        this.#reached.index,
+        this.#ports,
+      )) {
         const isBeyond = next.revision > target.revision || next.atMs > target.atMs;
         if (next.index >= this.#stopIndex || (isBeyond && next.index > dueIndex)) return;
         yield next.entry;

@@ -55,12 +55,15 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   const plans = usable.flatMap((history) => planIn(history, target) ?? []);
   // A history whose files of that time are deleted may be the one that was meant.
   const pruned = usable.filter(
-    (history) => wasRunningAt(history, target.atMs) && !plans.some((one) => one.history === history),
+    (history) =>
+      wasRunningAt(history, target.atMs) && !plans.some((one) => one.history === history),
   );
   if (plans.length === 0 || pruned.length > 0)
     throw refused('the backup does not have that moment, but these:');
   const plan = plans.findLast((one) =>
-    plans.every((other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history)),
+    plans.every(
+      (other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history),
+    ),
   );
   if (plan === undefined) {
     throw refused(
@@ -79,7 +82,9 @@ function planIn(history: History, target: Target): HistoryPlan | undefined {
     return undefined;
   // A revision of 0 is unknown. A file from before the target proves that all entries up to it are, too.
   const dueIndex = filesOf(history)
-    .filter(({ revision, atMs }) => (revision || Infinity) <= target.revision && atMs <= target.atMs)
+    .filter(
+      ({ revision, atMs }) => (revision || Infinity) <= target.revision && atMs <= target.atMs,
+    )
     .reduce((last, { index }) => Math.max(last, index), 0);
   const bases = history.snapshots.filter(({ index }) => index <= dueIndex).reverse();
   return bases.length === 0 ? undefined : { target, history, bases, dueIndex };

@@ -25,8 +25,11 @@ export function warnOfPlan(
     });
   }
   if (target.atMs !== Infinity && target.atMs > (endOf(history)?.atMs ?? 0)) {
-    logger.warn('the series ends before that time: later writes, if there were any, are not in it', {
-      series,
-    });
+    logger.warn(
+      'the series ends before that time: later writes, if there were any, are not in it',
+      {
+        series,
+      },
+    );
   }
 }

@@ -23,7 +23,13 @@ import type { SimMachine } from './sim-machine.ts';
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
 
 const CARE: CareConfig = {
-  backup: { place: { folder: '' }, recipients: [], snapshotMs: 8000, logMs: 500, retentionMs: 30_000 },
+  backup: {
+    place: { folder: '' },
+    recipients: [],
+    snapshotMs: 8000,
+    logMs: 500,
+    retentionMs: 30_000,
+  },
   reclaimRetentionMs: 2000,
   promotesLearners: true,
   absentMemberMs: 2000,

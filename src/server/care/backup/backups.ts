@@ -54,7 +54,9 @@ export class Backups {
     this.#pruning.close();
     await new Promise<void>((resolve, reject) => {
       const timer = scheduler.after(CLOSING_MS, () => {
-        logger.warn('stopping before the last writes are in the backup', { 'waited-ms': CLOSING_MS });
+        logger.warn('stopping before the last writes are in the backup', {
+          'waited-ms': CLOSING_MS,
+        });
         resolve();
       });
       this.log

@@ -56,7 +56,12 @@ export async function chooseSeries(
       : newest === undefined
         ? 'there is none'
         : `this member's log does not continue ${newest.name}`;
-  return { kind: 'begin', manifest: withPresentEnd(own.restoredFrom, all), link: undefined, reason };
+  return {
+    kind: 'begin',
+    manifest: withPresentEnd(own.restoredFrom, all),
+    link: undefined,
+    reason,
+  };
 }
 
 /** A previous leader may have begun a series of which no running member knows. */

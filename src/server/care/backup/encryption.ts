@@ -55,7 +55,8 @@ export async function parseIdentities(bytes: Uint8Array, path: string): Promise<
     }
     identities.push(identity);
   }
-  if (identities.length === 0) throw new CareError('CARE_REFUSED', `${path} holds no age private key`);
+  if (identities.length === 0)
+    throw new CareError('CARE_REFUSED', `${path} holds no age private key`);
   return identities;
 }
 

@@ -49,7 +49,8 @@ export function supersededFiles(
 
 /** Snapshots go first, so that none is left without its log; the manifest goes last. */
 function allFiles({ names }: Series): string[] {
-  const rank = (name: string): number => (name.endsWith(MANIFEST) ? 2 : name.includes('.db') ? 0 : 1);
+  const rank = (name: string): number =>
+    name.endsWith(MANIFEST) ? 2 : name.includes('.db') ? 0 : 1;
   return names.toSorted((a, b) => rank(a) - rank(b));
 }
 

@@ -50,5 +50,4 @@ export class SeriesCheck {
     this.#others = new Set(others);
     this.#hasListed = true;
   }
-
 }

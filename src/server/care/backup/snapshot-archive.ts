@@ -9,13 +9,7 @@ import { isEncrypted, recordName, type SnapshotFile, snapshotName } from './cata
 import { encrypt } from './encryption.ts';
 import type { LogArchive } from './log-archive.ts';
 import type { SeriesWriter } from './series-writer.ts';
-import {
-  type BackupStore,
-  type Chunks,
-  isLost,
-  sealed,
-  verify,
-} from './store.ts';
+import { type BackupStore, type Chunks, isLost, sealed, verify } from './store.ts';
 
 /** A snapshot that can be neither verified nor removed blocks the next one for an interval, and at least this long. */
 const UNVERIFIED_MS = 600_000;

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import { parseIdentities } from '../../care/backup/encryption.ts';
 import type { Moment } from '../../care/backup/catalog.ts';
+import { parseIdentities } from '../../care/backup/encryption.ts';
 import { loadCatalog } from '../../care/backup/manifest.ts';
 import { backupPlace } from '../../config/backup-url.ts';
 import { ownHash } from '../../member/corruption/peer-hashes.ts';
@@ -12,9 +12,15 @@ import { checkFree } from '../../offline/write-data-dir.ts';
 import { openStore } from '../../platform/stores/open-store.ts';
 import { keysUnder } from '../../rescue/differences.ts';
 import { PastState } from '../../rescue/past-state.ts';
-import { historyText, momentText, planRestore, type RestorePlan, selectHistories } from '../../rescue/restore-plan.ts';
-import { writeRestoredMember } from '../../rescue/restored-member.ts';
+import {
+  historyText,
+  momentText,
+  planRestore,
+  type RestorePlan,
+  selectHistories,
+} from '../../rescue/restore-plan.ts';
 import { warnOfPlan } from '../../rescue/restore-warnings.ts';
+import { writeRestoredMember } from '../../rescue/restored-member.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { BRING_BACK_FLAGS, bringBack } from './bring-back.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
@@ -35,7 +41,11 @@ export const restoreCommand: Command = {
       about: 'Time to restore: 2026-03-01T09:30:00Z, or 15m for so long ago',
     },
     { name: 'series', type: 'string', about: 'Use only series whose name begins so' },
-    { name: 'age-identity', type: 'strings', about: 'File with age private keys, for an encrypted backup' },
+    {
+      name: 'age-identity',
+      type: 'strings',
+      about: 'File with age private keys, for an encrypted backup',
+    },
     { name: 'list', type: 'bool', about: 'Print the first and last moment of each history' },
     { name: 'trial', type: 'bool', about: 'Restore, print the result, and keep nothing' },
     { name: 'prefix', type: 'string', about: 'Bring these keys back into a running cluster' },
@@ -103,10 +113,7 @@ async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> 
 type UseState = (state: MemberState, plan: RestorePlan, moment: Moment) => Promise<void>;
 
 /** Checks the flags that say where the state goes, before anything is fetched. */
-async function useOf(
-  call: CommandCall,
-  folder: string,
-): Promise<UseState | undefined> {
+async function useOf(call: CommandCall, folder: string): Promise<UseState | undefined> {
   const {
     flags,
     ports: { files },
@@ -119,7 +126,8 @@ async function useOf(
   if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must lie outside of --data-dir', ExitCode.badArguments);
   }
-  return (state, plan, moment) => writeRestoredMember({ state, plan, moment }, options, { files, logger });
+  return (state, plan, moment) =>
+    writeRestoredMember({ state, plan, moment }, options, { files, logger });
 }
 
 function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {

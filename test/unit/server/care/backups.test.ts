@@ -2,12 +2,19 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { concatBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
-import { AuthUserAddRequest, Entry, InternalAuthenticateRequest } from '../../../../src/pb/index.ts';
+import {
+  AuthUserAddRequest,
+  Entry,
+  InternalAuthenticateRequest,
+} from '../../../../src/pb/index.ts';
 import { catalogOf } from '../../../../src/server/care/backup/catalog.ts';
 import { descendantOf } from '../../../../src/server/care/backup/choose-series.ts';
 import { checkRecipients, parseIdentities } from '../../../../src/server/care/backup/encryption.ts';
 import { loadCatalog } from '../../../../src/server/care/backup/manifest.ts';
-import { RECENT_BYTES_MAX, RecentEntries } from '../../../../src/server/care/backup/recent-entries.ts';
+import {
+  RECENT_BYTES_MAX,
+  RecentEntries,
+} from '../../../../src/server/care/backup/recent-entries.ts';
 import { SNAPSHOTS_KEPT } from '../../../../src/server/care/backup/retention.ts';
 import { type BackupStore, gather, sealed } from '../../../../src/server/care/backup/store.ts';
 import { CareError, proposed } from '../../../../src/server/care/chore.ts';
@@ -15,7 +22,11 @@ import { timeOf } from '../../../../src/server/cli/etcdutl/restore-target.ts';
 import { backupPlace } from '../../../../src/server/config/backup-url.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { BackedUpMember, type BackupSettings, type Files } from '../../../support/backed-up-member.ts';
+import {
+  BackedUpMember,
+  type BackupSettings,
+  type Files,
+} from '../../../support/backed-up-member.ts';
 import { type RestoreWish, restored, withRestored } from '../../../support/restored.ts';
 import { written } from '../../../support/server/requests.ts';
 
@@ -141,7 +152,10 @@ describe('backups: retention', () => {
         await clone.step(value);
         if (value === 5) await original.idle();
       }
-      assert.deepEqual(before.filter((name) => !files.has(name)), []);
+      assert.deepEqual(
+        before.filter((name) => !files.has(name)),
+        [],
+      );
       assert.deepEqual(snapshotsOf(files)[1], [14, 17, 20]);
     }
   });
@@ -185,7 +199,10 @@ describe('backups: a store that fails', () => {
     assert.equal(await valueAt(files), '9');
     const segment = named(files, /-r7-.*log/);
     files.get(segment)?.fill(1, 20, 24);
-    await assert.rejects(valueAt(files), /does not match its SHA-256; the backup is whole up to revision 6/);
+    await assert.rejects(
+      valueAt(files),
+      /does not match its SHA-256; the backup is whole up to revision 6/,
+    );
     files.delete(segment);
     await assert.rejects(valueAt(files), /is missing; the backup is whole up to revision 6/);
     await assertRestores(files, [6]);
@@ -207,7 +224,8 @@ describe('backups: a store that fails', () => {
       const { files, member } = await production(4, { snapshotMs: YEAR_MS });
       for (const name of files.keys()) if (pattern.test(name)) files.delete(name);
       let failures: string[] = [];
-      for (let checks = 0; checks < 30 && failures.length === 0; checks++) failures = await member.idle();
+      for (let checks = 0; checks < 30 && failures.length === 0; checks++)
+        failures = await member.idle();
       assert.match(String(failures), /is missing from the backup/);
       await member.step(5, 6);
       assert.equal(await valueAt(files), '6');
@@ -280,13 +298,23 @@ describe('backups: content', () => {
     member.sim.crash('kill');
     await (await start(member.sim, files)).step(5);
     const usersAt = (revision: number) =>
-      withRestored(files, { revision }, async ({ auth, store }) => [store.currentRevision, auth.users().join('')]);
-    assert.deepEqual(await Promise.all([2, 3, 4].map(usersAt)), [[2, 'a'], [3, 'ab'], [4, 'abc']]);
+      withRestored(files, { revision }, async ({ auth, store }) => [
+        store.currentRevision,
+        auth.users().join(''),
+      ]);
+    assert.deepEqual(await Promise.all([2, 3, 4].map(usersAt)), [
+      [2, 'a'],
+      [3, 'ab'],
+      [4, 'abc'],
+    ]);
   });
 
   it('BACKUP-I9: a login -> its token is in no file', async () => {
     const { files, member } = await production(2);
-    const login = InternalAuthenticateRequest.create({ name: 'root', simpleToken: 'SecretLetters' });
+    const login = InternalAuthenticateRequest.create({
+      name: 'root',
+      simpleToken: 'SecretLetters',
+    });
     await member.sim.settled(proposed(member.sim.member, 'authenticate', login)).catch(String);
     const { appliedIndex } = member.sim.member.raft;
     await member.step(3);
@@ -297,15 +325,22 @@ describe('backups: content', () => {
 
   it('BACKUP-I9: recipients -> no value is readable; restart and retention need no private key; any one restores', async () => {
     const identities = [await generateIdentity(), await generateIdentity()];
-    const settings = { recipients: await Promise.all(identities.map(identityToRecipient)), retentionMs: 1 };
+    const settings = {
+      recipients: await Promise.all(identities.map(identityToRecipient)),
+      retentionMs: 1,
+      snapshotMs: 500,
+    };
     const { files, member } = await production(5, settings);
     member.sim.crash('kill');
-    await (await start(member.sim, files, settings)).step(...upTo(6, 12), 'a secret value');
-    assert.deepEqual(snapshotsOf(files), [[6, 9, 12]]);
+    await (await start(member.sim, files, settings)).step(6, 7, 8, 'a secret value');
+    assert.deepEqual(snapshotsOf(files), [[7, 8, 9]]);
     assert.doesNotMatch(latin1(concatBytes([...files.values()])), /a secret value|members_removed/);
     await assert.rejects(valueAt(files), /is encrypted: give --age-identity/);
-    await assert.rejects(valueAt(files, { identities: [await generateIdentity()] }), /not encrypted to any key/);
-    files.get(named(files, /-r12-.*age$/))?.fill(1, 5000, 5004);
+    await assert.rejects(
+      valueAt(files, { identities: [await generateIdentity()] }),
+      /not encrypted to any key/,
+    );
+    files.get(named(files, /-r9-.*age$/))?.fill(1, 5000, 5004);
     for (const identity of identities)
       assert.equal(await valueAt(files, { identities: [identity] }), 'a secret value');
   });
@@ -314,8 +349,12 @@ describe('backups: content', () => {
     const identity = await generateIdentity();
     const text = `# created: today\r\n\r\n${identity} \r\n`;
     for (const encoding of ['utf8', 'utf16le'] as const)
-      assert.deepEqual(await parseIdentities(Buffer.from(`\uFEFF${text}`, encoding), 'f'), [identity]);
-    await assert.rejects(parseIdentities(fromLatin1(`#\n${identity}x`), 'f'), { message: /^f:2: (?!.*KEY-1)/ });
+      assert.deepEqual(await parseIdentities(Buffer.from(`\uFEFF${text}`, encoding), 'f'), [
+        identity,
+      ]);
+    await assert.rejects(parseIdentities(fromLatin1(`#\n${identity}x`), 'f'), {
+      message: /^f:2: (?!.*KEY-1)/,
+    });
     await assert.rejects(parseIdentities(fromLatin1('# none'), 'f'), /holds no age private key/);
     await assert.rejects(checkRecipients([identity]), { message: /^(?!.*KEY-1).*item 1 is not/ });
   });

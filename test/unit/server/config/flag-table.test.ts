@@ -146,6 +146,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'backup-interval': '6h',
   'backup-log-interval': '10s',
   'backup-retention': '168h',
+  'backup-age-recipients': '',
   'auto-reclaim-space': 'false',
   'auto-reclaim-retention': '5m',
   'auto-promote-learners': 'false',

@@ -1,0 +1,160 @@
+/** Backups of real processes in a directory: stops, drills, restores of several members, encryption, format 1. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { clusterWith, comes, ctl, utl } from '../support/caring.ts';
+import { KV } from '../support/grpc-client.ts';
+import { liveSkipReason, MemberProcess, ROOT, run, temporaryFolder } from '../support/processes.ts';
+
+const skip = liveSkipReason('etcdctl');
+
+/** A directory for backups and restores, the members' flag for it, and `etcdutl-ts restore` on it. */
+function location(t: TestContext) {
+  const folder = temporaryFolder();
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const url = `--backup-url=${join(folder, 'backups')}`;
+  const restore = (...flags: string[]) => utl('restore', url, `--work-dir=${folder}`, ...flags);
+  return { folder, url, restore };
+}
+
+async function startIn(t: TestContext, folder: string, ...flags: string[]) {
+  const member = await MemberProcess.start({ kind: 'etcd-ts', folder, flags });
+  t.after(() => member.dispose());
+  await comes(/verified a snapshot/, () => member.log);
+  return member;
+}
+
+describe('the histories of a backup', { skip }, () => {
+  it('BACKUP-I11: all members stop at once, twice -> every write is there, in one history', async (t) => {
+    const { url, restore } = location(t);
+    const cluster = await clusterWith(t, 3, url, '--backup-log-interval=1h');
+    for (const round of [1, 2]) {
+      if (round === 2) await Promise.all(cluster.members.map((member) => member.restart()));
+      const leader = await cluster.leader();
+      await comes(new RegExp(`-000${round}-.*\\.db`), () => leader.log);
+      for (const member of cluster.members) await ctl(member, 'put', 'k', 'v');
+      await Promise.all(cluster.members.map((member) => member.stop()));
+      assert.match(
+        await restore('--trial'),
+        new RegExp(`^0 The state of revision ${1 + 3 * round} `),
+      );
+    }
+    assert.match(
+      await restore('--list'),
+      /^0 \S+-0002-\S+ from revision 1 .* to revision 7 [^\n]*\n$/,
+    );
+  });
+
+  it('BACKUP-I10: restores -> one cluster ID for each moment, and a warning unless the revision is bumped', async (t) => {
+    const { folder, url, restore } = location(t);
+    const member = await (await clusterWith(t, 1, url)).leader();
+    await comes(/verified a snapshot/, () => member.log);
+    for (const value of ['2', '3']) await ctl(member, 'put', 'k', value);
+    await member.stop();
+    const initial = '--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2';
+    const [a, b, other, bumped] = await Promise.all(
+      [
+        ['--name=a', '--to-revision=2'],
+        ['--name=b', '--to-revision=2'],
+        ['--name=b', '--to-revision=3'],
+        ['--name=b', '--to-revision=2', '--bump-revision=1000000000', '--mark-compacted'],
+      ].map((flags, at) => {
+        const own = `--initial-advertise-peer-urls=http://127.0.0.1:${at === 0 ? 1 : 2}`;
+        return restore(`--data-dir=${join(folder, String(at))}`, initial, own, ...flags);
+      }),
+    );
+    const ids = [a, b, other, bumped].map(
+      (text = '') => /"cluster-id": ?"(\w+)"/.exec(text)?.[1] ?? assert.fail(text),
+    );
+    assert.deepEqual(
+      ids.map((id) => id === ids[0]),
+      [true, true, false, false],
+    );
+    assert.match(a ?? '', /warn.*--bump-revision 1000000000 --mark-compacted/);
+    assert.doesNotMatch(bumped ?? '', /warn/);
+  });
+
+  it('a drill with the flags of an idle production -> it names its ancestor, and a restore asks which', async (t) => {
+    const { folder, url, restore } = location(t);
+    const production = await (await clusterWith(t, 1, url, '--backup-log-interval=100ms')).leader();
+    await comes(/verified a snapshot/, () => production.log);
+    assert.match(await restore(`--data-dir=${join(folder, 'drill', 'data')}`), /^0 /);
+    const drill = await startIn(t, join(folder, 'drill'), url);
+    await ctl(drill, 'put', 'k', 'drill');
+    await drill.stop();
+    await comes(/another cluster is writing/, () => production.log);
+    const [, series] =
+      /^1 Error: these histories overlap.*\n(\S+): .*\n.* restored from \1 at r1\n$/.exec(
+        await restore('--trial'),
+      ) ?? assert.fail();
+    assert.match(await restore('--trial', `--series=${series}`), /^0 The state of revision 1 /);
+  });
+
+  it('recipients -> the age command decrypts a snapshot, and its identity file restores', async (t) => {
+    const { folder, url, restore } = location(t);
+    const [key, plain] = [join(folder, 'key'), join(folder, 'plain.db')];
+    await run('age-keygen', ['-o', key]);
+    const recipient = (await run('age-keygen', ['-y', key])).stdout.trim();
+    const cluster = await clusterWith(
+      t,
+      1,
+      url,
+      `--backup-age-recipients=${recipient}`,
+      '--backup-interval=1s',
+    );
+    const member = await cluster.leader();
+    await KV.put(cluster.client(member), Buffer.from('large'), Buffer.alloc(1e6, 'secret'));
+    await comes(/-r2-.*db\.age/, () => member.log);
+    await ctl(member, 'put', 'k', 'secret');
+    await member.stop();
+    const paths = readdirSync(join(folder, 'backups'), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name));
+    assert.deepEqual(
+      paths.filter((path) => readFileSync(path).includes('secret')),
+      [],
+    );
+    const snapshot = paths.find((path) => /-r2-.*age$/.test(path)) ?? assert.fail();
+    assert.equal((await run('age', ['-d', '-i', key, '-o', plain, snapshot])).code, 0);
+    assert.match(await utl('snapshot', 'restore', plain, `--data-dir=${join(folder, 'd')}`), /^0 /);
+    assert.match(await restore('--trial'), /^1 .*is encrypted: give --age-identity/s);
+    assert.match(await restore('--trial', `--age-identity=${key}`), /^0 The state of revision 3 /);
+  });
+
+  it('BACKUP-I12: format 1 -> each recorded moment has its hash; a restored member takes its place, and deletes none of it', async (t) => {
+    const { folder, url, restore } = location(t);
+    await run('tar', [
+      '-xzf',
+      join(ROOT, 'test/golden/own-directories/backup-format-1.tar.gz'),
+      '-C',
+      folder,
+    ]);
+    const moments = JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as Record<
+      string,
+      number
+    >[];
+    assert.equal(moments.length, 6);
+    for (const { revision, keys, hash } of moments) {
+      assert.match(
+        await restore('--trial', `--to-revision=${revision}`),
+        new RegExp(
+          `^0 The state of revision ${revision} .* has ${keys} keys and the hash ${hash}\\.`,
+        ),
+      );
+    }
+    await restore('--to-revision=41', `--data-dir=${join(folder, 'new', 'data')}`);
+    const member = await startIn(
+      t,
+      join(folder, 'new'),
+      url,
+      '--backup-retention=1ms',
+      '--backup-interval=1s',
+    );
+    await ctl(member, 'put', 'k', 'v');
+    await comes(/removed files/, () => member.log);
+    await member.stop();
+    assert.match(await restore('--trial'), /^0 The state of revision 42 /);
+    assert.match(await restore('--list'), /-0001-\S+ from revision 3 .* to revision 80 /);
+  });
+});
