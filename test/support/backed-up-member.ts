@@ -7,6 +7,7 @@ import type { StateWitness } from '../../src/server/care/backup/snapshot-archive
 import type { BackupStore } from '../../src/server/care/backup/store.ts';
 import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
 import type { BackupConfig } from '../../src/server/config/care-config.ts';
+import type { BeginLog } from '../sim/member-process.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimMember } from '../sim/sim-member.ts';
 import { RecordingLogger } from './recording-logger.ts';
@@ -17,17 +18,19 @@ export type Files = Map<string, Uint8Array>;
 export interface BackupSettings extends Partial<BackupConfig> {
   readonly store?: BackupStore;
   readonly witness?: StateWitness;
-  readonly restoredFrom?: Manifest;
+  readonly restoredFrom?: Manifest | undefined;
+  readonly begin?: BeginLog;
 }
 
 export class BackedUpMember {
   readonly sim: SimMember;
   readonly backups: Backups;
+  readonly #isEncrypted: boolean;
 
   /** By default a snapshot is due at every third {@link step}. */
   static async start(sim: SimMember, files: Files, settings: BackupSettings = {}) {
     const opened = await sim.open();
-    const member = await sim.run(opened);
+    const member = await sim.run(opened, settings.begin);
     const config = {
       place: { folder: '' },
       recipients: [],
@@ -48,10 +51,11 @@ export class BackedUpMember {
     const backups = new Backups({ ...config, ...settings }, ports, settings.witness);
     backups.log.remember(opened.entries);
     await sim.settled(member.published);
-    return new BackedUpMember(sim, backups);
+    return new BackedUpMember(sim, backups, settings.recipients !== undefined);
   }
 
-  private constructor(sim: SimMember, backups: Backups) {
+  private constructor(sim: SimMember, backups: Backups, isEncrypted: boolean) {
+    this.#isEncrypted = isEncrypted;
     this.sim = sim;
     this.backups = backups;
   }
@@ -88,8 +92,11 @@ export class BackedUpMember {
       void Promise.resolve(chore.look())
         .catch((error) => failures.push(String(error)))
         .finally(() => (isRunning = false));
-      // Encryption waits for WebCrypto, which needs turns of the real event loop.
-      while (isRunning) await Promise.all([setImmediate(), this.sim.step()]);
+      while (isRunning) {
+        await this.sim.step();
+        // Encryption waits for WebCrypto, which needs turns of the real event loop.
+        if (this.#isEncrypted) await setImmediate();
+      }
     }
     return failures;
   }

@@ -18,36 +18,53 @@ export interface BackupSource {
 export async function* archivedEntries(
   segments: readonly SegmentFile[],
   baseIndex: LogIndex,
-  { backup, identities }: BackupSource,
+  source: BackupSource,
 ): AsyncIterable<ArchivedEntry> {
-  const hashes = new Set(['']);
-  let reached = baseIndex;
-  let defect: string | undefined;
-  for (const { name, index, firstIndex = 0 } of segments) {
-    if (index <= baseIndex) continue;
-    if (firstIndex > reached + 1) {
-      defect ??= `the log before entry ${firstIndex} is missing`;
-      continue;
-    }
+  const chain: Chain = { baseIndex, reached: baseIndex, hashes: new Set(['']) };
+  let defect: unknown;
+  for (const file of segments.filter(({ index }) => index > baseIndex)) {
     let entries: ArchivedEntry[];
     try {
-      const segment = await readSegment(backup, name);
-      if (firstIndex > baseIndex + 1 && !hashes.has(segment.header.previous))
-        throw damaged(`${name} does not continue the segment before it`);
-      entries = await entriesOf(segment, identities);
-      const first = entries[0]?.index ?? 0;
-      if (first > reached + 1) throw damaged(`the log before entry ${first} is missing`);
-      hashes.add(segment.hash);
+      entries = await nextEntries(file, chain, source);
     } catch (error) {
       if (!isLost(error)) throw error;
-      if (index > reached) defect ??= (error as Error).message;
+      if (file.index > chain.reached) defect ??= error;
       continue;
     }
-    yield* entries.filter((one) => one.index > reached);
-    reached = Math.max(reached, index);
     defect = undefined;
+    yield* entries;
   }
-  if (defect !== undefined && reached < (segments.at(-1)?.index ?? 0)) throw damaged(defect);
+  if (defect !== undefined) throw defect;
+}
+
+/** How far the segments that were read lead. */
+interface Chain {
+  readonly baseIndex: LogIndex;
+  reached: LogIndex;
+  /** Of those segments. The empty one stands before a series that could not be linked to its ancestor. */
+  readonly hashes: Set<string>;
+}
+
+/** Adds a segment to `chain`, and resolves to its entries that are new. */
+async function nextEntries(
+  { name, index, firstIndex = 0 }: SegmentFile,
+  chain: Chain,
+  { backup, identities }: BackupSource,
+): Promise<ArchivedEntry[]> {
+  const { baseIndex, reached, hashes } = chain;
+  const checkFirst = (first: LogIndex): void => {
+    if (first > reached + 1) throw damaged(`the log before entry ${first} is missing`);
+  };
+  checkFirst(firstIndex);
+  const segment = await readSegment(backup, name);
+  if (firstIndex > baseIndex + 1 && !hashes.has(segment.header.previous))
+    throw damaged(`${name} does not continue the segment before it`);
+  const entries = await entriesOf(segment, identities);
+  // Names of format 1 do not have the first index.
+  checkFirst(entries[0]?.index ?? 0);
+  hashes.add(segment.hash);
+  chain.reached = Math.max(reached, index);
+  return entries.filter((one) => one.index > reached);
 }
 
 function damaged(message: string): CareError {

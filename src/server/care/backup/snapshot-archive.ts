@@ -109,8 +109,8 @@ export class SnapshotArchive {
     return log.keepingEntries(async () => {
       const state = await member.stateSnapshot();
       // A revision later than the true one only keeps a restore from beginning here.
-      const revision = log.recent.at(state.facts.index)?.revision || member.store.currentRevision;
-      return { state, revision };
+      const known = log.recent.at(state.facts.index)?.revision ?? 0;
+      return { state, revision: known > 0 ? known : member.store.currentRevision };
     });
   }
 

@@ -31,7 +31,7 @@ import { type RestoreWish, restored, withRestored } from '../../../support/resto
 import { written } from '../../../support/server/requests.ts';
 
 const YEAR_MS = 365 * 86_400_000;
-const { start } = BackedUpMember;
+const start = BackedUpMember.start.bind(BackedUpMember);
 
 /** The numbers from `first` to `last`: each is written as the value of that revision. */
 const upTo = (first: number, last: number) =>
