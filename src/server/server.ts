@@ -3,6 +3,7 @@
  * to Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
  */
 
+import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
@@ -12,13 +13,17 @@ import { ThreadSnapshot } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
 import { checkRecipients } from './care/backup/encryption.ts';
 import { checkDisk } from './care/disk-check.ts';
-import { planRejoining } from './care/rejoin.ts';
+import { Provenance } from './care/provenance.ts';
+import { isDamagedData } from './care/quarantine.ts';
+import { Rejoin } from './care/rejoin.ts';
+import { checkStart } from './care/start-check.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
 import { type Config, requestTimeoutMs } from './config/config.ts';
 import { urlTexts } from './config/member-url.ts';
 import type { NameResolver } from './config/name-resolver.ts';
 import { discover } from './discovery/discover.ts';
+import { CorruptionError } from './member/corruption/corruption-error.ts';
 import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
 import { askVersionsOf } from './member/duties/version-monitor.ts';
@@ -34,20 +39,25 @@ import { HttpLeaderRequests } from './peer/questions/http-leader-requests.ts';
 import { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
 import { HttpRemoteCluster } from './peer/questions/http-remote-cluster.ts';
 import { HttpRemoteHashes } from './peer/questions/http-remote-hashes.ts';
+import { startingMemberHandler } from './peer/serve/starting-member.ts';
+import { DataVolumes } from './platform/data-volumes.ts';
 import { dnsResolver } from './platform/dns-resolver.ts';
 import { growingFiles } from './platform/growing-file.ts';
 import { linuxFileLocks } from './platform/linux-file-locks.ts';
 import type { NamedLogger } from './platform/logging/logger.ts';
 import { NodeFileSystem } from './platform/node-file-system.ts';
 import { MainThreadProfiler } from './platform/profiler.ts';
-import { isDamagedData, putDataAside } from './platform/put-aside.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
 import { openLiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
 import { Serving } from './serving.ts';
 import { bootstrap } from './storage/bootstrap.ts';
-import { type BootstrapPlan, planBootstrap } from './storage/bootstrap-plan.ts';
+import {
+  type BootstrapPlan,
+  type BootstrapPorts,
+  planBootstrap,
+} from './storage/bootstrap-plan.ts';
 import { DatabaseFile } from './storage/database-file.ts';
 import { forceNewCluster } from './storage/force-new-cluster.ts';
 import { type OpenedStorage, openStorage } from './storage/open-storage.ts';
@@ -76,6 +86,8 @@ export class Server {
   #member: Member | undefined;
   #ports: MemberListeners | undefined;
   #serving: Serving | undefined;
+  #rejoin: Rejoin | undefined;
+  #provenance: Provenance | undefined;
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
   #databaseStopMsMax = 0;
 
@@ -87,13 +99,13 @@ export class Server {
     } catch (error) {
       if (!isDamagedData(error)) throw error;
       // Nothing is touched before a majority has agreed to take the member back without it.
-      const plan = await first.#planRejoining(config).catch((refusal: unknown) => {
+      const plan = await first.#rejoin?.planReplacement().catch((refusal: unknown) => {
         logger.error('failed to replace this member', { error: refusal });
       });
       if (plan === undefined) throw error;
       logger.error('the data is damaged: put it aside, and joining anew', {
         error,
-        paths: putDataAside(config),
+        paths: new DataVolumes(config).quarantine(),
       });
       const second = new Server(logger, names);
       second.#bootstrapPlan = Promise.resolve(plan);
@@ -157,6 +169,11 @@ export class Server {
     const settings = await openLiveSettings(config, this.#logger);
     if (config.hasProfiles) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
+    if (config.care.repairIntervalMs > 0) {
+      const rejoin = this.#openRejoin(config);
+      this.#rejoin = rejoin;
+      this.#ports.servePeersWhileStarting(startingMemberHandler(() => rejoin.report()));
+    }
     const storage = await this.#openStorage(config);
     this.#questions = new HttpOwnQuestions(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
@@ -169,6 +186,11 @@ export class Server {
         this.#logger.named('care'),
       ),
       questions: this.#questions,
+      origin: {
+        provenance: defined(this.#provenance, 'it is read when a member starts'),
+        mountPoints: new DataVolumes(config).mountPoints,
+        nonces: this.#rejoin?.nonces ?? [],
+      },
       disk: this.#disk,
       profiler: this.#profiler,
       waitingTree: storage.waitingTree,
@@ -189,8 +211,12 @@ export class Server {
     const { unsafeNoFsync } = config;
     const files = new NodeFileSystem({ unsafeNoFsync });
     // Who finds no place in a cluster leaves nothing behind that looks like a member.
-    const isNew = files.stat(`${resolve(config.dataDir)}/member`) === undefined;
-    if (isNew && config.discovery !== undefined) await this.#plan(config);
+    const isNew = (): boolean => files.stat(`${resolve(config.dataDir)}/member`) === undefined;
+    if (isNew() && this.#bootstrapPlan === undefined) {
+      const plan = await this.#rejoin?.planEmptyStart();
+      if (plan !== undefined) this.#bootstrapPlan = Promise.resolve(plan);
+    }
+    if (isNew() && config.discovery !== undefined) await this.#plan(config);
     const openLevel: OpenBackend<PackedBackend> = (folder, mode) =>
       PackedBackend.open(folder, mode, { unsafeNoFsync, meters: this.#disk.backend });
     const storage = await openStorage(
@@ -235,6 +261,9 @@ export class Server {
     });
     const storage = await this.#begun(config, opened, log);
     const plan = await this.#bootstrapPlan;
+    const files = new NodeFileSystem({ unsafeNoFsync: config.unsafeNoFsync });
+    const provenance = new Provenance(files, resolve(config.dataDir, 'member'), storage);
+    this.#provenance = provenance;
     this.#leaderRequests = new HttpLeaderRequests(requestTimeoutMs(config), this.#dialTls);
     this.#remoteHashes = new HttpRemoteHashes(requestTimeoutMs(config), this.#dialTls);
     return Member.start(memberOptions(config), storage, {
@@ -243,7 +272,8 @@ export class Server {
       scheduler: realScheduler,
       random: realRandom,
       log,
-      connect: (ends) => this.#connect(config, storage, ends),
+      connect: (ends) =>
+        this.#connect(config, storage, { ...ends, snapshots: provenance.guard(ends.snapshots) }),
       others: plan?.others ?? [],
       snapshotStorage: {
         ...opened,
@@ -270,15 +300,35 @@ export class Server {
   }
 
   /** Compares what a member has from its former life with what the others have, if asked to. */
-  async #inspect(config: Config, { isNew }: OpenedStorage, state: MemberState): Promise<void> {
-    if (isNew || !config.initialCorruptCheck || config.care.repairIntervalMs > 0) return;
+  async #inspect(config: Config, opened: OpenedStorage, state: MemberState): Promise<void> {
     const logger = this.#logger.named('member');
     const remote = defined(this.#remoteHashes, 'it is there when a member starts');
+    const askPeers = askPeersOver(remote, logger);
     try {
-      const askPeers = askPeersOver(remote, logger);
-      await initialCheck(state, requestTimeoutMs(config), { askPeers, logger });
+      const isDecided =
+        this.#rejoin !== undefined &&
+        (await checkStart(
+          { ...state, appliedIndex: opened.meta.consistentIndex, clock: realClock },
+          {
+            askPeers,
+            ask: defined(this.#questions, 'they are there when a member starts').askText,
+            provenance: defined(this.#provenance, 'it is read when a member starts'),
+            mountPoints: new DataVolumes(config).mountPoints,
+            others: (await this.#bootstrapPlan)?.others ?? [],
+            scheduler: realScheduler,
+            logger: this.#logger.named('care'),
+          },
+        ));
+      if (opened.isNew || !config.initialCorruptCheck) return;
+      await initialCheck(state, requestTimeoutMs(config), { askPeers, logger }).catch(
+        (error: unknown) => {
+          // A majority has decided which member differs, and auto-repair replaces that state.
+          if (isDecided && error instanceof CorruptionError) return;
+          logger.error('checkInitialHashKV failed', { error });
+          throw error;
+        },
+      );
     } catch (error) {
-      logger.error('checkInitialHashKV failed', { error });
       await state.store.close();
       throw error;
     }
@@ -286,7 +336,10 @@ export class Server {
 
   /** The storage with a log that has begun: whose and how is decided by flags for a new one only. */
   async #begun(config: Config, opened: OpenedStorage, log: LogWriter): Promise<OpenedStorage> {
-    if (opened.isNew) return bootstrap(opened, await this.#plan(config), log);
+    if (opened.isNew) {
+      this.#bootstrapPlan ??= this.#rejoin?.planResumedStart(opened);
+      return bootstrap(opened, await this.#plan(config), log);
+    }
     if (config.discovery !== undefined) {
       this.#logger.warn('discovery token is ignored since cluster already initialized');
     }
@@ -297,30 +350,32 @@ export class Server {
 
   /** Made once: other members are asked for it. */
   #plan(config: Config): Promise<BootstrapPlan> {
-    this.#bootstrapPlan ??= this.#planRejoining(config).then(
-      (plan) =>
-        plan ??
-        planBootstrap(config, {
-          names: this.#names,
-          remote: this.#remote,
-          discover: (service, own) => discover(service, own, this.#logger.named('discovery')),
-        }),
+    this.#bootstrapPlan ??= Promise.resolve(this.#rejoin?.planEmptyStart()).then(
+      (plan) => plan ?? planBootstrap(config, this.#bootstrapPorts()),
     );
     return this.#bootstrapPlan;
   }
 
-  async #planRejoining(config: Config): Promise<BootstrapPlan | undefined> {
-    if (config.care.repairIntervalMs === 0) return undefined;
-    return planRejoining(config, {
+  #bootstrapPorts(): BootstrapPorts {
+    return {
       names: this.#names,
       remote: this.#remote,
+      discover: (service, own) => discover(service, own, this.#logger.named('discovery')),
+    };
+  }
+
+  #openRejoin(config: Config): Rejoin {
+    return new Rejoin(config, {
+      ...this.#bootstrapPorts(),
+      disks: new DataVolumes(config),
+      nonce: randomUUID(),
       scheduler: realScheduler,
       logger: this.#logger.named('care'),
-      askIn: (cluster) => {
-        this.#questions = new HttpOwnQuestions(cluster, this.#dialTls);
-        return this.#questions.askText;
+      askIn: (cluster) => (member, name, text) => {
+        const questions = new HttpOwnQuestions(cluster, this.#dialTls);
+        return questions.askText(member, name, text).finally(() => questions.close());
       },
-    }).finally(() => this.#questions?.close());
+    });
   }
 
   /** The connections to the other members, made when the member asks for them. */

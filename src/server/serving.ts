@@ -10,6 +10,7 @@ import { failureOf } from './api/rpc-errors.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
 import { Care } from './care/care.ts';
+import type { StateRepairPorts } from './care/state-repair.ts';
 import type { Config } from './config/config.ts';
 import type { MemberDesk } from './console/member-desk.ts';
 import type { WebConsole } from './console/web-console.ts';
@@ -52,6 +53,7 @@ export interface ServingParts {
   readonly questions: HttpOwnQuestions;
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
+  readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the first API that a real etcd has left. */
   readonly waitingTree: readonly Row[];
@@ -158,6 +160,7 @@ export class Serving implements Reloadable {
   #openCare(): Care {
     const { member, transport, questions, disk, askPeers, logger } = this.#parts;
     return new Care(this.#config.care, {
+      ...this.#parts.origin,
       member,
       askPeers,
       openStore,

@@ -105,8 +105,8 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(victim.log, /differs/);
   });
 
-  it('CARE-I1: no majority agrees -> nothing is repaired; then one does -> a wrong leader steps down, and CORRUPT goes', async (t) => {
-    const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s', '--corrupt-check-time=1s');
+  it('CARE-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
+    const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');
     const [victim, sound, absent] = cluster.members as Three;
     await ctl(victim, 'put', 'k', 'as-written');
     await cluster.equalHash();
@@ -115,8 +115,9 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     victim.spawn();
     await comes(/no majority agrees/, () => victim.log);
     await comes(/CORRUPT/, () => ctl(sound, 'alarm', 'list'));
-    await ctl(sound, 'move-leader', BigInt((await cluster.status(victim)).id).toString(16));
-    assert.equal(await cluster.leader([victim, sound]), victim);
+    await comes(/^503 .*state failed/s, () => page(sound, '/readyz'));
+    assert.match(await page(victim, '/readyz'), /^503 .*state failed/s);
+    assert.doesNotMatch(await ctl(victim, 'get', 'k', '--consistency=s'), /rotten/);
     assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared CORRUPT/);
     absent.spawn();
     await comes(/repaired the state/, () => victim.log);

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { simulateAuth } from './cluster/auth-simulation.ts';
 import { simulateCare } from './cluster/care-simulation.ts';
 import { Figures } from './cluster/figures.ts';
+import { simulateOperator } from './cluster/operator-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
 
 const { values } = parseArgs({
@@ -16,6 +17,7 @@ const { values } = parseArgs({
     compare: { type: 'boolean', default: false },
     auth: { type: 'boolean', default: false },
     care: { type: 'boolean', default: false },
+    operator: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -30,6 +32,7 @@ const print = values.trace ? (line: string): void => console.log(line) : undefin
 let run = simulate;
 if (values.auth) run = simulateAuth;
 if (values.care) run = simulateCare;
+if (values.operator) run = simulateOperator;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -49,7 +52,9 @@ for (let seed = first; seed < first + count; seed++) {
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = `${values.compare ? ' --compare' : ''}${values.auth ? ' --auth' : ''}${values.care ? ' --care' : ''}`;
+    const kind = (['compare', 'auth', 'care', 'operator'] as const)
+      .map((name) => (values[name] ? ` --${name}` : ''))
+      .join('');
     console.error(
       `seed ${seed} failed; rerun: npm run sim -- --seed ${seed}${kind} --threads ${threads} --trace`,
     );

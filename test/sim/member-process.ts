@@ -64,7 +64,13 @@ export interface MemberProcessPorts {
 export type ClusterPorts = Partial<
   Pick<
     MemberPorts,
-    'connect' | 'others' | 'atLeader' | 'askVersions' | 'remoteHashes' | 'snapshotStorage'
+    | 'inspect'
+    | 'connect'
+    | 'others'
+    | 'atLeader'
+    | 'askVersions'
+    | 'remoteHashes'
+    | 'snapshotStorage'
   >
 >;
 

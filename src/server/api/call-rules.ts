@@ -117,7 +117,7 @@ class CallRules {
 }
 
 /** Calls that tell about a member, which one with a wrong state still answers. */
-const SERVED_IN_REPAIR = /\/(?:Status|HashKV|MemberList)$/;
+const SERVED_IN_REPAIR = /\/(?:Status|HashKV|MemberList|Alarm)$/;
 
 function needsLeader(call: Call): boolean {
   return call.metadata('hasleader') === 'true';

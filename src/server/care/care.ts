@@ -7,8 +7,8 @@ import type { CareConfig } from '../config/care-config.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { type BackupPorts, Backups } from './backup/backups.ts';
 import type { CareQuestion, Chore } from './chore.ts';
-import { LearnerPromotion } from './learner-promotion.ts';
-import { readmit } from './rejoin.ts';
+import { checkLearnerState, LearnerPromotion } from './learner-promotion.ts';
+import { readmit } from './readmit.ts';
 import { SlowDisk, type SlowDiskPorts } from './slow-disk.ts';
 import { SpaceReclaim } from './space-reclaim.ts';
 import { StateRepair, type StateRepairPorts } from './state-repair.ts';
@@ -39,6 +39,8 @@ export class Care {
     if (absentMemberMs > 0) this.absences = new AbsentMembers(absentMemberMs, ports);
     if (repairIntervalMs > 0) this.repair = new StateRepair(repairIntervalMs, ports);
     if (backup !== undefined) this.backups = new Backups(backup, ports, this.repair);
+    if (repairIntervalMs > 0)
+      ports.member.reconfiguration.checkLearner = (id) => checkLearnerState(id, ports);
     if (slowDiskMs > 0) this.disk = new SlowDisk(slowDiskMs, ports);
   }
 
@@ -72,6 +74,8 @@ export class Care {
         return this.backups?.log.describe(text);
       case 'send-state':
         return this.repair?.sendState(text);
+      case 'report':
+        return this.repair?.report(text);
       case 'rejoin':
         return this.repair && readmit(text, this.#ports);
       default:

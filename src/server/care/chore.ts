@@ -30,7 +30,7 @@ export interface Chore {
 }
 
 /** Questions between members; each has a short text, and gets one. */
-export type CareQuestion = 'sync-ms' | 'archived' | 'send-state' | 'rejoin';
+export type CareQuestion = 'sync-ms' | 'archived' | 'send-state' | 'rejoin' | 'report';
 
 export type Ask = (member: ClusterMember, question: CareQuestion, text: string) => Promise<string>;
 
@@ -66,6 +66,10 @@ export function disarmed(member: Member, memberID: MemberId, alarm: AlarmType): 
     'alarm',
     AlarmRequest.create({ action: AlarmAction.DEACTIVATE, memberID, alarm }),
   );
+}
+
+export function pause(scheduler: Scheduler, ms: number): Promise<void> {
+  return new Promise((resolve) => scheduler.after(ms, resolve));
 }
 
 export function caughtUp(member: Member): Promise<void> {

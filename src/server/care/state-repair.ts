@@ -1,21 +1,28 @@
 /**
- * A member whose state differs from that of a majority stops serving, keeps a copy of it, and has the
- * leader send a new one. It goes on with its log and its vote all the while.
+ * A member whose state differs from that of a majority stops serving, saves its state to a file, and has
+ * the leader send a new one. If states differ and no majority decides, it stops serving, raises CORRUPT
+ * and changes nothing. It keeps its raft log and its vote all the while.
  */
 import type { MemberId } from '../../base/ids.ts';
-import { AlarmType } from '../../pb/index.ts';
+import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
-import type { AskPeers } from '../member/corruption/peer-hashes.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
-import { CareError, type Chore, type ChorePorts, disarmed, handedOver } from './chore.ts';
-import { type HashVote, hashVote } from './hash-vote.ts';
+import { CareError, type Chore, type ChorePorts, handedOver } from './chore.ts';
+import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
+import { type MemberReport, parseIntroduction } from './member-report.ts';
 
 /** The first pause after a comparison that leaves something to do; it doubles up to the interval. */
 const RETRY_MS = 500;
+/**
+ * A voter that restarts may decide a tie within this time. Until then no alarm is raised, and a
+ * member whose state a majority has confirmed since its start keeps serving.
+ */
+const TIE_GRACE_MS = 2000;
 
-export interface StateRepairPorts extends ChorePorts {
-  readonly askPeers: AskPeers;
-  /** Writes the wrong state to a file; resolves to its path. */
+export interface StateRepairPorts extends ChorePorts, HashVotePorts {
+  /** Nonces of the empty members that this process saw when it bootstrapped the cluster. */
+  readonly nonces: readonly string[];
+  /** Writes the state to a new file and syncs it; resolves to its path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
   /** Called when the member stops serving clients, and when it serves again. */
   readonly onServing: (serves: boolean) => void;
@@ -30,22 +37,33 @@ export class StateRepair implements Chore {
   statesSent = 0;
   readonly #intervalMs: number;
   readonly #ports: StateRepairPorts;
-  /** Voters whose state is right, while this member's is wrong and has not been replaced. */
+  /** Voters whose state may replace this member's, until it is replaced. */
   #donors: readonly MemberId[] = [];
+  /** Resolves when the outvoted state is in a file. */
+  #keeping: Promise<void> | undefined;
+  #comparing: Promise<void> | undefined;
+  #tieSinceMs: number | undefined;
+  #hasCompared = false;
   #dueMs = -Infinity;
   #retryMs = RETRY_MS;
   #alarms = 0;
 
   constructor(intervalMs: number, ports: StateRepairPorts) {
+    const { member, provenance } = ports;
     this.#intervalMs = intervalMs;
     this.#ports = ports;
-    ports.member.observers.push({
+    member.observers.push({
+      entry: (entry) => provenance.observe(entry),
       replaced: () => {
         this.#donors = [];
+        this.#keeping = undefined;
         this.#dueMs = -Infinity;
-        ports.member.raft.renewal.giveUp();
+        member.raft.renewal.giveUp();
       },
     });
+    provenance.admitSnapshot = () => this.#admitSnapshot();
+    provenance.noteStarted(hexId(member.raft.id), ports.mountPoints);
+    this.#updateServing();
   }
 
   get isRepairing(): boolean {
@@ -53,16 +71,37 @@ export class StateRepair implements Chore {
   }
 
   async look(): Promise<void> {
-    const { raft, alarms, clock } = this.#ports.member;
-    const { length } = alarms.list(AlarmType.CORRUPT);
+    const { member, provenance } = this.#ports;
+    const { length } = member.alarms.list(AlarmType.CORRUPT);
     if (length > this.#alarms) this.#dueMs = -Infinity;
     this.#alarms = length;
-    if (raft.renewal.hasArrived) return;
-    if (this.#donors.length === 0 && clock.monotonicMs() >= this.#dueMs) await this.#compare();
+    if (member.raft.renewal.hasArrived) return;
+    await this.#compareIfDue();
+    provenance.save();
     if (this.#donors.length > 0) await this.#fetch();
   }
 
-  /** Answers the member with this id, which asks for the state. */
+  /** Responds to the peer request `report`. */
+  report(request: string): string {
+    const { member, provenance, nonces } = this.#ports;
+    const peer = parseIntroduction(request);
+    if (peer !== undefined && member.cluster.members.some(({ id }) => hexId(id) === peer.id))
+      provenance.noteStarted(peer.id, peer.mountPoints);
+    const { history, isOutvoted, mountPoints, copyIndex } = provenance.record;
+    return JSON.stringify({
+      history,
+      isOutvoted,
+      mountPoints,
+      nonces,
+      isCopy: copyIndex > 0,
+      isTrusted: this.#hasCompared && !this.isRepairing,
+      term: member.raft.term,
+      appliedIndex: member.raft.appliedIndex,
+      revision: member.store.currentRevision,
+    } satisfies MemberReport);
+  }
+
+  /** Responds to the member with this ID, which asks for the state. */
   sendState(id: string): string {
     const { cluster, raft } = this.#ports.member;
     const to = cluster.members.find((one) => hexId(one.id) === id && one.id !== raft.id);
@@ -78,75 +117,157 @@ export class StateRepair implements Chore {
   }
 
   /**
-   * Compares hashes now. Resolves only if a majority of independent voters has this member's hash;
-   * otherwise rejects with a CareError that says why.
+   * Compares hashes now. Resolves only if a majority of independent voters, or every voter, has this
+   * member's hash; otherwise rejects with a CareError that says why.
    */
   async confirmState(): Promise<void> {
-    const { member, askPeers } = this.#ports;
-    const vote = await hashVote(member, askPeers);
-    if (vote !== undefined && vote.majority.length > 0 && !vote.wrong.includes(member.raft.id))
-      return;
+    const vote = await this.#vote();
+    if (vote?.isConfirmed === true) return;
+    if (vote !== undefined && vote.differing.length > 0) this.#dueMs = -Infinity;
     const reason =
-      vote === undefined ? 'hashes cannot be compared now' : 'no majority of voters has its hash';
+      vote === undefined
+        ? 'hashes cannot be compared now'
+        : 'no majority of independent voters has its hash';
     throw new CareError('CARE_REFUSED', `failed to confirm the state of this member: ${reason}`);
   }
 
+  async #vote(): Promise<HashVote | undefined> {
+    const { member } = this.#ports;
+    const { store, cluster, clock, raft } = member;
+    const state = { store, cluster, clock, appliedIndex: raft.appliedIndex };
+    const vote = await holdHashVote(state, this.#ports);
+    return store === member.store ? vote : undefined;
+  }
+
+  async #compareIfDue(): Promise<void> {
+    if (this.#donors.length > 0 || this.#ports.member.clock.monotonicMs() < this.#dueMs) return;
+    this.#comparing ??= this.#compare().finally(() => {
+      this.#comparing = undefined;
+    });
+    await this.#comparing;
+  }
+
   async #compare(): Promise<void> {
-    const { member, askPeers, logger } = this.#ports;
-    const vote = await hashVote(member, askPeers);
-    this.#dueMs = member.clock.monotonicMs() + this.#retryMs;
+    const vote = await this.#vote();
+    this.#hasCompared = true;
+    this.#dueMs = this.#ports.member.clock.monotonicMs() + this.#retryMs;
     this.#retryMs = Math.min(2 * this.#retryMs, this.#intervalMs);
-    if (vote === undefined || vote.majority.length === 0) {
-      this.comparisons.undecided++;
-      if (vote === undefined || new Set(vote.hashes.values()).size === 1) return;
-      return logger.error(
-        'states differ, and no majority agrees: nothing is repaired',
-        fieldsOf(vote),
-      );
-    }
-    if (vote.wrong.includes(member.raft.id)) return this.#withdraw(vote);
+    if (vote?.isConfirmed === true) return this.#accept(vote);
+    if (vote !== undefined && vote.donors.length > 0) return this.#withdraw(vote);
+    this.comparisons.undecided++;
+    if (vote !== undefined) this.#doubt(vote);
+  }
+
+  #accept(vote: HashVote): void {
+    const { member, provenance, logger } = this.#ports;
+    const { history, copyIndex, isOutvoted } = provenance.record;
     this.comparisons.same++;
-    if (this.isRepairing) {
+    this.#tieSinceMs = undefined;
+    this.#keeping = undefined;
+    provenance.update({
+      history: history || vote.history,
+      // A snapshot that is stored but not installed yet was not part of this comparison.
+      copyIndex: vote.appliedIndex >= copyIndex ? 0 : copyIndex,
+      isOutvoted: false,
+      dissenters: [],
+    });
+    this.#updateServing();
+    if (isOutvoted) {
       this.repairs++;
-      this.#serve(undefined);
       logger.info(
         'repaired the state: it equals that of the majority; serving again',
-        fieldsOf(vote),
+        voteFields(vote),
       );
     }
-    await this.#disarm(vote);
+    this.#disarm(vote);
     if (member.alarms.isActive(AlarmType.CORRUPT)) return;
     this.#retryMs = RETRY_MS;
     this.#dueMs = member.clock.monotonicMs() + this.#intervalMs;
   }
 
   /** Clears the alarms of members that agree, if nobody differs; one without a member when all agree. */
-  async #disarm(vote: HashVote): Promise<void> {
+  #disarm(vote: HashVote): void {
     const { member, logger } = this.#ports;
-    if (vote.wrong.length > 0) return;
+    if (vote.differing.length > 0) return;
     for (const { memberID: id } of member.alarms.list(AlarmType.CORRUPT)) {
       if (!vote.hashes.has(id) && vote.hashes.size < member.cluster.members.length) continue;
-      await disarmed(member, id, AlarmType.CORRUPT);
-      logger.info('cleared CORRUPT, since the hashes agree', {
-        'member-id': hexId(id),
-        ...fieldsOf(vote),
-      });
+      this.#proposeAlarm(AlarmAction.DEACTIVATE, id, () =>
+        logger.info('cleared CORRUPT, since the hashes agree', {
+          'member-id': hexId(id),
+          ...voteFields(vote),
+        }),
+      );
     }
   }
 
-  async #withdraw(vote: HashVote): Promise<void> {
-    const { member, logger, putAside } = this.#ports;
+  /** Nothing waits for it: a lagging member cannot apply it. The next comparison proposes it again. */
+  #proposeAlarm(action: AlarmAction, memberID: MemberId, applied: () => void): void {
+    const request = AlarmRequest.create({ action, memberID, alarm: AlarmType.CORRUPT });
+    this.#ports.member.propose('alarm', request, ({ error }) => {
+      if (error === undefined) applied();
+    });
+  }
+
+  /** A dissenter stays one until it agrees or leaves the cluster: its silence settles nothing. */
+  #doubt(vote: HashVote): void {
+    const { member, provenance, logger } = this.#ports;
+    const { isOutvoted, dissenters: earlier } = provenance.record;
+    const dissenters = member.cluster.members
+      .map(({ id }) => id)
+      .filter((id) => vote.dissenters.includes(id) || earlier.includes(hexId(id)))
+      .filter((id) => !vote.agreeing.includes(id))
+      .map(hexId);
+    const nowMs = member.clock.monotonicMs();
+    this.#tieSinceMs = dissenters.length === 0 ? undefined : (this.#tieSinceMs ?? nowMs);
+    const graceEndMs = (this.#tieSinceMs ?? Infinity) + TIE_GRACE_MS;
+    const isLasting = nowMs >= graceEndMs;
+    if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
+    if (vote.dissenters.length > 0)
+      logger.error('states differ, and no majority agrees: nothing is repaired', voteFields(vote));
+    if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
+    provenance.update({ dissenters });
+    this.#updateServing();
+    // An outvoted member or a learner casts no doubt on the voters, whose writes an alarm would stop.
+    if (!isLasting || isOutvoted || member.cluster.isLearner) return;
+    if (member.alarms.has(member.raft.id, AlarmType.CORRUPT)) return;
+    this.#proposeAlarm(AlarmAction.ACTIVATE, member.raft.id, () =>
+      logger.error('raised CORRUPT, since no majority decides between the states', { dissenters }),
+    );
+  }
+
+  #withdraw(vote: HashVote): void {
+    const { provenance, logger } = this.#ports;
     this.comparisons.different++;
-    this.#donors = vote.majority;
-    if (this.isRepairing) return;
+    this.#donors = vote.donors;
+    this.#tieSinceMs = undefined;
+    provenance.update({ isOutvoted: true, dissenters: [] });
+    this.#updateServing();
+    if (this.#keeping !== undefined) return;
     logger.error(
       'the state differs from that of the majority: serving no clients until it is replaced',
-      fieldsOf(vote),
+      voteFields(vote),
     );
-    this.#serve(
-      `the state differs from that of the majority at revision ${vote.revision}, and is being replaced`,
-    );
-    await this.#stepDown();
+  }
+
+  /** Raft's own snapshots would overwrite a disputed state, too. */
+  async #admitSnapshot(): Promise<void> {
+    const { provenance } = this.#ports;
+    if (this.isRepairing && !provenance.record.isOutvoted) await this.#compareIfDue();
+    if (!this.isRepairing) return;
+    if (provenance.record.isOutvoted) return this.#keepState();
+    throw new CareError('CARE_REFUSED', 'rejected a snapshot: this state may be the correct one');
+  }
+
+  #keepState(): Promise<void> {
+    this.#keeping ??= this.#writeState().catch((error: unknown) => {
+      this.#keeping = undefined;
+      throw error;
+    });
+    return this.#keeping;
+  }
+
+  async #writeState(): Promise<void> {
+    const { member, logger, putAside } = this.#ports;
     const state = await member.stateSnapshot();
     try {
       logger.warn('put the wrong state aside', { path: await putAside(state) });
@@ -159,6 +280,7 @@ export class StateRepair implements Chore {
     const { member, peers, logger } = this.#ports;
     const to = this.#donors.find((id) => peers.activeSince(id) !== undefined);
     if (!member.raft.isLeader || to === undefined) return;
+    member.raft.renewal.giveUp();
     await handedOver(member, to).catch((error: unknown) =>
       logger.warn('failed to hand over', { error }),
     );
@@ -167,15 +289,14 @@ export class StateRepair implements Chore {
   async #fetch(): Promise<void> {
     const { member, ask } = this.#ports;
     const { renewal, id } = member.raft;
-    if (member.raft.isLeader) {
-      renewal.giveUp();
-      await this.#stepDown();
-    }
-    const leader = member.cluster.member(member.raft.leader);
     try {
+      await this.#stepDown();
+      await this.#keepState();
+      const leader = member.cluster.member(member.raft.leader);
       if (leader === undefined || !this.#donors.includes(leader.id)) {
         throw new CareError('CARE_REFUSED', 'no member of the majority leads');
       }
+      if (renewal.hasArrived) return;
       renewal.expect(leader.id);
       await ask(leader, 'send-state', hexId(id));
     } catch (error) {
@@ -185,18 +306,18 @@ export class StateRepair implements Chore {
     }
   }
 
-  #serve(refusal: string | undefined): void {
-    const { member, onServing } = this.#ports;
-    member.concerns.state = refusal;
-    member.shared.withhold('state', refusal !== undefined);
+  #updateServing(): void {
+    const { member, provenance, onServing } = this.#ports;
+    const { isOutvoted, dissenters } = provenance.record;
+    const served = !this.isRepairing;
+    const serves = !isOutvoted && dissenters.length === 0;
+    const reason = isOutvoted
+      ? 'the state differs from that of the majority, and is being replaced'
+      : `the state differs from that of ${dissenters.join(', ')}, and no majority allows a repair`;
+    member.concerns.state = serves ? undefined : reason;
+    if (serves === served) return;
+    member.shared.withhold('state', !serves);
     this.#retryMs = RETRY_MS;
-    onServing(refusal === undefined);
+    onServing(serves);
   }
-}
-
-function fieldsOf({ revision, hashes }: HashVote) {
-  return {
-    revision,
-    hashes: Object.fromEntries([...hashes].map(([id, hash]) => [hexId(id), hash])),
-  };
 }

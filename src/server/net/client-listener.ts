@@ -80,6 +80,7 @@ export class ClientListener {
   readonly #early = new Map<Socket, Port>();
   /** Set by {@link serve}. */
   #takers: ClientServers | undefined;
+  #isProvisional = false;
   #isAccepting = true;
 
   private constructor(options: ClientListenerOptions) {
@@ -106,9 +107,16 @@ export class ClientListener {
     return this.#servers.map((server) => server.address()).filter((address) => address !== null);
   }
 
+  /** Serves HTTP/1 alone until {@link serve} is called. */
+  serveProvisionally(http: HttpServer): void {
+    this.serve({ http, http2: (connection) => connection.destroy() });
+    this.#isProvisional = true;
+  }
+
   /** Begins to hand connections over; those first that came before. */
   serve(servers: ClientServers): void {
-    assert(this.#takers === undefined, 'a listener begins to serve once');
+    assert(this.#takers === undefined || this.#isProvisional, 'a listener begins to serve once');
+    this.#isProvisional = false;
     this.#takers = servers;
     servers.http.on('request', this.#onRequest);
     for (const [socket, port] of this.#early) this.#receive(socket, port);

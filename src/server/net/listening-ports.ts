@@ -9,6 +9,7 @@
  * ```
  */
 
+import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Logger } from '../../base/ports/logger.ts';
 import { HeldTotal, type Http2Options } from '../../http2/index.ts';
@@ -132,6 +133,11 @@ export class ListeningPort {
   /** Serves a connection that another thread has accepted at the point with this number. */
   adopt(socket: Socket, point: number): void {
     this.#listener.adopt(socket, point);
+  }
+
+  /** Serves HTTP/1 alone until {@link serve} is called. */
+  serveProvisionally(http: HttpServer): void {
+    this.#listener.serveProvisionally(http);
   }
 
   /** Begins to serve, once: gRPC if it is given, and HTTP, each where a point serves it. */

@@ -120,6 +120,11 @@ export class MemberListeners {
     }
   }
 
+  /** Responds to other members until {@link servePeers} is called. */
+  servePeersWhileStarting(handler: RequestListener): void {
+    this.#ports.peer.serveProvisionally(httpServer(handler));
+  }
+
   /** Begins to serve other members, once: they are needed before clients can be served. */
   servePeers(handlers: PortHandlers): void {
     const { table, peerHttp } = handlers;

@@ -89,7 +89,7 @@ async function planFounding(
  * The members that a discovery service names, if there is one; `listed` holds only this member
  * then.
  */
-async function wholeCluster(
+export async function wholeCluster(
   { discovery, initialClusterToken }: Config,
   listed: InitialCluster,
   { discover }: BootstrapPorts,
@@ -139,7 +139,7 @@ function inOrder(members: readonly InitialMember[], token: string): InitialMembe
   return [...members].sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
 }
 
-export function othersUrls({ own, members }: InitialCluster): string[] {
+function othersUrls({ own, members }: InitialCluster): string[] {
   return members
     .filter(({ name }) => name !== own.name)
     .flatMap(({ peerUrls }) => urlTexts(peerUrls))

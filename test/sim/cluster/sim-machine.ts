@@ -10,7 +10,11 @@ import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Message } from '../../../src/pb/index.ts';
 import type { BackupStore } from '../../../src/server/care/backup/store.ts';
 import { Care } from '../../../src/server/care/care.ts';
-import { planRejoining } from '../../../src/server/care/rejoin.ts';
+import { CareError } from '../../../src/server/care/chore.ts';
+import { Provenance } from '../../../src/server/care/provenance.ts';
+import { Rejoin } from '../../../src/server/care/rejoin.ts';
+import { checkStart } from '../../../src/server/care/start-check.ts';
+import type { StateRepairPorts } from '../../../src/server/care/state-repair.ts';
 import type { CareConfig } from '../../../src/server/config/care-config.ts';
 import type { Config } from '../../../src/server/config/config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
@@ -25,9 +29,9 @@ import { memberServices } from '../../../src/server/peer/serve/peer-services.ts'
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from '../../../src/server/storage/bootstrap-plan.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
-import type { LogCommand, WalBatch } from '../../../src/wal/index.ts';
+import { type LogCommand, type WalBatch, walExists } from '../../../src/wal/index.ts';
 import { memoryGrowingFiles } from '../../support/server/snapshots.ts';
-import { type BeginLog, MemberProcess } from '../member-process.ts';
+import { type BeginLog, type ClusterPorts, MemberProcess } from '../member-process.ts';
 import { PowerLossError } from '../memory-file-system.ts';
 import { PeerQuestions } from '../network/peer-questions.ts';
 import type { Host, SimNetwork } from '../network/sim-network.ts';
@@ -61,6 +65,17 @@ export interface SimCare {
   readonly openStore: (time: ProcessTime) => BackupStore;
 }
 
+/** A volume that is not mounted yet; the machine's `disks` are then the empty directory under it. */
+export interface LateVolume {
+  readonly disks: SimDisks;
+  /** Whether the machine's own configuration names it; otherwise only the peers know of it. */
+  readonly isInFstab: boolean;
+}
+
+type Origin = Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
+
+const MOUNT_POINT = '/data';
+
 export interface MachinePorts {
   readonly care?: SimCare | undefined;
   readonly network: SimNetwork;
@@ -80,8 +95,13 @@ export class SimMachine {
   readonly host: Host;
   readonly peerUrl: string;
   disks = new SimDisks();
+  lateVolume: LateVolume | undefined;
+  /** States that were saved to a file before a repair. */
+  statesKept = 0;
   /** Its member was removed from the cluster: it does not start again. */
   isRetired = false;
+  /** The operator keeps it switched off: `boot` does nothing. */
+  isSwitchedOff = false;
   /** It is a founder's, or its member has run. */
   hasJoined = false;
   /** Lives that have begun. */
@@ -93,8 +113,8 @@ export class SimMachine {
   /** Its life has ended by itself, but its disks are not let go of yet. */
   #isEnding = false;
   #isPublished = false;
-  /** Asked once in a life. */
-  #rejoining: Promise<BootstrapPlan | undefined> | undefined;
+  /** Made once in a life, with auto-repair. */
+  #planned: Promise<BootstrapPlan> | undefined;
 
   constructor(peerUrl: string, ports: MachinePorts) {
     this.name = ports.host.name;
@@ -113,6 +133,10 @@ export class SimMachine {
     return this.#process?.isRunning === true ? this.#process.member : undefined;
   }
 
+  get hasWal(): boolean {
+    return walExists(this.disks.files, '/data/member/wal');
+  }
+
   get process(): MemberProcess {
     return defined(this.#process, 'a process runs');
   }
@@ -129,9 +153,10 @@ export class SimMachine {
   /** Begins a life. */
   boot(): void {
     const { host, random, options, events } = this.#ports;
+    if (this.isSwitchedOff) return;
     this.#note('boots');
     this.lives++;
-    this.#rejoining = undefined;
+    this.#planned = undefined;
     const process: MemberProcess = new MemberProcess(options, {
       threads: this.#ports.threads,
       disks: this.disks,
@@ -230,17 +255,24 @@ export class SimMachine {
 
   async #start(process: MemberProcess): Promise<void> {
     const { network, host, options, events } = this.#ports;
+    if ((this.#ports.care?.config.repairIntervalMs ?? 0) > 0) await this.#openRejoin();
     const opened = await process.open();
+    if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
     const questions = new PeerQuestions(network, host, requestTimeoutOf(options));
+    const provenance = new Provenance(this.disks.files, '/data/member', opened);
+    const origin = { provenance, mountPoints: [MOUNT_POINT], nonces: host.rejoin?.nonces ?? [] };
+    const others = plan?.others ?? [];
+    const repair = this.#repairHooks(opened, questions, { ...origin, others });
     let storage = opened;
     const begin: BeginLog = async (found, log) => {
       storage = plan === undefined ? found : await bootstrap(found, plan, log);
       return storage;
     };
     const member = await process.run(opened, begin, {
-      connect: (ends) => this.#connect(process, opened, ends),
-      others: plan?.others ?? [],
+      connect: (ends) => this.#connect(process, opened, repair?.guard(ends) ?? ends),
+      others,
+      ...(repair && { inspect: repair.inspect }),
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
       askVersions: askVersionsOf(questions, requestTimeoutOf(options)),
@@ -256,7 +288,13 @@ export class SimMachine {
         return member.cluster.storageVersion;
       },
     });
-    host.care = this.#careOf(process, questions);
+    host.care = this.#careOf(process, questions, origin);
+    await this.#serve(process, storage);
+  }
+
+  async #serve(process: MemberProcess, storage: OpenedStorage): Promise<void> {
+    const { host } = this;
+    const { member } = process;
     host.care?.backups?.log.remember(storage.entries);
     await member.published;
     if (host.care !== undefined) await host.care.start();
@@ -266,12 +304,40 @@ export class SimMachine {
     host.serving = { table: process.services, connections: new Set(), onHandlerError };
   }
 
-  #careOf({ member, log, calls }: MemberProcess, questions: PeerQuestions): Care | undefined {
+  /** What the server plugs into a member with auto-repair. */
+  #repairHooks(
+    { meta }: OpenedStorage,
+    questions: PeerQuestions,
+    origin: Origin & Pick<BootstrapPlan, 'others'>,
+  ) {
+    const { time, rejoin } = this.host;
+    if (rejoin === undefined) return undefined;
+    const logger = this.#logger();
+    const asking = { ask: questions.askText, askPeers: askPeersOver(questions, logger) };
+    const inspect: ClusterPorts['inspect'] = async (state) => {
+      await checkStart(
+        { ...state, appliedIndex: meta.consistentIndex, clock: time },
+        { ...origin, ...asking, logger, scheduler: time },
+      );
+    };
+    const guard = (ends: PeerEnds): PeerEnds => ({
+      ...ends,
+      snapshots: origin.provenance.guard(ends.snapshots),
+    });
+    return { inspect, guard };
+  }
+
+  #careOf(
+    { member, log, calls }: MemberProcess,
+    questions: PeerQuestions,
+    origin: Origin,
+  ): Care | undefined {
     const { care, host } = this.#ports;
     const logger = this.#logger();
     return (
       care &&
       new Care(care.config, {
+        ...origin,
         member,
         logger,
         peers: defined(host.transport, 'it is connected'),
@@ -282,7 +348,7 @@ export class SimMachine {
         openStore: () => care.openStore(host.time),
         random: this.#ports.random.fork(),
         restoredFrom: () => undefined,
-        putAside: () => Promise.resolve('nowhere'),
+        putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
         onServing: () => calls.endAll(),
       })
     );
@@ -293,7 +359,7 @@ export class SimMachine {
     const { member, cluster } = opened;
     const onSaveError = (error: unknown): void => {
       if (error instanceof PowerLossError) this.#ends(process, error);
-      else if (!(error instanceof FileError))
+      else if (!(error instanceof FileError || error instanceof CareError))
         this.#ports.events.failed('a bad snapshot came', error);
     };
     const transport = new SimPeerTransport(
@@ -309,21 +375,37 @@ export class SimMachine {
   }
 
   async #plan(): Promise<BootstrapPlan> {
-    const { network, host, options, config } = this.#ports;
+    const { host, config } = this.#ports;
+    if (host.rejoin === undefined) return planBootstrap(await config(), this.#bootstrapPorts());
+    this.#planned ??= host.rejoin.planEmptyStart().then((plan) => defined(plan, 'there is no WAL'));
+    return this.#planned;
+  }
+
+  #bootstrapPorts() {
+    const { network, host, options } = this.#ports;
     const remote = new PeerQuestions(network, host, requestTimeoutOf(options));
     const discover = (): Promise<never> => Promise.reject(new TypeError('nobody asks for it'));
-    const ports = {
-      names: NO_NAMES,
-      remote,
-      discover,
+    return { names: NO_NAMES, remote, discover };
+  }
+
+  async #openRejoin(): Promise<void> {
+    const { host, config } = this.#ports;
+    const ports = this.#bootstrapPorts();
+    host.rejoin = new Rejoin(await config(), {
+      ...ports,
+      askIn: () => ports.remote.askText,
       scheduler: host.time,
       logger: this.#logger(),
-      askIn: () => remote.askText,
-    };
-    const flags = await config();
-    if (this.#ports.care === undefined) return planBootstrap(flags, ports);
-    this.#rejoining ??= planRejoining(flags, ports);
-    return (await this.#rejoining) ?? planBootstrap(flags, ports);
+      nonce: `${this.name}/${this.lives}`,
+      disks: {
+        hasWal: () => this.hasWal,
+        unmounted: (expected) => {
+          if (this.lateVolume === undefined) return [];
+          return this.lateVolume.isInFstab ? [MOUNT_POINT] : expected;
+        },
+        rehearse: () => undefined,
+      },
+    });
   }
 
   /** The life ends by itself, soon: what runs now runs to its end. */
@@ -348,7 +430,7 @@ export class SimMachine {
     if (!(error instanceof CodedError)) return false;
     // Whoever joins may come too early, or find nobody who answers.
     const isRefused = error.code === 'SERVER_START_REFUSED' || error.code === 'CONFIG_INVALID';
-    if (!this.hasJoined && isRefused) return true;
+    if (isRefused && !(this.hasJoined && this.hasWal)) return true;
     return this.hasFailingDisk && /^(WAL_IO|BACKEND_IO|FILE_)/.test(String(error.code));
   }
 

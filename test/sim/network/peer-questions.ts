@@ -1,6 +1,7 @@
 /** What members ask one another besides raft, over the simulated network. */
 
 import type { LeaseId, MemberId } from '../../../src/base/ids.ts';
+import { RpcError } from '../../../src/grpc/index.ts';
 import type { LeaseInfo } from '../../../src/lease/index.ts';
 import type { Ask } from '../../../src/server/care/chore.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
@@ -83,11 +84,12 @@ export class PeerQuestions implements LeaderRequests, RemoteCluster, RemoteHashe
   }
 
   readonly askText: Ask = ({ peerURLs }, question, text) =>
-    this.#ask(
-      peerURLs,
-      3000,
-      async (_, { care }) => (await care?.answer(question, text)) ?? Promise.reject(unusable()),
-    );
+    this.#askHost(peerURLs, 3000, async ({ services, care, rejoin }) => {
+      if (services === undefined)
+        return (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable());
+      const response = await care?.answer(question, text);
+      return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
+    });
 
   #askLeader<T>(peerURLs: readonly string[], answer: Answer<T>): Promise<T> {
     return this.#ask(peerURLs, this.#timeoutMs, answer);
@@ -95,6 +97,17 @@ export class PeerQuestions implements LeaderRequests, RemoteCluster, RemoteHashe
 
   /** Has `answer` given by whoever is at the first of the URLs; rejects with its error, or without one. */
   #ask<T>(peerURLs: readonly string[], timeoutMs: number, answer: Answer<T>): Promise<T> {
+    return this.#askHost(peerURLs, timeoutMs, (to) => {
+      if (to.services === undefined) throw unusable();
+      return answer(to.services, to);
+    });
+  }
+
+  #askHost<T>(
+    peerURLs: readonly string[],
+    timeoutMs: number,
+    answer: (host: Host) => T | Promise<T>,
+  ): Promise<T> {
     const network = this.#network;
     const from = this.#host;
     return new Promise((resolve, reject) => {
@@ -111,9 +124,8 @@ export class PeerQuestions implements LeaderRequests, RemoteCluster, RemoteHashe
         network.post(to, from, heard, { once: true, life });
       };
       const asked = (): void => {
-        const { services } = to;
-        if (services === undefined) return back(refuse);
-        new Promise<T>((given) => given(answer(services, to))).then(
+        if (to.services === undefined && to.rejoin === undefined) return back(refuse);
+        new Promise<T>((given) => given(answer(to))).then(
           (value) => {
             // As it is now, not as it will be when it arrives.
             const copy = structuredClone(value);

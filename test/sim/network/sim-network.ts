@@ -4,6 +4,7 @@
  * later, one that has ended never.
  */
 import type { Care } from '../../../src/server/care/care.ts';
+import type { Rejoin } from '../../../src/server/care/rejoin.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -21,6 +22,8 @@ export class Host {
   transport: SimPeerTransport | undefined;
   services: PeerServices | undefined;
   care: Care | undefined;
+  /** With auto-repair: responds to peers until the member runs. */
+  rejoin: Rejoin | undefined;
   serving: ServingMember | undefined;
 
   constructor(name: string, number: number, time: ProcessTime) {
@@ -34,6 +37,7 @@ export class Host {
     this.transport = undefined;
     this.services = undefined;
     this.care = undefined;
+    this.rejoin = undefined;
     this.serving = undefined;
   }
 }

@@ -60,7 +60,7 @@ export interface PeerReply {
  * Asks all other members for their hashes. Never rejects; leaves out members without a known URL.
  */
 export type AskPeers = (
-  cluster: Cluster,
+  cluster: Pick<Cluster, 'id' | 'localId' | 'members'>,
   revision: Revision,
   patience?: Pick<HashQuestion, 'moreMs'>,
 ) => Promise<readonly PeerReply[]>;

@@ -59,6 +59,8 @@ export interface ReconfigurationPorts {
 }
 
 export class Reconfiguration {
+  /** A further check of the leader before a promotion; resolves to its objection, and never rejects. */
+  checkLearner: ((id: MemberId) => Promise<Error | undefined>) | undefined;
   readonly #isStrict: boolean;
   readonly #ports: ReconfigurationPorts;
 
@@ -110,8 +112,12 @@ export class Reconfiguration {
 
   #promote(id: MemberId, done: ReconfigurationDone): void {
     const { raft, promoteAtLeader } = this.#ports;
-    if (raft.isLeader || promoteAtLeader === undefined) this.#promoteHere(id, this.#counted(done));
-    else promoteAtLeader(id, done);
+    if (!raft.isLeader && promoteAtLeader !== undefined) return promoteAtLeader(id, done);
+    const counted = this.#counted(done);
+    if (this.checkLearner === undefined) return this.#promoteHere(id, counted);
+    void this.checkLearner(id).then((error) =>
+      error === undefined ? this.#promoteHere(id, counted) : counted({ error }),
+    );
   }
 
   #counted(done: ReconfigurationDone): ReconfigurationDone {

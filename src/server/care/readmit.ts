@@ -1,0 +1,60 @@
+/**
+ * The leader's part in a rejoin: it removes a member that has lost its data, and adds a new one at the
+ * same URLs, so no data goes anywhere where it did not go before.
+ */
+import { hexId } from '../cluster/member.ts';
+import { replacementRefusal } from '../cluster/quorum-rules.ts';
+import { CareError, type ChorePorts, caughtUp, pause, reconfigured } from './chore.ts';
+import type { Provenance } from './provenance.ts';
+
+/** Enough for an election between the two changes. */
+const TRIES = 15;
+const TRY_MS = 1000;
+
+/** Resolves to the ID that the member at these URLs is to start with. */
+export async function readmit(
+  urls: string,
+  { member, peers, provenance, scheduler, logger }: ChorePorts & { provenance: Provenance },
+): Promise<string> {
+  const { raft, reconfiguration, clock } = member;
+  if (!raft.isLeader) throw refused(raft.leader === 0n ? 'it knows no leader' : 'it does not lead');
+  await caughtUp(member);
+  const former = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
+  if (former === undefined) throw refused('no member has these URLs; run etcdctl member add');
+  const hasStarted =
+    former.name !== '' ||
+    (raft.matchOf(former.id) ?? 0) > 0 ||
+    provenance.record.mountPoints[hexId(former.id)] !== undefined;
+  if (!hasStarted) return hexId(former.id);
+  const refusal = replacementRefusal(former, {
+    cluster: member.cluster,
+    peers,
+    nowMs: clock.monotonicMs(),
+  });
+  if (refusal !== undefined) throw refused(refusal);
+  const next = reconfiguration.newMember(former.peerURLs, former.isLearner);
+  const step = (): Promise<void> =>
+    reconfigured((done) =>
+      member.cluster.isRemoved(former.id)
+        ? reconfiguration.add(next, done)
+        : reconfiguration.remove(former.id, done),
+    );
+  // Nobody else knows the URLs once they are removed, so this member keeps at it, as a follower too.
+  for (let triesLeft = TRIES; member.cluster.member(next.id) === undefined; triesLeft--) {
+    await step().catch((error: unknown) => {
+      if (triesLeft <= 0) throw error;
+      return pause(scheduler, TRY_MS);
+    });
+  }
+  const fields = {
+    name: former.name,
+    'former-member-id': hexId(former.id),
+    'member-id': hexId(next.id),
+  };
+  logger.warn('replaced a member, since it has lost its data', fields);
+  return hexId(next.id);
+}
+
+function refused(reason: string): CareError {
+  return new CareError('CARE_REFUSED', reason);
+}

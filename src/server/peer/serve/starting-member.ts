@@ -1,0 +1,16 @@
+/** The peer port of a member with auto-repair that does not take part in raft yet. */
+import type { RequestListener } from 'node:http';
+import { sendText } from '../../http/answers.ts';
+import { OWN_PREFIX } from '../questions/http-own-questions.ts';
+
+/** Responds to `report` with what `report` returns, if anything, and to all else with 503. */
+export function startingMemberHandler(report: () => string | undefined): RequestListener {
+  return (request, response) => {
+    request.resume();
+    // The next request has to reach the handler of the running member.
+    response.setHeader('Connection', 'close');
+    const text = request.url === `${OWN_PREFIX}report` ? report() : undefined;
+    if (text === undefined) sendText(response, 503, 'the member is starting\n');
+    else sendText(response, 200, text);
+  };
+}

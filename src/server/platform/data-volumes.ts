@@ -1,0 +1,77 @@
+/** The directories of a member's data, and the volumes that they are stored on. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { SEGMENT_BYTES, walExists } from '../../wal/index.ts';
+import { probeDirectory, quarantine, rehearseQuarantine } from '../care/quarantine.ts';
+import type { LocalDisks } from '../care/rejoin.ts';
+import type { Config } from '../config/config.ts';
+import { NodeFileSystem } from './node-file-system.ts';
+
+/** Files in the format of fstab: what is mounted, and what is to be. */
+const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
+
+export class DataVolumes implements LocalDisks {
+  readonly #files = new NodeFileSystem();
+  readonly #directories: readonly string[];
+  readonly #wal: string;
+  readonly #tables: typeof TABLES;
+
+  constructor({ dataDir, walDir }: Pick<Config, 'dataDir' | 'walDir'>, tables = TABLES) {
+    const member = resolve(dataDir, 'member');
+    this.#wal = walDir === '' ? `${member}/wal` : resolve(walDir);
+    this.#directories = walDir === '' ? [member] : [this.#wal, member];
+    this.#tables = tables;
+  }
+
+  /** The mount points above the data, except the root. */
+  get mountPoints(): readonly string[] {
+    return this.#aboveData(readMountPoints(this.#tables.mounted));
+  }
+
+  hasWal(): boolean {
+    return walExists(this.#files, this.#wal);
+  }
+
+  unmounted(expected: readonly string[]): readonly string[] {
+    const mounted = readMountPoints(this.#tables.mounted);
+    if (mounted.length === 0) return [];
+    const configured = this.#aboveData(readMountPoints(this.#tables.configured).map(realPath));
+    return [...expected, ...configured].filter((point) => !mounted.includes(point));
+  }
+
+  rehearse(): void {
+    if (this.hasWal()) rehearseQuarantine(this.#files, this.#directories);
+    for (const directory of this.#directories)
+      probeDirectory(this.#files, directory, SEGMENT_BYTES);
+  }
+
+  /** Leaves the member without data; returns where that is now. Throws FileError. */
+  quarantine(): string[] {
+    return quarantine(this.#files, this.#directories);
+  }
+
+  #aboveData(points: readonly string[]): string[] {
+    const paths = [this.#wal, ...this.#directories].map((path) => `${realPath(path)}/`);
+    return [...new Set(points)].filter((point) => paths.some((one) => one.startsWith(`${point}/`)));
+  }
+}
+
+/** None where the system has no such table. */
+function readMountPoints(table: string): string[] {
+  let text = '';
+  try {
+    text = readFileSync(table, 'utf8');
+  } catch {
+    return [];
+  }
+  return [...text.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)].map(([, point = '']) =>
+    resolve(
+      point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8))),
+    ),
+  );
+}
+
+/** Resolves the symbolic links in the part of the path that exists. */
+function realPath(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+}

@@ -1,0 +1,146 @@
+/** What the acts and the checks of an operator's run share: the cluster, its writers and its backup. */
+import { defined } from '../../../src/base/assert.ts';
+import { fromLatin1 } from '../../../src/base/bytes.ts';
+import { PutRequest } from '../../../src/pb/index.ts';
+import { CareError, proposed } from '../../../src/server/care/chore.ts';
+import type { CareConfig } from '../../../src/server/config/care-config.ts';
+import type { Member } from '../../../src/server/member/member.ts';
+import { memoryStore } from '../memory-store.ts';
+import type { ProcessTime } from '../process-time.ts';
+import { SeededRandom } from '../seeded-random.ts';
+import { Faults } from './faults.ts';
+import { Figures } from './figures.ts';
+import { SimCluster } from './sim-cluster.ts';
+import type { SimMachine } from './sim-machine.ts';
+import type { SimulationOptions } from './simulation.ts';
+
+const CARE: CareConfig = {
+  backup: {
+    place: { folder: '' },
+    recipients: [],
+    snapshotMs: 8000,
+    logMs: 500,
+    retentionMs: 30_000,
+  },
+  reclaimRetentionMs: undefined,
+  promotesLearners: true,
+  absentMemberMs: 0,
+  repairIntervalMs: 4000,
+  slowDiskMs: 0,
+  limitsFile: '',
+  reloads: false,
+};
+const HEALED_MS = 120_000;
+
+/** An act begins with a healthy cluster, and leaves one that recovers without further help. */
+export interface OperatorStep {
+  readonly name: string;
+  run(context: OperatorContext): Promise<void>;
+}
+
+export class OperatorContext {
+  readonly random: SeededRandom;
+  readonly cluster: SimCluster;
+  readonly figures = new Figures();
+  /** The files of the backup store, by name. */
+  readonly backup = new Map<string, Uint8Array>();
+  /** The value of each key whose put was acknowledged. */
+  readonly acknowledged = new Map<string, string>();
+  /** How often a call of the backup store fails. */
+  storeFailsPermille = 50;
+  /** Those of the last {@link underFaults}. They also boot machines that are down. */
+  faults: Faults;
+
+  constructor({ seed, members: founders, print }: SimulationOptions) {
+    const random = new SeededRandom(seed);
+    const snapshots = {
+      entries: 10 + random.below(60),
+      catchUpEntries: 5,
+      logBytesMax: 1 << 20,
+      segmentsMax: 2,
+      snapshotsMax: 2,
+    };
+    const members = { electionTicks: 10, preVote: true, isReconfigurationStrict: true, snapshots };
+    const care = {
+      config: CARE,
+      openStore: (time: ProcessTime) => memoryStore(this.backup, () => this.#storeStep(time)),
+    };
+    const events = {
+      applied: () => undefined,
+      snapshotSaved: (machine: SimMachine) => this.faults.snapshotSaved(machine),
+      ended: (machine: SimMachine) => this.faults.bootLater(machine),
+    };
+    this.random = random;
+    this.cluster = new SimCluster(
+      random.fork(),
+      { founders: founders ?? random.pick([3, 3, 3, 5]), members, care },
+      { print, events },
+    );
+    this.faults = this.#newFaults();
+  }
+
+  get leader(): Member {
+    return defined(this.cluster.leaders[0]?.member, 'there is a leader');
+  }
+
+  /** Puts through any member, which has to serve clients. */
+  async put(key: string, value: string): Promise<void> {
+    const member = servingMember(this.random.pick(this.cluster.machines));
+    if (member === undefined) throw new CareError('CARE_REFUSED', 'it does not serve');
+    const request = PutRequest.create({ key: fromLatin1(key), value: fromLatin1(value) });
+    await proposed(member, 'put', request);
+    this.acknowledged.set(key, value);
+  }
+
+  until(what: string, isOver: () => boolean): Promise<void> {
+    return this.cluster.run(isOver, HEALED_MS, what);
+  }
+
+  /** Runs `act` under a new mix of faults. Afterwards, machines that are not switched off boot. */
+  async underFaults(act: () => Promise<void>): Promise<void> {
+    this.faults = this.#newFaults();
+    this.faults.start();
+    await act();
+    this.faults.end();
+  }
+
+  /** Cuts the power, and keeps the machine down until {@link switchOn}. */
+  switchOff(machine: SimMachine): void {
+    this.cluster.monitor.ended(machine);
+    machine.isSwitchedOff = true;
+    machine.crash('power');
+  }
+
+  switchOn(machine: SimMachine): void {
+    machine.isSwitchedOff = false;
+    if (!machine.isUp) machine.boot();
+  }
+
+  /** Switches the machines on in a random order, at random intervals. */
+  async switchOnInAnyOrder(machines: readonly SimMachine[]): Promise<void> {
+    for (const machine of this.shuffle(machines)) {
+      this.switchOn(machine);
+      await this.cluster.pass(this.random.upTo(this.random.pick([10, 500, 4000])));
+    }
+  }
+
+  shuffle<T>(items: readonly T[]): T[] {
+    const left = [...items];
+    return items.flatMap(() => left.splice(this.random.below(left.length), 1));
+  }
+
+  #newFaults(): Faults {
+    return new Faults(this.cluster, this.random.fork(), () => []);
+  }
+
+  async #storeStep(time: ProcessTime): Promise<void> {
+    await new Promise<void>((resolve) => time.after(this.random.below(60), resolve));
+    if (this.random.chance(this.storeFailsPermille))
+      throw new CareError('BACKUP_STORE', 'the store is away');
+  }
+}
+
+/** The machine's member, if it serves clients. */
+export function servingMember({ member, isPublished }: SimMachine): Member | undefined {
+  return isPublished && member?.concerns.state === undefined ? member : undefined;
+}
