@@ -21,7 +21,7 @@ export async function* archivedEntries(
   source: BackupSource,
 ): AsyncIterable<ArchivedEntry> {
   const chain: Chain = { baseIndex, reached: baseIndex, hashes: new Set(['']) };
-  let defect: unknown;
+  let defect: CareError | undefined;
   for (const file of segments.filter(({ index }) => index > baseIndex)) {
     let entries: ArchivedEntry[];
     try {

@@ -167,7 +167,7 @@ export class PastState {
         throw new CareError('BACKUP_DAMAGED', 'the log ends before the next snapshot');
     } catch (error) {
       if (!isLost(error)) throw error;
-      this.#stopAtDefect((error as Error).message, store);
+      this.#stopAtDefect(error.message, store);
     }
   }
 

@@ -97,7 +97,7 @@ export function hex(bytes: Uint8Array): string {
 }
 
 /** Whether a file is corrupt or missing, as opposed to out of reach. */
-export function isLost(error: unknown): boolean {
+export function isLost(error: unknown): error is CareError {
   return (
     error instanceof CareError &&
     (error.code === 'BACKUP_DAMAGED' || error.code === 'BACKUP_MISSING')
