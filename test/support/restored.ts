@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import type { Moment } from '../../src/server/care/backup/catalog.ts';
+import type { Moment, SeriesFiles } from '../../src/server/care/backup/catalog.ts';
 import { loadCatalog } from '../../src/server/care/backup/manifest.ts';
 import type { Member } from '../../src/server/member/member.ts';
 import type { MemberState } from '../../src/server/member/state/member-state.ts';
@@ -66,5 +66,24 @@ export async function contentOf(store: Member['store']): Promise<Map<string, str
     answer.kvs
       .map((row) => KeyValue.decode(row))
       .map(({ key, value }) => [latin1(key), latin1(value)]),
+  );
+}
+
+/**
+ * The revisions that each series can restore on its own, by the names of its files: from a snapshot on, as far as
+ * segments follow without a gap.
+ */
+export function restorableSpans(all: readonly SeriesFiles[]) {
+  return all.flatMap(({ name, snapshots, segments }) =>
+    snapshots.map(({ index, revision }) => {
+      const ends = new Set<number>();
+      let to = revision;
+      for (const { firstIndex = 0, ...segment } of segments) {
+        if (segment.index <= index || (firstIndex > index + 1 && !ends.has(firstIndex - 1))) continue;
+        ends.add(segment.index);
+        to = Math.max(to, segment.revision);
+      }
+      return { series: name, from: revision, to };
+    }),
   );
 }
