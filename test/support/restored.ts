@@ -79,7 +79,8 @@ export function restorableSpans(all: readonly SeriesFiles[]) {
       const ends = new Set<number>();
       let to = revision;
       for (const { firstIndex = 0, ...segment } of segments) {
-        if (segment.index <= index || (firstIndex > index + 1 && !ends.has(firstIndex - 1))) continue;
+        if (segment.index <= index || (firstIndex > index + 1 && !ends.has(firstIndex - 1)))
+          continue;
         ends.add(segment.index);
         to = Math.max(to, segment.revision);
       }

@@ -92,8 +92,7 @@ function planIn(history: History, target: Target): HistoryPlan | undefined {
 
 function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
   if (first === undefined || atMs === Infinity) return false;
-  const relation = first.ancestor?.relation;
-  return first.startMs <= atMs || relation === 'restart' || relation === 'failover';
+  return first.startMs <= atMs || isContinuation(first);
 }
 
 /** The file in which the target ends. Two histories that share it give the same state. */
@@ -107,15 +106,29 @@ function follows(later: History, earlier: History): boolean {
   const [snapshot, end] = [later.snapshots[0], endOf(earlier)];
   if (snapshot === undefined || end === undefined || replaces(earlier, later)) return false;
   const [first = snapshot] = filesOf(later).sort(inLogOrder);
-  const ancestor = later.chain[0]?.ancestor;
   // The two are known to have run together, whatever their clocks say, and that time is still in the backup.
-  const isBranch = earlier.chain.some(({ name }) => name === ancestor?.series);
-  if (isBranch && first.uptimeMs < (ancestor?.endUptimeMs ?? 0) + CONCURRENT_MS) return false;
+  const branchMs = first.uptimeMs - (later.chain[0]?.ancestor?.endUptimeMs ?? 0);
+  if (isBranchOf(later, earlier) && branchMs < CONCURRENT_MS) return false;
+  if (later.tip.number < earlier.tip.number && !isBranchOf(earlier, later)) return false;
   // Without a common origin it may be an empty cluster that has started after a loss of all disks.
   const isRelated =
     later.tip.origin === earlier.tip.origin ||
     (later.tip.cluster === earlier.tip.cluster && snapshot.revision >= end.revision);
   return isRelated && end.atMs < first.atMs;
+}
+
+/** Whether `child` began as a restore or a copy of a series that `parent` has, or that it continues. */
+function isBranchOf({ chain: [first] }: History, { chain }: History): boolean {
+  const source = first?.ancestor?.series;
+  if (chain.some(({ name }) => name === source)) return true;
+  return (
+    !isContinuation(first) && isContinuation(chain[0]) && chain[0]?.ancestor?.series === source
+  );
+}
+
+function isContinuation(series: Series | undefined): boolean {
+  const relation = series?.ancestor?.relation;
+  return relation === 'restart' || relation === 'failover';
 }
 
 /** Whether `child` branched off `parent`, which has written nothing since. No clock takes part in this. */

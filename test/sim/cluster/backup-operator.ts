@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { concatBytes, copyBytes } from '../../../src/base/bytes.ts';
+import { AlarmType } from '../../../src/pb/index.ts';
 import { catalogOf } from '../../../src/server/care/backup/catalog.ts';
 import { decodeManifest, RESTORED_FROM } from '../../../src/server/care/backup/manifest.ts';
 import type { BackupStore } from '../../../src/server/care/backup/store.ts';
@@ -14,7 +15,12 @@ import { writeRestoredMember } from '../../../src/server/rescue/restored-member.
 import { forceNewCluster } from '../../../src/server/storage/force-new-cluster.ts';
 import { BackedUpMember, type BackupSettings, type Files } from '../../support/backed-up-member.ts';
 import { RecordingLogger } from '../../support/recording-logger.ts';
-import { type RestoreWish, restorableSpans, restored, withRestored } from '../../support/restored.ts';
+import {
+  type RestoreWish,
+  restorableSpans,
+  restored,
+  withRestored,
+} from '../../support/restored.ts';
 import { written } from '../../support/server/requests.ts';
 import { memoryStore } from '../memory-store.ts';
 import type { ProcessTime } from '../process-time.ts';
@@ -94,7 +100,10 @@ export class BackupOperator {
   /** Restores production's backup, and runs the result beside it, with a retention that may be much shorter. */
   async drill(): Promise<void> {
     const [disks, machines] = [new SimDisks(), this.#cluster.machines];
-    const members = machines.map(({ name, peerUrl }) => ({ name, peerUrls: [parseMemberUrl(peerUrl)] }));
+    const members = machines.map(({ name, peerUrl }) => ({
+      name,
+      peerUrls: [parseMemberUrl(peerUrl)],
+    }));
     const options = {
       path: '/moment.db',
       dataDir: '/data',
@@ -142,11 +151,13 @@ export class BackupOperator {
     const kind = this.#random.pick(['all', 'snapshots', 'some', 'some']);
     this.#note('losses of files');
     for (const name of [...this.files.keys()]) {
-      const isLost = kind === 'some' ? this.#random.chance(100) : kind === 'all' || name.endsWith('.db');
+      const isLost =
+        kind === 'some' ? this.#random.chance(100) : kind === 'all' || name.endsWith('.db');
       if (isLost) this.files.delete(name);
     }
     // What retention had deleted before would otherwise stand in for what is lost.
-    for (const name of this.#undeleted.keys()) if (!this.files.has(name)) this.#undeleted.delete(name);
+    for (const name of this.#undeleted.keys())
+      if (!this.files.has(name)) this.#undeleted.delete(name);
     this.#hasLostFiles = true;
     await this.#cluster.pass(this.#random.below(2000));
   }
@@ -173,10 +184,16 @@ export class BackupOperator {
       cluster.leaders[0].care.backups.log.unsavedMs() === 0;
     await cluster.run(isSaved, 120_000, 'a backup of the last write');
     const last = this.#ownSpans(this.files).findLast(({ to }) => to === newest);
-    assert.deepEqual(await restored(this.files, { series: last?.series ?? 'none' }), this.#modelAt(newest));
+    assert.deepEqual(
+      await restored(this.files, { series: last?.series ?? 'none' }),
+      this.#modelAt(newest),
+    );
     await this.#checkRestore({}, newest);
     const sinceMs = cluster.time.nowMs - retentionMs / CLOCK_RATE_MAX;
-    await this.#checkWindow(this.#timeline.find(({ ms }) => ms >= sinceMs)?.revision ?? newest, newest);
+    await this.#checkWindow(
+      this.#timeline.find(({ ms }) => ms >= sinceMs)?.revision ?? newest,
+      newest,
+    );
   }
 
   /** No revision from `first` on that had reached the backup has been deleted from it, and each equals the model. */
@@ -184,7 +201,8 @@ export class BackupOperator {
     const [kept, written] = [this.#ownSpans(this.files), this.#ownSpans(this.#undeleted)];
     const points: { revision: number; series: string }[] = [];
     for (let revision = first; revision <= last; revision++) {
-      const has = ({ from, to }: { from: number; to: number }) => from <= revision && revision <= to;
+      const has = ({ from, to }: { from: number; to: number }) =>
+        from <= revision && revision <= to;
       const span = kept.findLast(has);
       if (span !== undefined) points.push({ revision, series: span.series });
       else assert.ok(!written.some(has), `revision ${revision} is deleted within the retention`);
@@ -200,13 +218,18 @@ export class BackupOperator {
   /** Without `--series` a restore may fail, but it never gives the state of a drill or a clone. */
   async #checkRestore(wish: RestoreWish, revision: number): Promise<void> {
     const result = await restored(this.files, wish).catch(unlessExplained);
-    this.#figures.add(result === undefined ? 'restores that ask for --series' : 'restores without --series', 1);
+    this.#figures.add(
+      result === undefined ? 'restores that ask for --series' : 'restores without --series',
+      1,
+    );
     if (result !== undefined) assert.deepEqual(result, this.#modelAt(revision));
   }
 
   #modelAt(revision: number) {
     const keys = new Map<string, string>();
-    for (const { changes } of this.#cluster.monitor.revisions.filter((one) => one.revision <= revision))
+    for (const { changes } of this.#cluster.monitor.revisions.filter(
+      (one) => one.revision <= revision,
+    ))
       for (const { key, row } of changes) {
         if (row === undefined) keys.delete(key);
         else keys.set(key, row.value);
@@ -230,7 +253,8 @@ export class BackupOperator {
     });
     this.#note(what);
     for (let seconds = 1 + this.#random.below(4); seconds > 0; seconds--) {
-      if (sim.member.alarms.list().length === 0) await written(sim, 'k', `written by ${what}`);
+      if (!sim.member.alarms.isActive(AlarmType.CORRUPT))
+        await written(sim, 'k', `written by ${what}`);
       await member.idle();
       await cluster.pass(1000);
     }

@@ -8,7 +8,7 @@ import { HardState, type Message, MessageType } from '../../../src/pb/index.ts';
 import { NO_MEMBER } from '../../../src/raft/index.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { visitBatch } from '../../../src/wal/batch.ts';
-import type { LogCommand } from '../../../src/wal/index.ts';
+import type { LogCommand, WalBatch } from '../../../src/wal/index.ts';
 import { RecordType } from '../../../src/wal/record.ts';
 import type { SimMachine } from './sim-machine.ts';
 
@@ -17,6 +17,8 @@ interface Durable {
   term: Term;
   vote: MemberId;
   lastIndex: LogIndex;
+  /** End of a write in flight that replaces a conflicting tail with a shorter one. */
+  truncatedTo?: LogIndex | undefined;
 }
 
 export class PromiseMonitor {
@@ -43,12 +45,20 @@ export class PromiseMonitor {
     this.#durable.set(machine, found);
   }
 
+  /** A batch is on its way to the log. */
+  appended(machine: SimMachine, { lastIndex }: WalBatch): void {
+    const durable = this.#durable.get(machine);
+    if (durable !== undefined && lastIndex > 0 && lastIndex < durable.lastIndex)
+      durable.truncatedTo ??= lastIndex;
+  }
+
   /** The member is about to hear that `command` is done. */
   logged(machine: SimMachine, command: LogCommand): void {
     const durable = this.#durable.get(machine);
     if (durable === undefined || command.kind !== 'append') return;
     const { batch } = command;
     if (batch.lastIndex > 0) durable.lastIndex = batch.lastIndex;
+    if (batch.lastIndex === durable.truncatedTo) durable.truncatedTo = undefined;
     visitBatch(batch, (type, data) => {
       if (type !== RecordType.state) return;
       const { term, vote, commit } = HardState.decode(data);
@@ -79,7 +89,7 @@ function held({ term, vote, lastIndex }: Durable): string {
 function isKept(before: Durable, found: Durable): boolean {
   if (found.term !== before.term) return found.term > before.term;
   const isVoteKept = before.vote === NO_MEMBER || found.vote === before.vote;
-  return isVoteKept && found.lastIndex >= before.lastIndex;
+  return isVoteKept && found.lastIndex >= (before.truncatedTo ?? before.lastIndex);
 }
 
 function isCovered(message: Message, { term, vote, lastIndex }: Durable): boolean {

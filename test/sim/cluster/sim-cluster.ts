@@ -196,7 +196,10 @@ export class SimCluster {
           this.monitor.started(machine, member, opened);
           this.#promises.started(machine, opened);
         },
-        appended: (_, batch) => this.monitor.appended(machine, batch),
+        appended: (_, batch) => {
+          this.monitor.appended(machine, batch);
+          this.#promises.appended(machine, batch);
+        },
         logged: (_, command) => {
           this.#promises.logged(machine, command);
           if (command.kind === 'snapshot') this.#events.snapshotSaved(machine);
