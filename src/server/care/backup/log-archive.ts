@@ -8,8 +8,8 @@ import { SeriesCheck } from './series-check.ts';
 import { type SeriesHead, SeriesWriter } from './series-writer.ts';
 import type { Upload } from './store.ts';
 
-/** A follower that knows no series yet asks this often: it cannot continue a series that it has not heard of. */
-const FIRST_HEAD_MS = 500;
+/** A follower asks a new leader this often until it has the head: it cannot continue a series that it does not know. */
+const FIRST_HEAD_MS = 300;
 
 export interface LogArchivePorts extends OpenSeriesPorts {
   readonly recipients: readonly string[];
@@ -32,7 +32,9 @@ export class LogArchive {
   #known: SeriesWriter | undefined;
   /** The last entry that is in the backup, as far as this member knows. */
   #knownIndex: LogIndex = 0;
-  #dueMs = -Infinity;
+  /** The term in which a leader last sent its head. */
+  #knownTerm: Term = 0;
+  #lookedMs = -Infinity;
   /** Monotonic time of the oldest entry that was seen to wait, even if it has been discarded since. */
   #waitingSinceMs: number | undefined;
   #keepsEntries = false;
@@ -65,6 +67,8 @@ export class LogArchive {
 
   /** The response to the peer request `archived`. */
   describe(request: string): string {
+    // A leader that has not opened its series yet may know less than the member that asks.
+    if (this.isInCharge && this.series === undefined) return '0';
     return JSON.stringify((request === HEAD_REQUEST && this.#known?.head) || this.#knownIndex);
   }
 
@@ -90,8 +94,10 @@ export class LogArchive {
   }
 
   async look(): Promise<void> {
-    const nowMs = this.#ports.member.clock.monotonicMs();
-    const isDue = nowMs >= this.#dueMs;
+    const { clock, raft } = this.#ports.member;
+    const nowMs = clock.monotonicMs();
+    const pauseMs = raft.isLeader || raft.term === this.#knownTerm ? Infinity : FIRST_HEAD_MS;
+    const isDue = nowMs >= this.#lookedMs + Math.min(pauseMs, this.#intervalMs);
     const isUrgent =
       this.recent.bytes >= SEGMENT_BYTES || (this.isInCharge && this.series === undefined);
     if (!isDue && !isUrgent) return;
@@ -100,8 +106,7 @@ export class LogArchive {
       await this.flush();
       if (isDue) await this.#enqueue(async () => this.#currentSession?.check.markIfNeeded());
     } else await this.#follow();
-    const pauseMs = this.#known === undefined ? FIRST_HEAD_MS : Infinity;
-    if (isDue) this.#dueMs = nowMs + Math.min(pauseMs, this.#intervalMs);
+    if (isDue) this.#lookedMs = nowMs;
   }
 
   /** As leader, writes all that is applied by now. */
@@ -206,9 +211,10 @@ export class LogArchive {
     const { member, ask } = this.#ports;
     const leader = member.cluster.member(member.raft.leader);
     if (leader === undefined || member.raft.isLeader) return;
+    const { term } = member.raft;
     const head = parseHead(await ask(leader, 'archived', HEAD_REQUEST));
-    // A leader that has not opened its series yet knows less than this member may.
     if (head === 0 || this.isInCharge) return;
+    this.#knownTerm = term;
     if (typeof head === 'object') this.#known = this.#writerAt(head);
     this.#reached(typeof head === 'object' ? head.index : head, true);
   }

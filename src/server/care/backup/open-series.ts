@@ -36,7 +36,8 @@ export async function openSeries(
   ports: OpenSeriesPorts,
 ): Promise<OpenedSeries> {
   const { member, store, logger } = ports;
-  const heads = own === undefined ? await headsOfOthers(ports) : [own];
+  // The others may have begun a later series while this member was cut off.
+  const heads = [...(own === undefined ? [] : [own]), ...(await headsOfOthers(ports))];
   const all = await loadCatalog(store);
   await caughtUp(member);
   const candidate = {
