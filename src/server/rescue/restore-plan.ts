@@ -3,19 +3,17 @@ import type { LogIndex } from '../../base/ids.ts';
 import {
   endOf,
   filesOf,
-  inLogOrder,
   type Moment,
   type SegmentFile,
   type SnapshotFile,
 } from '../care/backup/catalog.ts';
-import { type History, hasOutlived, historiesOf } from '../care/backup/history.ts';
+import { type History, historiesOf } from '../care/backup/history.ts';
 import type { Series } from '../care/backup/manifest.ts';
 import { CareError } from '../care/chore.ts';
+import { follows, isContinuation } from './succession.ts';
 
 /** The clocks of two members may differ by this much without making a time ambiguous. */
 const SKEW_MS = 1000;
-/** Wall clocks decide between a branch and its ancestor only once the branch's first hour is deleted. */
-const CONCURRENT_MS = 3_600_000;
 
 /** The moment to restore; Infinity where it is not bounded. */
 export type Target = Pick<Moment, 'revision' | 'atMs'>;
@@ -98,42 +96,6 @@ function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
 /** The file in which the target ends. Two histories that share it give the same state. */
 function lastFileOf({ history, dueIndex }: HistoryPlan): SegmentFile | Series {
   return history.segments.find(({ index }) => index > dueIndex) ?? history.tip;
-}
-
-/** Whether all that is kept of `later` comes after the end of `earlier`, whose place it has taken. */
-function follows(later: History, earlier: History): boolean {
-  if (replaces(later, earlier)) return true;
-  const [snapshot, end] = [later.snapshots[0], endOf(earlier)];
-  if (snapshot === undefined || end === undefined || replaces(earlier, later)) return false;
-  const [first = snapshot] = filesOf(later).sort(inLogOrder);
-  // The two are known to have run together, whatever their clocks say, and that time is still in the backup.
-  const branchMs = first.uptimeMs - (later.chain[0]?.ancestor?.endUptimeMs ?? 0);
-  if (isBranchOf(later, earlier) && branchMs < CONCURRENT_MS) return false;
-  if (later.tip.number < earlier.tip.number && !isBranchOf(earlier, later)) return false;
-  // Without a common origin it may be an empty cluster that has started after a loss of all disks.
-  const isRelated =
-    later.tip.origin === earlier.tip.origin ||
-    (later.tip.cluster === earlier.tip.cluster && snapshot.revision >= end.revision);
-  return isRelated && end.atMs < first.atMs;
-}
-
-/** Whether `child` began as a restore or a copy of a series that `parent` has, or that it continues. */
-function isBranchOf({ chain: [first] }: History, { chain }: History): boolean {
-  const source = first?.ancestor?.series;
-  if (chain.some(({ name }) => name === source)) return true;
-  return (
-    !isContinuation(first) && isContinuation(chain[0]) && chain[0]?.ancestor?.series === source
-  );
-}
-
-function isContinuation(series: Series | undefined): boolean {
-  const relation = series?.ancestor?.relation;
-  return relation === 'restart' || relation === 'failover';
-}
-
-/** Whether `child` branched off `parent`, which has written nothing since. No clock takes part in this. */
-function replaces({ chain: [first] }: History, { tip }: History): boolean {
-  return first?.ancestor?.series === tip.name && !hasOutlived(tip, first.ancestor);
 }
 
 /**

@@ -150,7 +150,7 @@ export class BackupOperator {
   async loseFiles(): Promise<void> {
     const kind = this.#random.pick(['all', 'snapshots', 'some', 'some']);
     this.#note('losses of files');
-    for (const name of [...this.files.keys()]) {
+    for (const name of this.files.keys()) {
       const isLost =
         kind === 'some' ? this.#random.chance(100) : kind === 'all' || name.endsWith('.db');
       if (isLost) this.files.delete(name);
