@@ -1,4 +1,4 @@
-/** Reads `--backup-url`: a path, `file:///path`, or `s3://bucket/prefix?endpoint=…&region=…`. */
+/** Reads `--backup-url`: a path, `file:///path`, or `s3://bucket/prefix?endpoint=…&region=…&addressing_style=…`. */
 import { unescape as unescaped } from 'node:querystring';
 import { ConfigError } from './errors.ts';
 
@@ -8,6 +8,8 @@ export interface BucketPlace {
   readonly prefix: string;
   readonly endpoint: string | undefined;
   readonly region: string | undefined;
+  /** Whether the bucket is named in the path or in the host name. */
+  readonly addressingStyle?: 'path' | 'virtual';
 }
 
 export type BackupPlace = { readonly folder: string } | BucketPlace;
@@ -23,20 +25,28 @@ export function backupPlace(given: string): BackupPlace {
 }
 
 function bucketPlace({ username, host, pathname, searchParams }: URL): BucketPlace {
-  const { endpoint, region, ...others } = Object.fromEntries(searchParams);
+  const { endpoint, region, addressing_style: style, ...others } = Object.fromEntries(searchParams);
   const [unknown] = Object.keys(others);
   if (username !== '' || endpoint?.includes('@') === true) {
     throw invalid('keys belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL');
   }
   if (unknown !== undefined)
-    throw invalid(`there is no parameter ${unknown}, only endpoint and region`);
+    throw invalid(`there is no parameter ${unknown}, only endpoint, region and addressing_style`);
+  if (style !== undefined && style !== 'path' && style !== 'virtual')
+    throw invalid('addressing_style must be path or virtual');
   if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint))) {
     throw invalid('the endpoint must be a URL with http:// or https://');
   }
   const folders = unescaped(pathname)
     .split('/')
     .filter((name) => name !== '');
-  return { bucket: host, prefix: folders.map((name) => `${name}/`).join(''), endpoint, region };
+  return {
+    bucket: host,
+    prefix: folders.map((name) => `${name}/`).join(''),
+    endpoint,
+    region,
+    ...(style !== undefined && { addressingStyle: style }),
+  };
 }
 
 function invalid(reason: string): ConfigError {

@@ -10,6 +10,10 @@ import { Upload } from '@aws-sdk/lib-storage';
 import type { BackupStore, Chunks } from '../../care/backup/store.ts';
 import { CareError } from '../../care/chore.ts';
 import type { BucketPlace } from '../../config/backup-url.ts';
+import { type AwsSettings, loadAwsSettings } from './aws-settings.ts';
+import { addContentMd5 } from './content-md5.ts';
+import { ProxyAwareAgent } from './proxy-aware-agent.ts';
+import { download } from './resumed-download.ts';
 
 /** With S3's 10 000 parts a snapshot may have 156 GiB. */
 const PART_BYTES = 16 * 1024 * 1024;
@@ -19,22 +23,35 @@ const SILENCE_MS = 30_000;
 export class BucketStore implements BackupStore {
   readonly #client: S3Client;
   readonly #place: BucketPlace;
+  #isClosed = false;
 
-  constructor(place: BucketPlace) {
-    const { env } = process;
-    const endpoint = place.endpoint ?? env['AWS_ENDPOINT_URL_S3'] ?? env['AWS_ENDPOINT_URL'];
+  static async open(place: BucketPlace): Promise<BucketStore> {
+    return new BucketStore(place, await loadAwsSettings(place));
+  }
+
+  private constructor(place: BucketPlace, { endpoint, region, forcePathStyle, ca }: AwsSettings) {
     // The client would write a text of its own between the lines of the log.
-    env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
+    process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
+    const httpAgent = new ProxyAwareAgent('http', ca, CONNECT_MS);
+    const httpsAgent = new ProxyAwareAgent('https', ca, CONNECT_MS);
     this.#place = place;
     this.#client = new S3Client({
-      ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
-      region: place.region ?? env['AWS_REGION'] ?? env['AWS_DEFAULT_REGION'] ?? 'us-east-1',
+      ...(endpoint !== undefined && { endpoint }),
+      region,
+      forcePathStyle,
       followRegionRedirects: true,
-      // Many servers do not know the newer checksums, and each file is sealed and read back.
+      // Many servers reject the newer checksums; uploads carry Content-MD5 instead.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
-      requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS },
+      // The credential providers that call STS use this handler too.
+      requestHandler: {
+        connectionTimeout: CONNECT_MS,
+        socketTimeout: SILENCE_MS,
+        httpAgent,
+        httpsAgent,
+      },
     });
+    addContentMd5(this.#client);
   }
 
   async list(prefix = ''): Promise<string[]> {
@@ -49,6 +66,8 @@ export class BucketStore implements BackupStore {
 
   async write(name: string, content: Chunks): Promise<void> {
     const params = { ...this.#object(name), Body: Readable.from(copies(content)) };
+    // `Upload` reports an error of the source only while it reads; an unhandled one would exit the process.
+    params.Body.on('error', () => undefined);
     const closed = new Promise((resolve) => params.Body.once('close', resolve));
     try {
       await new Upload({ client: this.#client, params, partSize: PART_BYTES, queueSize: 2 }).done();
@@ -59,23 +78,20 @@ export class BucketStore implements BackupStore {
     }
   }
 
-  async *read(name: string): AsyncIterable<Uint8Array> {
-    const response = await this.#client
-      .send(new GetObjectCommand(this.#object(name)))
-      .catch((error: Error) => {
-        if (error.name !== 'NoSuchKey' && error.name !== 'NotFound') throw error;
-        throw new CareError('BACKUP_MISSING', `${name} does not exist`, error);
-      });
-    const body = response.Body as Readable;
-    const silence = setTimeout(() => body.destroy(), SILENCE_MS);
-    try {
-      for await (const chunk of body) {
-        silence.refresh();
-        yield chunk as Uint8Array;
-      }
-    } finally {
-      clearTimeout(silence);
-    }
+  read(name: string): AsyncIterable<Uint8Array> {
+    return download(
+      name,
+      async (conditions) => {
+        if (this.#isClosed)
+          throw new CareError('BACKUP_STORE', `failed to read ${name}: the store is closed`);
+        const command = new GetObjectCommand({ ...this.#object(name), ...conditions });
+        return this.#client.send(command).catch((error: Error) => {
+          if (error.name !== 'NoSuchKey' && error.name !== 'NotFound') throw error;
+          throw new CareError('BACKUP_MISSING', `${name} does not exist`, error);
+        });
+      },
+      SILENCE_MS,
+    );
   }
 
   async remove(name: string): Promise<void> {
@@ -83,6 +99,7 @@ export class BucketStore implements BackupStore {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#client.destroy();
   }
 

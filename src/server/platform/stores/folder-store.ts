@@ -7,15 +7,19 @@ import type { BackupStore, Chunks } from '../../care/backup/store.ts';
 import { CareError } from '../../care/chore.ts';
 
 const SERIES = /^[\da-f]+-\d+-[\dT.]+Z(-[\da-f]+)?$/;
-/** Files that are being written; one that has not grown for a day is what a crash left. */
+/** Files that are being written; one that has not changed for a day was left by a crash. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
 const ABANDONED_MS = 86_400_000;
 
 export class FolderStore implements BackupStore {
   readonly #folder: string;
+  readonly #monotonicMs: () => number;
+  /** The size and mtime of each unfinished file, and since when this process has seen them unchanged. */
+  #unfinished = new Map<string, { readonly state: string; readonly sinceMs: number }>();
 
-  constructor(folder: string) {
+  constructor(folder: string, monotonicMs = () => performance.now()) {
     this.#folder = folder;
+    this.#monotonicMs = monotonicMs;
   }
 
   async list(prefix = ''): Promise<string[]> {
@@ -73,13 +77,25 @@ export class FolderStore implements BackupStore {
     // Nothing stays open between calls.
   }
 
+  /** An mtime is never compared with the wall clock, which may step or differ from the file server's. */
   async #removeAbandoned(): Promise<void> {
+    const previous = this.#unfinished;
+    const current: typeof previous = new Map();
     for (const name of (await namesIn(this.#folder)).filter((one) => UNFINISHED.test(one))) {
       const path = join(this.#folder, name);
       const found = await stat(path).catch(() => undefined);
-      if (found !== undefined && found.mtimeMs < Date.now() - ABANDONED_MS)
-        await rm(path, { force: true });
+      if (found === undefined) continue;
+      const [state, seen, nowMs] = [
+        `${found.size} ${found.mtimeMs}`,
+        previous.get(name),
+        this.#monotonicMs(),
+      ];
+      const sinceMs = seen?.state === state ? seen.sinceMs : nowMs;
+      current.set(name, { state, sinceMs });
+      // A leftover that cannot be removed must not fail the backup.
+      if (nowMs - sinceMs > ABANDONED_MS) await rm(path, { force: true }).catch(() => undefined);
     }
+    this.#unfinished = current;
   }
 }
 

@@ -6,11 +6,14 @@ import { CareError } from '../../care/chore.ts';
 import type { BackupPlace } from '../../config/backup-url.ts';
 import { FolderStore } from './folder-store.ts';
 
+/** Never throws. If the store cannot be set up, the call that needs it rejects and the next call tries again. */
 export function openStore(place: BackupPlace): BackupStore {
-  const opened: Promise<BackupStore> =
-    'folder' in place
-      ? Promise.resolve(new FolderStore(place.folder))
-      : import('./bucket-store.ts').then(({ BucketStore }) => new BucketStore(place));
+  let opening: Promise<BackupStore> | undefined;
+  const open = (): Promise<BackupStore> =>
+    (opening ??= createStore(place).catch((error: unknown) => {
+      opening = undefined;
+      throw error;
+    }));
   const failed = (error: unknown): never => {
     const name = 'folder' in place ? place.folder : `s3://${place.bucket}/${place.prefix}`;
     throw error instanceof CodedError
@@ -18,17 +21,35 @@ export function openStore(place: BackupPlace): BackupStore {
       : new CareError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
   };
   return {
-    list: (prefix) => opened.then((store) => store.list(prefix)).catch(failed),
-    directories: () => opened.then((store) => store.directories()).catch(failed),
-    write: (name, content) => opened.then((store) => store.write(name, content)).catch(failed),
-    remove: (name) => opened.then((store) => store.remove(name)).catch(failed),
-    close: () => void opened.then((store) => store.close()),
+    list: (prefix) =>
+      open()
+        .then((store) => store.list(prefix))
+        .catch(failed),
+    directories: () =>
+      open()
+        .then((store) => store.directories())
+        .catch(failed),
+    write: (name, content) =>
+      open()
+        .then((store) => store.write(name, content))
+        .catch(failed),
+    remove: (name) =>
+      open()
+        .then((store) => store.remove(name))
+        .catch(failed),
+    close: () => void opening?.then((store) => store.close()).catch(() => undefined),
     async *read(name) {
       try {
-        yield* (await opened).read(name);
+        yield* (await open()).read(name);
       } catch (error) {
         failed(error);
       }
     },
   };
+}
+
+async function createStore(place: BackupPlace): Promise<BackupStore> {
+  if ('folder' in place) return new FolderStore(place.folder);
+  const { BucketStore } = await import('./bucket-store.ts');
+  return BucketStore.open(place);
 }

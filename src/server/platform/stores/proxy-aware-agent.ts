@@ -1,0 +1,65 @@
+/** An HTTP agent that connects through the proxy of `HTTP_PROXY` or `HTTPS_PROXY`, unless `NO_PROXY` names the host. */
+import { type ClientRequest, Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import { isIP, isIPv6 } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { Agent, type AgentConnectOpts } from 'agent-base';
+import { HttpProxyAgent } from 'http-proxy-agent';
+import { HttpsProxyAgent } from 'https-proxy-agent';
+import { getProxyForUrl } from 'proxy-from-env';
+
+export class ProxyAwareAgent extends Agent {
+  readonly #trust: { readonly ca?: string[] };
+  readonly #connectMs: number;
+  readonly #plain = new HttpAgent({ keepAlive: true });
+  readonly #secure: HttpsAgent;
+  readonly #scheme: 'http' | 'https';
+
+  constructor(scheme: 'http' | 'https', ca: string[] | undefined, connectMs: number) {
+    super({ keepAlive: true });
+    this.#trust = ca === undefined ? {} : { ca };
+    this.#scheme = scheme;
+    this.#connectMs = connectMs;
+    this.#secure = new HttpsAgent({ keepAlive: true, ...this.#trust });
+  }
+
+  /** The base class would guess this from a stack trace. */
+  override isSecureEndpoint(): boolean {
+    return this.#scheme === 'https';
+  }
+
+  async connect(request: ClientRequest, options: AgentConnectOpts): Promise<Duplex | HttpAgent> {
+    const { secureEndpoint, host = '', port } = options;
+    const proxy = proxyFor(this.#scheme, host, port);
+    if (proxy === undefined) return secureEndpoint ? this.#secure : this.#plain;
+    // A request that has no socket yet cannot close the connection to a proxy that hangs.
+    const abort = new AbortController();
+    const timer = setTimeout(() => abort.abort(), this.#connectMs).unref();
+    request.once('socket', () => clearTimeout(timer));
+    const toProxy = { ...this.#trust, signal: abort.signal };
+    return secureEndpoint
+      ? new HttpsProxyAgent(proxy, toProxy).connect(request, { ...options, ...this.#trust })
+      : new HttpProxyAgent(proxy, toProxy);
+  }
+
+  override destroy(): void {
+    super.destroy();
+    this.#plain.destroy();
+    this.#secure.destroy();
+  }
+}
+
+function proxyFor(scheme: string, host: string, port: number): string | undefined {
+  const variable = `${scheme}_proxy`;
+  // The library also follows ALL_PROXY, which the AWS tools ignore and which often names a SOCKS proxy.
+  if (!process.env[variable] && !process.env[variable.toUpperCase()]) return undefined;
+  // For the AWS tools `example.com` in NO_PROXY covers its subdomains; for the library it does not.
+  const names =
+    isIP(host) === 0
+      ? host.split('.').map((_, at, labels) => labels.slice(at).join('.'))
+      : [isIPv6(host) ? `[${host}]` : host];
+  const proxies = names
+    .filter((name) => name !== '')
+    .map((name) => getProxyForUrl(`${scheme}://${name}:${port}`));
+  return proxies.includes('') ? undefined : proxies[0];
+}
