@@ -200,6 +200,10 @@ describe('undo', { skip }, () => {
         /^0 .*revision 503: 0 written, 501 deleted\n.*expired: 1,.*recreate: 500,.*Nothing was written/s,
       );
       assert.equal(await root('get --prefix k'), '');
+      assert.match(
+        await undo(),
+        /undo k --from-revision 503 --to-revision 502 .* --user=root --apply\n/,
+      );
       for (const line of ['put k1 overwritten', 'put k-new v']) await root(line);
       assert.match(
         await undo('--to-revision=502', '--apply', '--delete-new'),

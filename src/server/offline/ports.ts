@@ -25,6 +25,8 @@ export interface OfflinePorts extends StoppedPorts {
   /** Resolves in a later turn of the event loop: long work calls it now and then. */
   readonly yieldTurn: () => Promise<void>;
   readonly pause: (ms: number) => Promise<void>;
+  /** Asks the operator a yes-or-no question; undefined without a terminal. */
+  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   readonly names: NameResolver;
   readonly clock: Clock;
 }

@@ -7,11 +7,13 @@ const PAGE_KEYS = 128;
 
 export type ReadRange = (request: RangeRequest) => Promise<RangeResponse>;
 
-/** A key that was deleted, overwritten or created since. */
+/** A key that was deleted, created, or given another value or lease since. */
 export interface Difference {
   readonly key: Uint8Array;
   readonly past: KeyValue | undefined;
   readonly present: KeyValue | undefined;
+  /** The key has a later change that must not be overwritten. */
+  readonly isConflict?: boolean;
 }
 
 export function rangeOf(prefix: Uint8Array): Pick<RangeRequest, 'key' | 'rangeEnd'> {
@@ -55,7 +57,8 @@ export async function* differences(
       yield { key, past, present: undefined };
       continue;
     }
-    if (!equalBytes(present.value, value)) yield { key, past, present };
+    if (!equalBytes(present.value, value) || present.lease !== past.lease)
+      yield { key, past, present };
     present = (await current.next()).value;
   }
   yield* createdBefore();

@@ -3,7 +3,8 @@ import { printableBytes } from '../../../base/printable-bytes.ts';
 import { type KeyValue, KVService } from '../../../pb/index.ts';
 import type { Session } from '../../client/session.ts';
 import { differences, keysUnder } from '../../rescue/differences.ts';
-import { type Fate, WriteBack } from '../../rescue/write-back.ts';
+import { withRateLimitRetry } from '../../rescue/rate-limit-retry.ts';
+import { type Fate, WriteBack, type WriteBackOptions } from '../../rescue/write-back.ts';
 import { CommandError, type CommandFlag } from '../cobra/flag.ts';
 import type { CommandCall } from './command.ts';
 
@@ -27,31 +28,52 @@ const MEANINGS: Readonly<Record<Fate, string>> = {
   delete: 'created since',
   new: 'created since, and kept (see --delete-new)',
   expired: 'left out, since their lease has ended (see --outlive-leases)',
-  conflict: 'left alone, since they changed while this ran',
+  conflict: 'left alone, since they have a later change',
+  failed: 'rejected by the cluster',
 };
 
-/** Prints a line for each key as it is done. Rejects with CommandError when some were changed meanwhile. */
+export type FateCounts = ReadonlyMap<Fate, number>;
+
+/** Runs a write-back with the options of the flags; prints a line for each key, then the totals. */
+export async function printWriteBack(
+  { flags, print }: Pick<CommandCall, 'flags' | 'print'>,
+  applies: boolean,
+  run: (options: WriteBackOptions) => Promise<void>,
+): Promise<FateCounts> {
+  const counts = new Map<Fate, number>();
+  await run({
+    applies,
+    deletesNew: flags.isSet('delete-new'),
+    outlivesLeases: flags.isSet('outlive-leases'),
+    report: (key, fate, reason) => {
+      counts.set(fate, (counts.get(fate) ?? 0) + 1);
+      print(
+        `${fate.padEnd(8)} ${printableBytes(key)}${reason === undefined ? '' : ` (${reason})`}\n`,
+      );
+    },
+  });
+  for (const [fate, count] of counts) print(`${fate}: ${count}, ${MEANINGS[fate]}\n`);
+  if (counts.size === 0) print('No key differs.\n');
+  if (counts.has('failed'))
+    throw new CommandError('the cluster rejected some keys; the others were processed as listed');
+  return counts;
+}
+
+/** Makes the keys under `prefix` equal to `past`. Rejects with CommandError when some were changed meanwhile, or rejected. */
 export async function bringBack(
-  { flags, print }: CommandCall,
+  call: CommandCall,
   session: Session,
   prefix: Uint8Array,
   past: AsyncIterable<KeyValue>,
 ): Promise<void> {
-  const counts = new Map<Fate, number>();
-  const applies = flags.isSet('apply');
-  const present = keysUnder(prefix, 0, (request) => session.call(KVService.methods.Range, request));
-  await new WriteBack(session, {
-    applies,
-    deletesNew: flags.isSet('delete-new'),
-    outlivesLeases: flags.isSet('outlive-leases'),
-    report: (key, fate) => {
-      counts.set(fate, (counts.get(fate) ?? 0) + 1);
-      print(`${fate.padEnd(8)} ${printableBytes(key)}\n`);
-    },
-  }).run(differences(past, present));
-  for (const [fate, count] of counts) print(`${fate}: ${count}, ${MEANINGS[fate]}\n`);
+  const applies = call.flags.isSet('apply');
+  const cluster = withRateLimitRetry(session, call.ports.pause);
+  const present = keysUnder(prefix, 0, (request) => cluster.call(KVService.methods.Range, request));
+  const counts = await printWriteBack(call, applies, (options) =>
+    new WriteBack(cluster, options).run(differences(past, present)),
+  );
   if (counts.has('conflict'))
     throw new CommandError('some keys changed while this ran; run it again to overwrite them');
-  if (counts.size === 0) print('No key differs.\n');
-  else print(applies ? 'Done.\n' : 'Nothing was written: add --apply to do so.\n');
+  if (counts.size > 0)
+    call.print(applies ? 'Done.\n' : 'Nothing was written: add --apply to do so.\n');
 }

@@ -1,3 +1,5 @@
+import { createInterface } from 'node:readline';
+import { isatty } from 'node:tty';
 import type { OfflinePorts } from '../../offline/ports.ts';
 import { dnsResolver } from '../../platform/dns-resolver.ts';
 import { linuxFileLocks } from '../../platform/linux-file-locks.ts';
@@ -16,7 +18,16 @@ export function processPorts(): OfflinePorts {
     },
     yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+    confirm: isatty(0) && isatty(2) ? confirm : undefined,
     names: dnsResolver,
     clock: realClock,
   };
+}
+
+async function confirm(question: string): Promise<boolean> {
+  process.stderr.write(`${question} [y/N] `);
+  const lines = createInterface({ input: process.stdin });
+  const first = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  return first.done !== true && /^y(es)?$/i.test(first.value.trim());
 }

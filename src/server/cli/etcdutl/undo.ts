@@ -1,13 +1,15 @@
 import { messageOf } from '../../../base/error-text.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
-import { KVService } from '../../../pb/index.ts';
 import type { Session } from '../../client/session.ts';
-import { keysUnder } from '../../rescue/differences.ts';
-import { lastChanges } from '../../rescue/last-changes.ts';
-import { CommandError } from '../cobra/flag.ts';
-import { BRING_BACK_FLAGS, bringBack } from './bring-back.ts';
+import { historyOf, type ReadHistory } from '../../rescue/history.ts';
+import { type Change, lastChanges } from '../../rescue/last-changes.ts';
+import { retryRateLimited, withRateLimitRetry } from '../../rescue/rate-limit-retry.ts';
+import { type RevisionRange, Undo } from '../../rescue/undo.ts';
+import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { BRING_BACK_FLAGS, type FateCounts, printWriteBack } from './bring-back.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { undoCommandLine } from './undo-command-line.ts';
 
 const FROM_BACKUP = 'a backup may have it: etcdutl-ts restore --prefix';
 
@@ -21,38 +23,113 @@ export const undoCommand: Command = {
       type: 'uint',
       about: 'Revision to go back to; without it, the last change under the prefix is undone',
     },
+    {
+      name: 'from-revision',
+      type: 'uint',
+      about: 'Last revision to undo, with --to-revision; keys changed after it are left alone',
+    },
     ...BRING_BACK_FLAGS,
     ...CLIENT_FLAGS,
   ],
   commands: [],
   refuses: exactly(1),
-  run: (call) => withSession(call, (session) => undo(call, session)),
+  run: (call) => withSession(call, (session) => runUndo(call, session)),
 };
 
-async function undo(call: CommandCall, session: Session): Promise<void> {
-  const prefix = utf8Bytes(call.args[0] ?? '');
-  const revision =
-    call.flags.number('to-revision') || (await beforeLastChange(call, session, prefix));
-  const past = keysUnder(prefix, revision, (request) =>
-    session.call(KVService.methods.Range, request),
-  );
-  await bringBack(call, session, prefix, past).catch((error: unknown) => {
+async function runUndo(call: CommandCall, session: Session): Promise<void> {
+  const { args, flags, ports } = call;
+  const [lower, from] = [flags.number('to-revision'), flags.number('from-revision')];
+  if (from > 0 && (lower === 0 || lower > from))
+    throw new CommandError(
+      '--from-revision needs a --to-revision that is not above it',
+      ExitCode.badArguments,
+    );
+  const prefix = utf8Bytes(args[0] ?? '');
+  const watch = historyOf(session, prefix);
+  const readHistory: ReadHistory = (...range) =>
+    retryRateLimited(() => watch(...range), ports.pause);
+  const undo = new Undo(withRateLimitRetry(session, ports.pause), readHistory, prefix);
+  const current = await undo.currentRevision();
+  try {
+    if (lower > 0) await undoRange(call, undo, { lower, upper: from || current });
+    else await undoLastChange(call, undo, await lastChanges(readHistory, current));
+  } catch (error) {
     if (!messageOf(error).includes('has been compacted')) throw error;
-    throw new CommandError(`revision ${revision} is compacted; ${FROM_BACKUP}`);
-  });
+    throw new CommandError(
+      `${lower > 0 ? `revision ${lower}` : 'the revision to go back to'} is compacted; ${FROM_BACKUP}`,
+    );
+  }
 }
 
-async function beforeLastChange(
-  { print }: CommandCall,
-  session: Session,
-  prefix: Uint8Array,
-): Promise<number> {
-  const changes = await lastChanges(session, prefix);
+async function undoLastChange(
+  call: CommandCall,
+  undo: Undo,
+  changes: readonly Change[],
+): Promise<void> {
+  const { flags, ports, print } = call;
   const last = changes.at(-1);
   if (last === undefined)
     throw new CommandError(`the history has no change under this prefix; ${FROM_BACKUP}`);
   for (const { revision, puts, deletes } of changes)
     print(`revision ${revision}: ${puts} written, ${deletes} deleted\n`);
-  print(`Undoing the last of these, as --to-revision ${last.revision - 1} does:\n`);
-  return last.revision - 1;
+  const range = { lower: last.revision - 1, upper: last.revision };
+  const undone = await undo.rangeUndoneBy(last, flags.isSet('delete-new'));
+  if (undone !== undefined) return explainEarlierUndo(call, undo, undone, range);
+  print(
+    `Undoing the last of these, as --from-revision ${range.upper} --to-revision ${range.lower} does:\n`,
+  );
+  if (flags.isSet('apply') && ports.confirm !== undefined) {
+    const wouldWrite = hasWrites(await preview(call, undo, range));
+    if (wouldWrite && !(await ports.confirm('Write these keys?')))
+      throw new CommandError('canceled; nothing was written');
+  }
+  return undoRange(call, undo, range);
+}
+
+/** The last change may be an undo or a client's write, so neither reverting nor finishing it is safe unasked. */
+async function explainEarlierUndo(
+  call: CommandCall,
+  undo: Undo,
+  undone: RevisionRange,
+  last: RevisionRange,
+): Promise<void> {
+  const { flags, print } = call;
+  print(
+    `Revision ${last.upper} returned keys to their state at revision ${undone.lower}, as an undo does. ` +
+      `Nothing was written. To revert revision ${last.upper} anyway, run:\n${undoCommandLine(call, last)}`,
+  );
+  if (!hasWrites(await preview({ flags, print: () => undefined }, undo, undone))) return;
+  print(`To finish that undo instead, run:\n${undoCommandLine(call, undone)}`);
+  if (flags.isSet('apply'))
+    throw new CommandError('an earlier undo seems to be unfinished; run one of the commands above');
+}
+
+async function undoRange(call: CommandCall, undo: Undo, range: RevisionRange): Promise<void> {
+  const line = undoCommandLine(call, range);
+  if (!call.flags.isSet('apply')) {
+    const counts = await preview(call, undo, range);
+    if (hasWrites(counts)) call.print(`Nothing was written. To write exactly this, run:\n${line}`);
+    else if (counts.size > 0) call.print('Nothing was written, and --apply would write nothing.\n');
+    return;
+  }
+  call.print(`If this is interrupted, resume it with:\n${line}`);
+  const counts = await printWriteBack(call, true, (options) => undo.run(range, options));
+  if (counts.has('conflict'))
+    throw new CommandError(
+      `some keys changed after revision ${range.upper} and were left alone; ` +
+        `to overwrite all later changes, give --to-revision ${range.lower} without --from-revision`,
+    );
+  if (counts.size > 0) call.print('Done.\n');
+}
+
+function preview(
+  call: Pick<CommandCall, 'flags' | 'print'>,
+  undo: Undo,
+  range: RevisionRange,
+): Promise<FateCounts> {
+  return printWriteBack(call, false, (options) => undo.run(range, options));
+}
+
+function hasWrites(counts: FateCounts): boolean {
+  return counts.has('recreate') || counts.has('revert') || counts.has('delete');
 }

@@ -24,7 +24,7 @@ export async function loadAwsSettings(place: BucketPlace): Promise<AwsSettings> 
     variable('AWS_ENDPOINT_URL') ??
     configuredEndpoint(profile, configFile[`services.${profile['services']}`]);
   const style = place.addressingStyle ?? profile['s3.addressing_style'];
-  const region = place.region || variable('AWS_REGION') || variable('AWS_DEFAULT_REGION');
+  const region = nonEmpty(place.region) ?? variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION');
   return {
     endpoint,
     region: region ?? profile['region'] ?? 'us-east-1',
@@ -49,5 +49,9 @@ async function readCaBundles(path: string | undefined): Promise<string[] | undef
 
 /** An empty variable counts as unset. */
 function variable(name: string): string | undefined {
-  return process.env[name]?.trim() || undefined;
+  return nonEmpty(process.env[name]);
+}
+
+function nonEmpty(text: string | undefined): string | undefined {
+  return text === '' ? undefined : text;
 }

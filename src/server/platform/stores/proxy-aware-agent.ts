@@ -52,7 +52,8 @@ export class ProxyAwareAgent extends Agent {
 function proxyFor(scheme: string, host: string, port: number): string | undefined {
   const variable = `${scheme}_proxy`;
   // The library also follows ALL_PROXY, which the AWS tools ignore and which often names a SOCKS proxy.
-  if (!process.env[variable] && !process.env[variable.toUpperCase()]) return undefined;
+  if ([variable, variable.toUpperCase()].every((name) => (process.env[name] ?? '') === ''))
+    return undefined;
   // For the AWS tools `example.com` in NO_PROXY covers its subdomains; for the library it does not.
   const names =
     isIP(host) === 0
