@@ -1,10 +1,10 @@
 /** Removes a dead member and adds one in its place, through the API of any etcd, unless that would cost the quorum. */
 import { messageOf } from '../../base/error-text.ts';
-import { RpcError } from '../../grpc/index.ts';
-import { ClusterService, MaintenanceService, type Member } from '../../pb/index.ts';
+import { ClusterService, type Member } from '../../pb/index.ts';
 import { CareError } from '../care/chore.ts';
-import { Session } from '../client/session.ts';
+import type { Session } from '../client/session.ts';
 import { hexId } from '../cluster/member.ts';
+import type { MemberProbe, PeerView } from './member-probe.ts';
 
 /** A cluster refuses changes for five seconds after one of its members has connected. */
 const TRIES = 10;
@@ -13,8 +13,19 @@ const TRY_MS = 1000;
 export interface Replacement {
   /** Name or id of the dead member. */
   readonly member: string;
+  /** Name of the new member; empty for that of the dead one. */
+  readonly name: string;
   /** Empty for those of the dead one. */
   readonly peerURLs: readonly string[];
+}
+
+export interface ReplacePorts {
+  readonly probe: MemberProbe;
+  readonly pause: (ms: number) => Promise<void>;
+}
+
+interface Witness extends PeerView {
+  readonly member: Member;
 }
 
 export interface Replaced {
@@ -25,10 +36,11 @@ export interface Replaced {
 
 /** Rejects with CARE_REFUSED and RpcError. */
 export async function replaceMember(
-  session: Session,
+  session: Pick<Session, 'call'>,
   wanted: Replacement,
-  pause: (ms: number) => Promise<void>,
+  ports: ReplacePorts,
 ): Promise<Replaced> {
+  const { pause } = ports;
   const { MemberList, MemberRemove, MemberAdd } = ClusterService.methods;
   const { members } = await session.call(MemberList, {});
   const [former, twin] = members.filter(
@@ -41,10 +53,15 @@ export async function replaceMember(
   const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : former.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
   if (holders.length > 0) throw refused(`${namesOf(holders)} has these peer URLs`);
-  await checkQuorum(session, former, members);
-  await patiently(() => session.call(MemberRemove, { ID: former.ID }), pause);
+  if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
+    throw refused(`another member is named ${wanted.name}`);
+  // Checked before each attempt: the member may come back while the cluster rejects its removal.
+  await retryUnhealthy(async () => {
+    await checkPeerViews(ports, former, members);
+    await session.call(MemberRemove, { ID: former.ID });
+  }, pause);
   try {
-    const { member } = await patiently(
+    const { member } = await retryUnhealthy(
       () => session.call(MemberAdd, { peerURLs, isLearner: former.isLearner }),
       pause,
     );
@@ -58,49 +75,86 @@ export async function replaceMember(
 }
 
 async function checkQuorum(
-  session: Session,
+  probe: MemberProbe,
   former: Member,
   members: readonly Member[],
-): Promise<void> {
-  const answers = await Promise.all(members.map((member) => isRunning(session, member)));
+): Promise<Member[]> {
+  const answers = await Promise.all(members.map((member) => probe.isRunning(member)));
   const dead = members.filter((_, at) => answers[at] !== true);
   if (!dead.includes(former)) throw refused(`${namesOf([former])} is still running: stop it first`);
-  const voters = members.filter(({ isLearner }) => !isLearner);
+  const voters = votersOf(members);
   const [alive, quorum] = [
     voters.filter((voter) => !dead.includes(voter)).length,
-    (voters.length >> 1) + 1,
+    majorityOf(voters.length),
   ];
-  if (alive >= quorum) return;
+  if (alive >= quorum) return members.filter((member) => !dead.includes(member));
   throw refused(
     `${alive} of ${voters.length} voters answer, and the quorum is ${quorum}; silent: ${namesOf(dead)}. ` +
       'Start one of them, or restore the cluster from a backup',
   );
 }
 
-async function isRunning(
-  { options }: Session,
-  { ID, clientURLs: endpoints }: Member,
-): Promise<boolean> {
-  if (endpoints.length === 0) return false;
-  const session = new Session({
-    ...options,
-    endpoints,
-    user: undefined,
-    timeoutMs: 2 * options.dialTimeoutMs,
-  });
-  try {
-    return (await session.call(MaintenanceService.methods.Status, {})).header?.memberId === ID;
-  } catch (error) {
-    // One that asks for a login is there, too.
-    return (
-      error instanceof RpcError && error.code !== 'Unavailable' && error.code !== 'DeadlineExceeded'
-    );
-  } finally {
-    session.close();
+/** Waits for the others to notice a recent failure, and to elect a leader. */
+async function checkPeerViews(
+  { probe, pause }: ReplacePorts,
+  former: Member,
+  members: readonly Member[],
+): Promise<void> {
+  const running = await checkQuorum(probe, former, members);
+  for (let tries = 1; ; tries++) {
+    const views = await Promise.all(running.map((member) => probe.readPeerView(member)));
+    const witnesses = running.flatMap((member, at) => {
+      const view = views[at];
+      return view === undefined ? [] : [{ ...view, member }];
+    });
+    const objection = objectToRemoval(former, witnesses) ?? objectToAdd(former, members, witnesses);
+    if (objection === undefined) return;
+    if (tries === TRIES) throw refused(`${objection}; nothing was changed`);
+    await pause(TRY_MS);
   }
 }
 
-async function patiently<T>(
+function objectToRemoval(former: Member, witnesses: readonly Witness[]): string | undefined {
+  const name = namesOf([former]);
+  const connected = witnesses.filter(({ activePeers }) => activePeers.includes(hexId(former.ID)));
+  if (connected.length > 0)
+    return `${name} is still running: it is connected to ${namesOf(connected.map(({ member }) => member))}. Stop it first`;
+  if (witnesses.some(({ isLeader }) => isLeader)) return undefined;
+  return (
+    `failed to confirm that ${name} is down: no other member's /metrics, at its client URL, show a leader. ` +
+    'If you are sure, use etcdctl member remove and member add'
+  );
+}
+
+/** The rules of `--strict-reconfig-check`, applied to the cluster without `former`. Any member may get the request. */
+function objectToAdd(
+  former: Member,
+  members: readonly Member[],
+  witnesses: readonly Witness[],
+): string | undefined {
+  const voters = votersOf(members).filter((voter) => voter !== former);
+  for (const { member, activePeers, needsAllVoters } of witnesses) {
+    const absent = voters.filter(
+      (voter) => voter !== member && !activePeers.includes(hexId(voter.ID)),
+    );
+    const needed = needsAllVoters
+      ? voters.length
+      : Math.min(voters.length, majorityOf(voters.length + 1));
+    if (voters.length - absent.length < needed)
+      return `the cluster would reject the new member, since ${namesOf([member])} is not connected to ${namesOf(absent)}`;
+  }
+  return undefined;
+}
+
+function votersOf(members: readonly Member[]): Member[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}
+
+function majorityOf(count: number): number {
+  return (count >> 1) + 1;
+}
+
+async function retryUnhealthy<T>(
   call: () => Promise<T>,
   pause: (ms: number) => Promise<void>,
 ): Promise<T> {

@@ -1,6 +1,7 @@
 import type { Session } from '../../client/session.ts';
 import { hexId } from '../../cluster/member.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
+import { memberProbe } from '../../rescue/member-probe.ts';
 import { replaceMember } from '../../rescue/replace-member.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
@@ -28,7 +29,11 @@ async function replace(
     former,
     added = former,
     others,
-  } = await replaceMember(session, { member, peerURLs }, ports.pause);
+  } = await replaceMember(
+    session,
+    { member, name: flags.text('name'), peerURLs },
+    { probe: memberProbe(session.options), pause: ports.pause },
+  );
   const name = flags.text('name') || former.name || hexId(added.ID);
   const all = [...others, { ...added, name }].flatMap((one) =>
     one.peerURLs.map((url) => `${one.name || hexId(one.ID)}=${url}`),
