@@ -51,7 +51,10 @@ export async function* download(
 /** The time that the consumer takes for a chunk does not count as silence. */
 async function* chunksOf(body: Readable, silenceMs: number): AsyncIterable<Uint8Array> {
   const arm = () =>
-    setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs);
+    setTimeout(
+      () => body.destroy(new CareError('BACKUP_STORE', `no data for ${silenceMs} ms`)),
+      silenceMs,
+    );
   let timer = arm();
   try {
     for await (const chunk of body) {
