@@ -9,8 +9,10 @@ import { hexId } from '../cluster/member.ts';
 /** What a member's `/metrics` say about the cluster. */
 export interface PeerView {
   readonly isLeader: boolean;
-  /** Hex IDs of the peers with an active connection. */
+  /** Hex IDs of the peers that the member counts as connected. etcd 3.5 keeps a frozen peer among them. */
   readonly activePeers: readonly string[];
+  /** Bytes of raft messages received so far, by the hex ID of the sender. */
+  readonly receivedBytes: ReadonlyMap<string, number>;
   /** Before 3.7, etcd adds a member only while it is connected to all voters. */
   readonly needsAllVoters: boolean;
 }
@@ -31,7 +33,11 @@ export function memberProbe(options: SessionOptions): MemberProbe {
 export function parsePeerView(metrics: string, { ID }: Pick<Member, 'ID'>): PeerView | undefined {
   if (!metrics.includes(`etcd_server_id{server_id="${hexId(ID)}"} 1`)) return undefined;
   const active = metrics.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".*\} [1-9]/gm);
+  const received = metrics.matchAll(
+    /^etcd_network_peer_received_bytes_total\{From="(\w+)"\} (\S+)/gm,
+  );
   return {
+    receivedBytes: new Map([...received].map(([, id = '', bytes]) => [id, Number(bytes)])),
     isLeader: /^etcd_server_is_leader 1$/m.test(metrics),
     activePeers: [...active].map(([, id = '']) => id),
     needsAllVoters: /^etcd_server_version\{server_version="3\.[0-6]\./m.test(metrics),

@@ -9,6 +9,9 @@ import type { MemberProbe, PeerView } from './member-probe.ts';
 /** A cluster refuses changes for five seconds after one of its members has connected. */
 const TRIES = 10;
 const TRY_MS = 1000;
+/** A member is down if it sends nothing for this long; there are several windows, to outlast an election. */
+const WINDOW_MS = 3000;
+const WINDOWS = 4;
 
 export interface Replacement {
   /** Name or id of the dead member. */
@@ -26,6 +29,8 @@ export interface ReplacePorts {
 
 interface Witness extends PeerView {
   readonly member: Member;
+  /** Hex IDs of the peers from which the member received messages during the window. */
+  readonly senders: readonly string[];
 }
 
 export interface Replaced {
@@ -94,34 +99,50 @@ async function checkQuorum(
   );
 }
 
-/** Waits for the others to notice a recent failure, and to elect a leader. */
+/** Rejects unless the running members show that `former` is down, and that it can be replaced. */
 async function checkPeerViews(
   { probe, pause }: ReplacePorts,
   former: Member,
   members: readonly Member[],
 ): Promise<void> {
   const running = await checkQuorum(probe, former, members);
-  for (let tries = 1; ; tries++) {
-    const views = await Promise.all(running.map((member) => probe.readPeerView(member)));
-    const witnesses = running.flatMap((member, at) => {
-      const view = views[at];
-      return view === undefined ? [] : [{ ...view, member }];
-    });
+  const readViews = () => Promise.all(running.map((member) => probe.readPeerView(member)));
+  let before = await readViews();
+  for (let windows = 1; ; windows++) {
+    await pause(WINDOW_MS);
+    const after = await readViews();
+    const witnesses = running.flatMap(
+      (member, at) => witnessOf(member, before[at], after[at]) ?? [],
+    );
     const objection = objectToRemoval(former, witnesses) ?? objectToAdd(former, members, witnesses);
     if (objection === undefined) return;
-    if (tries === TRIES) throw refused(`${objection}; nothing was changed`);
-    await pause(TRY_MS);
+    if (windows === WINDOWS) throw refused(`${objection}; nothing was changed`);
+    before = after;
   }
+}
+
+function witnessOf(member: Member, before?: PeerView, after?: PeerView): Witness | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  const senders = [...after.receivedBytes]
+    .filter(([id, bytes]) => bytes !== before.receivedBytes.get(id))
+    .map(([id]) => id);
+  return { ...after, member, senders, isLeader: before.isLeader && after.isLeader };
 }
 
 function objectToRemoval(former: Member, witnesses: readonly Witness[]): string | undefined {
   const name = namesOf([former]);
-  const connected = witnesses.filter(({ activePeers }) => activePeers.includes(hexId(former.ID)));
-  if (connected.length > 0)
-    return `${name} is still running: it is connected to ${namesOf(connected.map(({ member }) => member))}. Stop it first`;
-  if (witnesses.some(({ isLeader }) => isLeader)) return undefined;
+  const receivers = witnesses.filter(({ senders }) => senders.includes(hexId(former.ID)));
+  if (receivers.length > 0)
+    return `${name} is still running: it sends messages to ${namesOf(receivers.map(({ member }) => member))}. Stop it first`;
+  // Silence proves something only if the window had a heartbeat, to which the other followers responded.
+  const leader = witnesses.find(({ isLeader }) => isLeader);
+  if (
+    leader !== undefined &&
+    witnesses.every((one) => one === leader || leader.senders.includes(hexId(one.member.ID)))
+  )
+    return undefined;
   return (
-    `failed to confirm that ${name} is down: no other member's /metrics, at its client URL, show a leader. ` +
+    `failed to confirm that ${name} is down: no other member's /metrics, at its client URL, show a leader that exchanges heartbeats. ` +
     'If you are sure, use etcdctl member remove and member add'
   );
 }

@@ -11,6 +11,8 @@ interface Scene {
   readonly silent: readonly number[];
   /** Members without peer connections, after so many pauses. */
   readonly down: (pauses: number) => readonly number[];
+  /** Members that send nothing, but count as connected. */
+  readonly frozen?: readonly number[];
   readonly leader?: number;
   readonly version?: string;
   readonly name?: string;
@@ -20,6 +22,7 @@ interface Scene {
 async function replace({
   silent,
   down,
+  frozen = [],
   leader = 1,
   version = '3.7.0',
   name = '',
@@ -45,6 +48,10 @@ async function replace({
           (id) =>
             `etcd_network_active_peers{Local="${ID}",Remote="${id}"} ${Number(!down(pauses).includes(id))}`,
         ),
+        ...ids.map(
+          (id) =>
+            `etcd_network_peer_received_bytes_total{From="${id}"} ${[...down(pauses), ...frozen].includes(id) ? 0 : pauses}`,
+        ),
       ];
       return Promise.resolve(parsePeerView(lines.join('\n'), { ID }));
     },
@@ -61,16 +68,19 @@ describe('member replace', () => {
     for (const leader of [1, 5])
       assert.match(
         await replace({ silent: [5], down: () => [], leader }),
-        /^m5 is still running: it is connected to m1/,
+        /^m5 is still running: it sends messages to m1/,
       );
     assert.match(
       await replace({ silent: [5], down: () => [5], leader: 5 }),
       /^failed to confirm that m5 is down/,
     );
     assert.equal(
-      await replace({ silent: [5], down: (pauses) => (pauses < 6 ? [] : [5]) }),
+      await replace({ silent: [5], down: (pauses) => (pauses < 2 ? [] : [5]) }),
       'MemberRemove,MemberAdd',
     );
+    const connected = { silent: [5], down: () => [] };
+    assert.equal(await replace({ ...connected, frozen: [5] }), 'MemberRemove,MemberAdd');
+    assert.match(await replace({ ...connected, frozen: [2, 3, 4, 5] }), /^failed to confirm/);
     assert.equal(parsePeerView('etcd_server_id{server_id="2"} 1', { ID: 1n }), undefined);
   });
 
