@@ -140,7 +140,6 @@ export class BackupOperator {
     const chosen = this.#random.chance(700) ? machines : [this.#random.pick(machines)];
     const skews = new Set(chosen.map(({ host }) => host.time.skew));
     const ms = this.#random.pick([YEAR_MS, YEAR_MS, -YEAR_MS, 3_600_000]);
-    this.#note('clock steps');
     for (const skew of skews) skew.wallOffsetMs += ms;
     await this.#cluster.pass(500 + this.#random.below(this.#config.snapshotMs));
     for (const skew of skews) skew.wallOffsetMs -= ms;
@@ -149,7 +148,6 @@ export class BackupOperator {
   /** The store loses everything, all snapshots, or a few files. */
   async loseFiles(): Promise<void> {
     const kind = this.#random.pick(['all', 'snapshots', 'some', 'some']);
-    this.#note('losses of files');
     for (const name of this.files.keys()) {
       const isLost =
         kind === 'some' ? this.#random.chance(100) : kind === 'all' || name.endsWith('.db');
@@ -164,7 +162,6 @@ export class BackupOperator {
 
   /** The store denies one kind of request for a while. */
   async denyRequests(): Promise<void> {
-    this.#note('denials');
     this.#denied = this.#random.pick([/^write/, /^write.*db$/, /^read/, /^read.*db$/, /^remove/]);
     await this.#cluster.pass(500 + this.#random.below(4000));
     this.#denied = undefined;
@@ -251,18 +248,13 @@ export class BackupOperator {
       ...settings,
       begin: (opened, log) => forceNewCluster(opened, ['http://localhost:2380'], log),
     });
-    this.#note(what);
+    this.#figures.add(`${what} that ran`, 1);
     for (let seconds = 1 + this.#random.below(4); seconds > 0; seconds--) {
       if (!sim.member.alarms.isActive(AlarmType.CORRUPT))
         await written(sim, 'k', `written by ${what}`);
       await member.idle();
       await cluster.pass(1000);
     }
-  }
-
-  #note(what: string): void {
-    this.#cluster.trace.note(`operator: ${what}`);
-    this.#figures.add(what, 1);
   }
 }
 

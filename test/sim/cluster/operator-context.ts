@@ -5,23 +5,24 @@ import { PutRequest } from '../../../src/pb/index.ts';
 import { CareError, proposed } from '../../../src/server/care/chore.ts';
 import type { CareConfig } from '../../../src/server/config/care-config.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import { memoryStore } from '../memory-store.ts';
 import type { ProcessTime } from '../process-time.ts';
 import { SeededRandom } from '../seeded-random.ts';
+import { BackupOperator } from './backup-operator.ts';
 import { Faults } from './faults.ts';
 import { Figures } from './figures.ts';
 import { SimCluster } from './sim-cluster.ts';
 import type { SimMachine } from './sim-machine.ts';
 import type { SimulationOptions } from './simulation.ts';
 
+const BACKUP = {
+  place: { folder: '' },
+  recipients: [],
+  snapshotMs: 4000,
+  logMs: 300,
+  retentionMs: 15_000,
+};
 const CARE: CareConfig = {
-  backup: {
-    place: { folder: '' },
-    recipients: [],
-    snapshotMs: 8000,
-    logMs: 500,
-    retentionMs: 30_000,
-  },
+  backup: BACKUP,
   reclaimRetentionMs: undefined,
   promotesLearners: true,
   absentMemberMs: 0,
@@ -42,12 +43,9 @@ export class OperatorContext {
   readonly random: SeededRandom;
   readonly cluster: SimCluster;
   readonly figures = new Figures();
-  /** The files of the backup store, by name. */
-  readonly backup = new Map<string, Uint8Array>();
+  readonly backup: BackupOperator;
   /** The value of each key whose put was acknowledged. */
   readonly acknowledged = new Map<string, string>();
-  /** How often a call of the backup store fails. */
-  storeFailsPermille = 50;
   /** Those of the last {@link underFaults}. They also boot machines that are down. */
   faults: Faults;
 
@@ -63,7 +61,7 @@ export class OperatorContext {
     const members = { electionTicks: 10, preVote: true, isReconfigurationStrict: true, snapshots };
     const care = {
       config: CARE,
-      openStore: (time: ProcessTime) => memoryStore(this.backup, () => this.#storeStep(time)),
+      openStore: (time: ProcessTime) => this.backup.openStore(time),
     };
     const events = {
       applied: () => undefined,
@@ -77,6 +75,7 @@ export class OperatorContext {
       { print, events },
     );
     this.faults = this.#newFaults();
+    this.backup = new BackupOperator(this.cluster, random.fork(), BACKUP, this.figures);
   }
 
   get leader(): Member {
@@ -131,12 +130,6 @@ export class OperatorContext {
 
   #newFaults(): Faults {
     return new Faults(this.cluster, this.random.fork(), () => []);
-  }
-
-  async #storeStep(time: ProcessTime): Promise<void> {
-    await new Promise<void>((resolve) => time.after(this.random.below(60), resolve));
-    if (this.random.chance(this.storeFailsPermille))
-      throw new CareError('BACKUP_STORE', 'the store is away');
   }
 }
 

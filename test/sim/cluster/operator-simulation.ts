@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { AlarmType } from '../../../src/pb/index.ts';
 import { reconfigured } from '../../../src/server/care/chore.ts';
 import { contentOf } from '../../support/restored.ts';
+import { BACKUP_ACTS } from './backup-acts.ts';
 import { checkSame, recovered } from './convergence.ts';
 import { DISK_ACTS } from './disk-acts.ts';
 import { DIVERGENCE_ACTS } from './divergence-acts.ts';
@@ -13,6 +14,7 @@ import { OperatorContext, type OperatorStep, servingMember } from './operator-co
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
 
 const ACTS: readonly OperatorStep[] = [...DISK_ACTS, ...DIVERGENCE_ACTS];
+/** From each of the two lists. */
 const ACTS_PER_RUN = 2;
 
 const CHECKS: readonly OperatorStep[] = [
@@ -25,6 +27,7 @@ const CHECKS: readonly OperatorStep[] = [
       assert.deepEqual(lost, [], 'acknowledged writes are lost');
     },
   },
+  { name: 'the backup restores what happened', run: ({ backup }) => backup.check() },
 ];
 
 const WRITE_MS = 150;
@@ -47,15 +50,16 @@ export async function simulateOperator(options: SimulationOptions): Promise<Simu
     () => void context.put(`k${writes++}`, 'v').catch(() => undefined),
   );
   await cluster.pass(1000);
-  for (let acts = 0; acts < ACTS_PER_RUN; acts++) {
-    const act = random.pick(ACTS);
+  const acts = [ACTS, BACKUP_ACTS].flatMap((kinds) =>
+    Array.from({ length: ACTS_PER_RUN }, () => random.pick(kinds)),
+  );
+  for (const act of context.shuffle(acts)) {
     cluster.trace.note(`operator: ${act.name}`);
     figures.add(`act: ${act.name}`, 1);
     await act.run(context);
     await recover(context);
   }
   writing.cancel();
-  context.storeFailsPermille = 0;
   await cluster.pass(QUIET_MS);
   for (const check of CHECKS) {
     cluster.trace.note(`check: ${check.name}`);
