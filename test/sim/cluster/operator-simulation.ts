@@ -12,8 +12,9 @@ import { DISK_ACTS } from './disk-acts.ts';
 import { DIVERGENCE_ACTS } from './divergence-acts.ts';
 import { OperatorContext, type OperatorStep, servingMember } from './operator-context.ts';
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
+import { UNDO_ACT } from './undo-act.ts';
 
-const ACTS: readonly OperatorStep[] = [...DISK_ACTS, ...DIVERGENCE_ACTS];
+const ACTS: readonly OperatorStep[] = [...DISK_ACTS, ...DIVERGENCE_ACTS, UNDO_ACT];
 /** From each of the two lists. */
 const ACTS_PER_RUN = 2;
 

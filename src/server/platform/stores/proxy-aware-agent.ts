@@ -3,6 +3,7 @@ import { type ClientRequest, Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { isIP, isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { checkServerIdentity } from 'node:tls';
 import { Agent, type AgentConnectOpts } from 'agent-base';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
@@ -37,9 +38,13 @@ export class ProxyAwareAgent extends Agent {
     const timer = setTimeout(() => abort.abort(), this.#connectMs).unref();
     request.once('socket', () => clearTimeout(timer));
     const toProxy = { ...this.#trust, signal: abort.signal };
-    return secureEndpoint
-      ? new HttpsProxyAgent(proxy, toProxy).connect(request, { ...options, ...this.#trust })
-      : new HttpProxyAgent(proxy, toProxy);
+    if (!options.secureEndpoint) return new HttpProxyAgent(proxy, toProxy);
+    return new HttpsProxyAgent(proxy, toProxy).connect(request, {
+      ...options,
+      ...this.#trust,
+      // For an IP address the library passes no name on, and Node would verify `localhost`.
+      checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
+    });
   }
 
   override destroy(): void {

@@ -1,20 +1,24 @@
+import 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { createHash, KeyObject, randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTlsServer } from 'node:https';
+import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import type { GetObjectCommandOutput } from '@aws-sdk/client-s3';
+import { SubjectAlternativeNameExtension } from '@peculiar/x509';
 import { type BucketPlace, backupPlace } from '../../../../../src/server/config/backup-url.ts';
 import { loadAwsSettings } from '../../../../../src/server/platform/stores/aws-settings.ts';
 import { FolderStore } from '../../../../../src/server/platform/stores/folder-store.ts';
 import { openStore } from '../../../../../src/server/platform/stores/open-store.ts';
 import { download } from '../../../../../src/server/platform/stores/resumed-download.ts';
+import { authority } from '../../../../support/tls/chain-maker.ts';
 
 const SERIES = 'ab-0001-20260101T000000.000Z';
 const md5 = (bytes: Uint8Array) => createHash('md5').update(bytes).digest('base64');
@@ -160,6 +164,37 @@ describe('the bucket store', () => {
     process.env['NO_PROXY'] = 'example.test,127.0.0.1';
     await store.list();
     assert.deepEqual(seen, ['proxy POST', 'proxy GET', 'store GET']);
+  });
+
+  it('verifies TLS with AWS_CA_BUNDLE, directly and through a tunnel', async (t) => {
+    const bundle = join(isolate(t), 'ca');
+    const extensions = [new SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])];
+    const { certificate, keys } = await authority('store', { extensions });
+    const cert = certificate.toString();
+    const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
+    const server = createTlsServer({ cert, key }, (_, response) => response.end('<R></R>'));
+    const portOf = (one: Pick<typeof server, 'address'>) => (one.address() as AddressInfo).port;
+    let tunnels = 0;
+    const proxy = createServer().on('connect', (_, socket) => {
+      tunnels++;
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      pipeline(socket, connect(portOf(server), '127.0.0.1'), socket, () => undefined);
+    });
+    for (const one of [server, proxy]) {
+      await once(one.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => one.close().closeAllConnections());
+    }
+    writeFileSync(bundle, cert);
+    const open = () => bucketAt(t, `endpoint=https://127.0.0.1:${portOf(server)}`);
+    for (const HTTPS_PROXY of ['', `http://127.0.0.1:${portOf(proxy)}`]) {
+      Object.assign(process.env, { HTTPS_PROXY, AWS_CA_BUNDLE: '' });
+      await assert.rejects(open().list(), /self.signed/);
+      process.env['AWS_CA_BUNDLE'] = bundle;
+      tunnels = 0;
+      const store = open();
+      assert.deepEqual([await store.list(), await store.list()], [[], []]);
+      assert.equal(tunnels, HTTPS_PROXY === '' ? 0 : 1);
+    }
   });
 
   it('takes settings from the URL, then the environment, then the profile', async (t) => {
