@@ -53,8 +53,9 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
   return (await firstFailure(PROJECT_FOLDER, seeds)) === undefined;
 }
 
-function seedsOf({ isAboutAuth = false }: Mutant, first: number, end: number): Seeds {
-  return { from: first, to: end, areAboutAuth: isAboutAuth };
+function seedsOf({ isAboutAuth, needsOperator }: Mutant, first: number, end: number): Seeds {
+  const kind = isAboutAuth === true ? 'auth' : 'plain';
+  return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };
 }
 
 function row({ name }: Mutant, failure: Failure | undefined, isFound: boolean): string {

@@ -12,6 +12,8 @@ export interface Mutant {
   readonly breaks: string;
   /** It shows in runs about auth. */
   readonly isAboutAuth?: boolean;
+  /** It shows in runs with an operator. */
+  readonly needsOperator?: boolean;
 }
 
 /** Thrown when the source has changed, so that a mutant does not fit any more. */

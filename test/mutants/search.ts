@@ -15,18 +15,17 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  /** Runs about auth instead. */
-  readonly areAboutAuth: boolean;
+  readonly kind: 'plain' | 'auth' | 'operator';
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */
 export function firstFailure(
   folder: string,
-  { from, to, areAboutAuth }: Seeds,
+  { from, to, kind }: Seeds,
 ): Promise<Failure | undefined> {
   return new Promise((resolve, reject) => {
     const script = join(folder, 'dist', 'test', 'mutants', 'seek.js');
-    const child = fork(script, [String(from), String(to), areAboutAuth ? 'auth' : ''], {
+    const child = fork(script, [String(from), String(to), kind], {
       execArgv: ['--enable-source-maps'],
       stdio: 'ignore',
     });

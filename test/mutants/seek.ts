@@ -1,8 +1,9 @@
 /**
  * Runs simulations until one fails, as a process of its own: it is started once with each build.
- * Arguments: the first seed, the one after the last, and `auth` for runs about that. Tells its parent each seed that it begins.
+ * Arguments: the first seed, the one after the last, and the kind of run. Tells its parent each seed that it begins.
  */
 import { simulateAuth } from '../sim/cluster/auth-simulation.ts';
+import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
 import { simulate } from '../sim/cluster/simulation.ts';
 
 /** What the parent is told. */
@@ -11,7 +12,11 @@ export type SeekReport =
   | { readonly kind: 'fails'; readonly why: string };
 
 const [from = 1, to = 1] = process.argv.slice(2).map(Number);
-const run = process.argv[4] === 'auth' ? simulateAuth : simulate;
+const RUNS = new Map([
+  ['auth', simulateAuth],
+  ['operator', simulateOperator],
+]);
+const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
 
 function tell(report: SeekReport): void {
   process.send?.(report);

@@ -38,7 +38,7 @@ const FIRST_PAUSE_MS = 50;
 const REMINDER_TRIES = 30;
 
 const OVERRIDE =
-  'to start without this proof, start this member once without --auto-repair-interval';
+  'to bootstrap without them, start a majority of the members once without --auto-repair-interval';
 
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {

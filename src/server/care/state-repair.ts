@@ -180,7 +180,7 @@ export class StateRepair implements Chore {
       );
     }
     this.#disarm(vote);
-    if (member.alarms.isActive(AlarmType.CORRUPT)) return;
+    if (member.alarms.isActive(AlarmType.CORRUPT) || provenance.record.copyIndex > 0) return;
     this.#retryMs = RETRY_MS;
     this.#dueMs = member.clock.monotonicMs() + this.#intervalMs;
   }

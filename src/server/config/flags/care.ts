@@ -52,7 +52,7 @@ export const CARE_FLAGS = {
   'auto-repair-interval': flag(
     duration,
     0,
-    "Compare the state with the majority's so often; replace a wrong, damaged or lost one. 0 never does.",
+    'Interval between KV hash comparisons with the peers; repairs diverged, corrupt or lost data. 0 disables.',
   ),
   'slow-disk-threshold': flag(
     duration,

@@ -1,0 +1,57 @@
+/** Auto-repair changes nothing where it cannot prove that a change is safe. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { alterOurs } from '../support/altered-state.ts';
+import { clusterWith, comes, ctl } from '../support/caring.ts';
+import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+
+type Three = [MemberProcess, MemberProcess, MemberProcess];
+const REPAIR = '--auto-repair-interval=1h';
+
+describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
+  it('CARE-I5, CARE-I7: two disks are lost -> their members wait; bootstrapped again, they cannot take in the survivor', async (t) => {
+    const cluster = await clusterWith(t, 3, REPAIR);
+    const [survivor, b, c] = cluster.members as Three;
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    for (const member of [b, c]) {
+      rmSync(member.dataDir, { recursive: true });
+      member.spawn();
+    }
+    for (const member of [b, c]) await comes(/no response from m0;/, () => member.log);
+    assert.equal(await b.stop(), -15);
+    assert.equal(existsSync(b.dataDir), false);
+    const aside = `${survivor.dataDir}.aside`;
+    renameSync(survivor.dataDir, aside);
+    await Promise.all([survivor.restart(), b.restart()]);
+    await survivor.stop();
+    rmSync(survivor.dataDir, { recursive: true });
+    renameSync(aside, survivor.dataDir);
+    survivor.spawn();
+    assert.equal(await survivor.exited, 1);
+    assert.match(survivor.log, /bootstrapped twice/);
+  });
+
+  it('CARE-I8: InitialCorruptCheck stops a diverged member unless a majority allows a repair, which waits for the old state to be saved', async (t) => {
+    const cluster = await clusterWith(t, 3, REPAIR, '--feature-gates=InitialCorruptCheck=true');
+    const [victim, , absent] = cluster.members as Three;
+    await ctl(victim, 'put', 'k', 'as-written');
+    await cluster.equalHash();
+    await absent.stop();
+    await victim.stop();
+    await alterOurs(victim.dataDir, { from: 'as-written', to: 'as-rotten!' });
+    victim.spawn();
+    assert.equal(await victim.exited, 1);
+    assert.match(victim.log, /found data inconsistency with peers/);
+    await absent.restart();
+    const obstacle = join(victim.dataDir, 'wrong-state.tmp');
+    mkdirSync(obstacle);
+    victim.spawn();
+    await comes(/failed to repair the state.*EISDIR/, () => victim.log);
+    assert.doesNotMatch(victim.log, /applying snapshot/);
+    rmSync(obstacle, { recursive: true });
+    await comes(/repaired the state/, () => victim.log);
+    assert.equal(await ctl(victim, 'get', 'k'), 'k\nas-written\n');
+  });
+});

@@ -1,0 +1,14 @@
+import type { MemberReport } from '../../../src/server/care/member-report.ts';
+
+/** The report of a healthy member with auto-repair. */
+export const REPORT: MemberReport = {
+  history: 'a',
+  isOutvoted: false,
+  mountPoints: {},
+  isCopy: false,
+  isTrusted: true,
+  term: 2,
+  appliedIndex: 10,
+  revision: 5,
+  nonces: [],
+};
