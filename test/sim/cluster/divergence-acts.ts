@@ -91,9 +91,16 @@ async function copyDivergedLeader(context: OperatorContext): Promise<void> {
     const value = await cluster.settled(readValue(defined(member, 'it runs'), victim));
     assert.equal(value, victim.from, `copies have outvoted ${name}, which was correct`);
   }
-  await forbidServing(context, victim, () =>
-    context.underFaults(() => cluster.pass(context.random.upTo(4000))),
-  );
+  await forbidServing(context, victim, async () => {
+    // A restart must not end the dispute, even if the other side stays down.
+    if (context.random.chance(300)) {
+      for (const machine of cluster.machines) context.switchOff(machine);
+      await context.switchOnInAnyOrder([wrong, ...copies]);
+      await cluster.pass(3000);
+      await context.switchOnInAnyOrder(correct);
+    }
+    await context.underFaults(() => cluster.pass(context.random.upTo(4000)));
+  });
   await correctByHand(context, victim);
 }
 
