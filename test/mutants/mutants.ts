@@ -1,3 +1,4 @@
+import { BACKUP_MUTANTS } from './backup-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
@@ -12,4 +13,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,
+  ...BACKUP_MUTANTS,
 ];

@@ -93,11 +93,12 @@ export class BackupOperator {
         allow('remove', name);
         if (!this.#own.has(seriesOf(name))) this.#cluster.fail(`production deletes ${name}`);
         await store.remove(name);
+        if (name.endsWith('.db')) this.#checkWindow();
       },
     };
   }
 
-  /** Restores production's backup, and runs the result beside it, with a retention that may be much shorter. */
+  /** Restores production's backup, and runs the result beside it, with no retention or a very short one. */
   async drill(): Promise<void> {
     const [disks, machines] = [new SimDisks(), this.#cluster.machines];
     const members = machines.map(({ name, peerUrl }) => ({
@@ -123,7 +124,7 @@ export class BackupOperator {
     if ((await done.catch(unlessExplained)) !== true) return;
     await this.#runBeside('drills', disks, {
       restoredFrom: decodeManifest(disks.files.readFile(`/data/member/${RESTORED_FROM}`)),
-      retentionMs: this.#random.pick([1, this.#config.retentionMs]),
+      retentionMs: this.#random.pick([1, 0]),
     });
   }
 
@@ -170,7 +171,7 @@ export class BackupOperator {
   /** To be called when all members serve, and nobody writes. */
   async check(): Promise<void> {
     const cluster = this.#cluster;
-    const { snapshotMs, logMs, retentionMs } = this.#config;
+    const { snapshotMs, logMs } = this.#config;
     const newest = cluster.monitor.revisions.at(-1)?.revision ?? 1;
     this.#failsPermille = 0;
     // The leader lists all segments at every 30th check.
@@ -186,30 +187,32 @@ export class BackupOperator {
       this.#modelAt(newest),
     );
     await this.#checkRestore({}, newest);
-    const sinceMs = cluster.time.nowMs - retentionMs / CLOCK_RATE_MAX;
-    await this.#checkWindow(
-      this.#timeline.find(({ ms }) => ms >= sinceMs)?.revision ?? newest,
-      newest,
-    );
+    const { points, revisions } = this.#checkWindow();
+    this.#figures.add('revisions in the retention', revisions);
+    this.#figures.add('restorable revisions in the retention', points.length);
+    for (let restores = 0; restores < RESTORES; restores++) {
+      const point = this.#random.pick(points);
+      assert.deepEqual(await restored(this.files, point), this.#modelAt(point.revision));
+    }
   }
 
-  /** No revision from `first` on that had reached the backup has been deleted from it, and each equals the model. */
-  async #checkWindow(first: number, last: number): Promise<void> {
-    const [kept, written] = [this.#ownSpans(this.files), this.#ownSpans(this.#undeleted)];
+  /** Fails the run if a revision within the retention had reached the backup, and is deleted. Returns the others. */
+  #checkWindow() {
+    const cluster = this.#cluster;
+    const sinceMs = cluster.time.nowMs - this.#config.retentionMs / CLOCK_RATE_MAX;
+    const last = cluster.monitor.revisions.at(-1)?.revision ?? 1;
+    const first = this.#timeline.find(({ ms }) => ms >= sinceMs)?.revision ?? last;
+    const [kept, saved] = [this.#ownSpans(this.files), this.#ownSpans(this.#undeleted)];
     const points: { revision: number; series: string }[] = [];
     for (let revision = first; revision <= last; revision++) {
       const has = ({ from, to }: { from: number; to: number }) =>
         from <= revision && revision <= to;
       const span = kept.findLast(has);
       if (span !== undefined) points.push({ revision, series: span.series });
-      else assert.ok(!written.some(has), `revision ${revision} is deleted within the retention`);
+      else if (saved.some(has))
+        cluster.fail(`revision ${revision} is deleted within the retention`);
     }
-    this.#figures.add('revisions in the retention', last - first + 1);
-    this.#figures.add('restorable revisions in the retention', points.length);
-    for (let restores = 0; restores < RESTORES; restores++) {
-      const point = this.#random.pick(points);
-      assert.deepEqual(await restored(this.files, point), this.#modelAt(point.revision));
-    }
+    return { points, revisions: last - first + 1 };
   }
 
   /** Without `--series` a restore may fail, but it never gives the state of a drill or a clone. */
@@ -249,7 +252,7 @@ export class BackupOperator {
       begin: (opened, log) => forceNewCluster(opened, ['http://localhost:2380'], log),
     });
     this.#figures.add(`${what} that ran`, 1);
-    for (let seconds = 1 + this.#random.below(4); seconds > 0; seconds--) {
+    for (let seconds = 1 + this.#random.below(6); seconds > 0; seconds--) {
       if (!sim.member.alarms.isActive(AlarmType.CORRUPT))
         await written(sim, 'k', `written by ${what}`);
       await member.idle();

@@ -160,6 +160,16 @@ describe('backups: retention', () => {
     }
   });
 
+  it('BACKUP-I2: beside the newer series of a clone -> production deletes its own old files only', async () => {
+    const { files, member } = await production(4, { retentionMs: 1 });
+    await (await start(member.clone(2), files)).step(...upTo(5, 14));
+    await member.step(...upTo(5, 20));
+    assert.deepEqual(snapshotsOf(files), [
+      [14, 17, 20],
+      [5, 8, 11, 14],
+    ]);
+  });
+
   it('BACKUP-I2: the snapshot that would supersede is corrupt -> nothing is deleted', async () => {
     const { files, member } = await production(10, { retentionMs: 1 });
     files.get(named(files, /-r5-.*db$/))?.fill(1, 5000, 5004);
