@@ -5,18 +5,27 @@
 import { hexId } from '../cluster/member.ts';
 import { replacementRefusal } from '../cluster/quorum-rules.ts';
 import { CareError, type ChorePorts, caughtUp, pause, reconfigured } from './chore.ts';
-import type { Provenance } from './provenance.ts';
+import { type Provenance, parseLike } from './provenance.ts';
 
 /** Enough for an election between the two changes. */
 const TRIES = 15;
 const TRY_MS = 1000;
 
-/** Resolves to the ID that the member at these URLs is to start with. */
+/** The peer request `rejoin`. Earlier versions send and accept only the URLs, as plain text. */
+export interface RejoinRequest {
+  readonly urls: string;
+  /** Hex ID of the member that has lost its data. */
+  readonly id: string;
+}
+
+/** Resolves to the ID that the member at the URLs of the request is to start with. */
 export async function readmit(
-  urls: string,
+  text: string,
   { member, peers, provenance, scheduler, logger }: ChorePorts & { provenance: Provenance },
 ): Promise<string> {
   const { raft, reconfiguration, clock } = member;
+  const request = parseLike<RejoinRequest>({ urls: '', id: '' }, text);
+  const urls = request?.urls ?? text;
   if (!raft.isLeader) throw refused(raft.leader === 0n ? 'it knows no leader' : 'it does not lead');
   await caughtUp(member);
   const former = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
@@ -26,6 +35,9 @@ export async function readmit(
     (raft.matchOf(former.id) ?? 0) > 0 ||
     provenance.record.mountPoints[hexId(former.id)] !== undefined;
   if (!hasStarted) return hexId(former.id);
+  // A delayed request must not remove the member that an earlier one added.
+  if (request !== undefined && request.id !== hexId(former.id))
+    throw refused(`member ${request.id} has already been replaced`);
   const refusal = replacementRefusal(former, {
     cluster: member.cluster,
     peers,

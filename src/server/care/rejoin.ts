@@ -28,6 +28,7 @@ import {
   type SurveyPorts,
   surveyPeers,
 } from './peer-survey.ts';
+import type { RejoinRequest } from './readmit.ts';
 
 /** For a corrupt member: enough for an election, and for the leader to see that its process is gone. */
 const TRIES = 15;
@@ -192,7 +193,7 @@ export class Rejoin {
     const unheard = survey.silent.flatMap(({ peerURLs }) => memberAt(peerURLs, cluster) ?? []);
     const asked = cluster.members.filter((other) => other !== own && !unheard.includes(other));
     const responses = await Promise.allSettled(
-      asked.map((other) => askIn(cluster.id)(other, 'rejoin', own.peerURLs.join())),
+      asked.map((other) => askIn(cluster.id)(other, 'rejoin', rejoinText(found, other, survey))),
     );
     const reasons = survey.silent.length === 0 ? [] : [noResponse(survey)];
     for (const response of responses) {
@@ -235,6 +236,15 @@ function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   if (heard.length < Math.ceil(voters.length / 2)) return false;
   // An initial member may vote before it is published. Peers without auto-repair cannot replace it.
   return own.name === '' || heard.some(({ report }) => report === undefined);
+}
+
+/** Only a peer that has sent a report is known to accept the ID. */
+function rejoinText({ own, cluster }: Found, to: ClusterMember, { running }: Survey): string {
+  const urls = own.peerURLs.join();
+  const acceptsId = running.some(
+    ({ peer, report }) => report !== undefined && memberAt(peer.peerURLs, cluster) === to,
+  );
+  return acceptsId ? JSON.stringify({ urls, id: hexId(own.id) } satisfies RejoinRequest) : urls;
 }
 
 function joiningPlan(member: MemberId, { own, cluster }: Found): BootstrapPlan {

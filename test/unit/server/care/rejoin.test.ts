@@ -46,7 +46,7 @@ async function start(scene: Scene) {
   const peerAt = (url: string | undefined): Peer => (url === urlOf('a') ? scene.a : scene.b);
   const fail = (code: RpcError['code']) => Promise.reject(new RpcError(code, 'no'));
   const scheduler = new SimScheduler(new SeededRandom(1));
-  const seen = { outcome: 'waits' as unknown, rejoins: 0, log: '' };
+  const seen = { outcome: 'waits' as unknown, rejoins: 0, texts: new Set<string>(), log: '' };
   const log = (_: string, fields?: object): void => {
     seen.log += JSON.stringify(fields);
   };
@@ -74,9 +74,10 @@ async function start(scene: Scene) {
           : Promise.resolve({ id: 7n, members }),
       versions: () => fail('Unavailable'),
     },
-    askIn: () => (to, name) => {
+    askIn: () => (to, name, text) => {
       const peer = peerAt(to.peerURLs[0]);
       if (peer === 'down') return fail('Unavailable');
+      if (name === 'rejoin') seen.texts.add(`${to.name} ${text}`);
       if (peer === 'etcd') return fail('Unimplemented');
       if (name === 'report')
         return Promise.resolve(
@@ -118,6 +119,12 @@ describe('Rejoin: an empty member with auto-repair', () => {
     assert.equal((await start({ a: 'etcd', b: 'etcd', published: ['a'] })).outcome, OLD_ID);
     assert.equal((await start({ a: 'etcd', b: 'down', published: ['a'] })).outcome, 'waits');
     assert.equal((await start({ a: 'etcd', b: 'etcd', published: ['c'] })).outcome, 'waits');
+  });
+
+  it('its request names its ID, but only the URLs for a peer of an earlier version', async () => {
+    const { texts } = await start({ a: {}, b: 'etcd', published: ['c'] });
+    const request = JSON.stringify({ urls: urlOf('c'), id: hexId(OLD_ID) });
+    assert.deepEqual([...texts], [`a ${request}`, `b ${urlOf('c')}`]);
   });
 
   it('an added member keeps its ID, unless a peer has seen it start', async () => {
