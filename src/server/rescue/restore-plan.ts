@@ -54,7 +54,8 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   // A history whose files of that time are deleted may be the one that was meant.
   const pruned = usable.filter(
     (history) =>
-      wasRunningAt(history, target.atMs) && !plans.some((one) => one.history === history),
+      !plans.some((one) => one.history === history) &&
+      (wasRunningAt(history, target.atMs) || plans.every((one) => mayHaveHad(history, one))),
   );
   if (plans.length === 0 || pruned.length > 0)
     throw refused('the backup does not have that moment, but these:');
@@ -91,6 +92,13 @@ function planIn(history: History, target: Target): HistoryPlan | undefined {
 function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
   if (first === undefined || atMs === Infinity) return false;
   return first.startMs <= atMs || isContinuation(first);
+}
+
+/** Whether `history` may have passed the target revision, too, before its first snapshot that is still kept. */
+function mayHaveHad(history: History, plan: HistoryPlan): boolean {
+  const [[first], [base], [rival]] = [history.chain, history.snapshots, plan.history.chain];
+  if (plan.target.revision >= (base?.revision ?? 0) || follows(plan.history, history)) return false;
+  return (first?.number ?? 0) < (rival?.number ?? 0) || isContinuation(first);
 }
 
 /** The file in which the target ends. Two histories that share it give the same state. */

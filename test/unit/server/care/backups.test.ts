@@ -86,6 +86,20 @@ describe('backups: histories', () => {
     assert.equal(await valueAt(files, { series: other }), 'clone 7');
   });
 
+  it('BACKUP-I4: a revision that the original has deleted -> not taken from a clone that still has it', async () => {
+    for (const isRestarted of [false, true]) {
+      const { files, member } = await production(4, { retentionMs: 1 });
+      const clone = await start(member.clone(2), files);
+      await clone.step('clone 5', 'clone 6');
+      await member.step(5, 6);
+      if (isRestarted) member.sim.crash('kill');
+      const original = isRestarted ? await start(member.sim, files, { retentionMs: 1 }) : member;
+      await original.step(...upTo(7, 20));
+      await assert.rejects(valueAt(files, { revision: 6 }), /does not have that moment/);
+      await assertRestores(files, [20]);
+    }
+  });
+
   it('BACKUP-I4: a clone beside an idle cluster -> a mark shows the overlap, whatever the clocks say', async () => {
     const { files, member } = await production(2, { snapshotMs: YEAR_MS });
     const clone = await start(member.clone(2), files);
