@@ -39,10 +39,34 @@ export class Undo {
   }
 
   /**
-   * The range that `change` undid, in whole or in part, if it only returned keys to their previous state. An undo leaves
-   * no marker, so a client's write with the same effect gives the same result.
+   * The range that the last of `changes` undid, in whole or in part. An undo leaves no marker, so a client's write with the
+   * same effect gives the same result. A change that reverts an undo is the mistake again, and no undo.
    */
-  async rangeUndoneBy(change: Change, deletesNew: boolean): Promise<RevisionRange | undefined> {
+  async rangeUndoneBy(
+    changes: readonly Change[],
+    deletesNew: boolean,
+  ): Promise<RevisionRange | undefined> {
+    const last = changes.at(-1);
+    const undone = last && (await this.#rangeRevertedBy(last, deletesNew));
+    let isUndo = true;
+    for (let range = undone; range !== undefined; isUndo = !isUndo) {
+      const { upper } = range;
+      const earlier = changes.find(({ revision }) => revision === upper);
+      // Where the history ends, nothing shows which of the two states was the mistake.
+      if (earlier === undefined || earlier.previous.has(0)) return undone;
+      try {
+        range = await this.#rangeRevertedBy(earlier, false);
+      } catch (error) {
+        if (error instanceof RpcError && error.code === 'OutOfRange') return undone;
+        throw error;
+      }
+      if (range === undefined) break;
+    }
+    return isUndo ? undone : undefined;
+  }
+
+  /** Undefined unless `change` only returned keys to their previous state. */
+  async #rangeRevertedBy(change: Change, deletesNew: boolean): Promise<RevisionRange | undefined> {
     const { revision, puts, previous } = change;
     // Without `deletesNew` an undo deletes nothing, and deleting a key just created is a common mistake.
     if (previous.has(0) || (puts === 0 && !deletesNew)) return undefined;

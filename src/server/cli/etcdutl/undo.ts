@@ -73,7 +73,7 @@ async function undoLastChange(
   for (const { revision, puts, deletes } of changes)
     print(`revision ${revision}: ${puts} written, ${deletes} deleted\n`);
   const range = { lower: last.revision - 1, upper: last.revision };
-  const undone = await undo.rangeUndoneBy(last, flags.isSet('delete-new'));
+  const undone = await undo.rangeUndoneBy(changes, flags.isSet('delete-new'));
   if (undone !== undefined) return explainEarlierUndo(call, undo, undone, range);
   print(
     `Undoing the last of these, as --from-revision ${range.upper} --to-revision ${range.lower} does:\n`,

@@ -59,7 +59,7 @@ async function startCluster() {
     },
     undoneByLast: async (deletesNew = false) => {
       const changes = await lastChanges(history, await plain.currentRevision());
-      return plain.rangeUndoneBy(changes.at(-1) ?? assert.fail(), deletesNew);
+      return plain.rangeUndoneBy(changes, deletesNew);
     },
   };
 }
@@ -117,6 +117,22 @@ describe('undo', () => {
     assert.equal(await cluster.undo({ lower: 2, upper: 3 }), 'a recreate');
     await cluster.remove('a');
     assert.equal(await cluster.undo({ lower: 2, upper: 3 }), 'a conflict');
+  });
+
+  it('UNDO-I2: the same mistake after its undo is a mistake again, unless the history cannot tell', async () => {
+    const cluster = await startCluster();
+    await cluster.put('a', 'good');
+    for (const upper of [3, 5]) {
+      await cluster.put('a', 'bad');
+      assert.equal(await cluster.undoneByLast(), undefined);
+      await cluster.undo({ lower: upper - 1, upper });
+      assert.deepEqual(await cluster.undoneByLast(), { lower: upper - 1, upper });
+    }
+    for (let round = 0; round < 6; round++)
+      for (const value of ['bad', 'good']) await cluster.put('a', value);
+    assert.deepEqual(await cluster.undoneByLast(), { lower: 16, upper: 17 });
+    await cluster.put('a', 'bad');
+    assert.deepEqual(await cluster.undoneByLast(), { lower: 17, upper: 18 });
   });
 
   it('UNDO-I2: an earlier undo is recognized, also a partial one, and a mistake is not', async () => {
