@@ -39,7 +39,7 @@ const FIRST_PAUSE_MS = 50;
 const REMINDER_TRIES = 30;
 
 const OVERRIDE =
-  'to bootstrap without them, start a majority of the members once without --auto-repair-interval';
+  'only if you know that they have no data: to bootstrap without them, start a majority of the members once without --auto-repair-interval';
 
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
