@@ -124,12 +124,7 @@ describe('the histories of a backup', { skip }, () => {
 
   it('BACKUP-I12: format 1 -> each recorded moment has its hash; a restored member takes its place, and deletes none of it', async (t) => {
     const { folder, url, restore } = location(t);
-    await run('tar', [
-      '-xzf',
-      join(ROOT, 'test/golden/own-directories/backup-format-1.tar.gz'),
-      '-C',
-      folder,
-    ]);
+    await run('tar', ['-xzf', join(ROOT, 'test/golden/own-backups/format-1.tar.gz'), '-C', folder]);
     const moments = JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as Record<
       string,
       number
