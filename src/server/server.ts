@@ -12,6 +12,7 @@ import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { ThreadSnapshot } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
 import { checkRecipients } from './care/backup/encryption.ts';
+import { entriesBeforeSnapshot } from './care/backup/stored-entries.ts';
 import { checkDisk } from './care/disk-check.ts';
 import { Provenance } from './care/provenance.ts';
 import { isDamagedData } from './care/quarantine.ts';
@@ -175,6 +176,8 @@ export class Server {
       this.#ports.servePeersWhileStarting(startingMemberHandler(() => rejoin.report()));
     }
     const storage = await this.#openStorage(config);
+    const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
+    const older = config.care.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
     this.#questions = new HttpOwnQuestions(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
@@ -197,7 +200,7 @@ export class Server {
       logger: this.#logger,
     });
     const { handlers, care } = this.#serving;
-    care.backups?.log.remember(storage.entries);
+    care.backups?.log.remember([...older.splice(0), ...storage.entries]);
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     await this.#serving.openConsole(this.#ports);

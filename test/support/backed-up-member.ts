@@ -5,6 +5,7 @@ import { Backups } from '../../src/server/care/backup/backups.ts';
 import type { Manifest } from '../../src/server/care/backup/manifest.ts';
 import type { StateWitness } from '../../src/server/care/backup/snapshot-archive.ts';
 import type { BackupStore } from '../../src/server/care/backup/store.ts';
+import { entriesBeforeSnapshot } from '../../src/server/care/backup/stored-entries.ts';
 import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
 import type { BackupConfig } from '../../src/server/config/care-config.ts';
 import type { BeginLog } from '../sim/member-process.ts';
@@ -30,6 +31,10 @@ export class BackedUpMember {
   /** By default a snapshot is due at every third {@link step}. */
   static async start(sim: SimMember, files: Files, settings: BackupSettings = {}) {
     const opened = await sim.open();
+    const older = entriesBeforeSnapshot(opened, {
+      files: sim.files,
+      logger: new RecordingLogger(),
+    });
     const member = await sim.run(opened, settings.begin);
     const config = {
       place: { folder: '' },
@@ -49,7 +54,7 @@ export class BackedUpMember {
       openStore: () => settings.store ?? memoryStore(files),
     };
     const backups = new Backups({ ...config, ...settings }, ports, settings.witness);
-    backups.log.remember(opened.entries);
+    backups.log.remember([...older, ...opened.entries]);
     await sim.settled(member.published);
     return new BackedUpMember(sim, backups, settings.recipients !== undefined);
   }

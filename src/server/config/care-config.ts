@@ -40,6 +40,11 @@ export function careConfig(values: FlagValues): CareConfig {
     if (values[name] < ms)
       throw new ConfigError('CONFIG_INVALID', `--${name} must be at least ${ms}ms`);
   }
+  // Before the settings are logged.
+  if (values['backup-age-recipients'].some((key) => /SECRET-KEY/i.test(key))) {
+    const text = '--backup-age-recipients takes public keys (age1…), and was given a private key';
+    throw new ConfigError('CONFIG_INVALID', text);
+  }
   const url = values['backup-url'];
   const schedule = {
     snapshotMs: values['backup-interval'],

@@ -51,14 +51,15 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
     new CareError('CARE_REFUSED', [reason, ...usable.map(historyText)].join('\n'));
   if (usable.length === 0) throw refused('there is no backup at this place');
   const plans = usable.flatMap((history) => planIn(history, target) ?? []);
-  // A history whose files of that time are deleted may be the one that was meant.
+  // A history that lacks the files of that moment may be the one that was meant.
   const pruned = usable.filter(
     (history) =>
       !plans.some((one) => one.history === history) &&
       (wasRunningAt(history, target.atMs) || plans.every((one) => mayHaveHad(history, one))),
   );
-  if (plans.length === 0 || pruned.length > 0)
-    throw refused('the backup does not have that moment, but these:');
+  if (plans.length === 0) throw refused('the backup does not have that moment, but these:');
+  if (pruned.length > 0)
+    throw refused('the backup does not have that moment of every history; choose with --series:');
   const plan = plans.findLast((one) =>
     plans.every(
       (other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history),
@@ -94,11 +95,12 @@ function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
   return first.startMs <= atMs || isContinuation(first);
 }
 
-/** Whether `history` may have passed the target revision, too, before its first snapshot that is still kept. */
+/** Whether `history` may have had the target, too: before its first snapshot that is kept, or after its last upload. */
 function mayHaveHad(history: History, plan: HistoryPlan): boolean {
   const [[first], [base], [rival]] = [history.chain, history.snapshots, plan.history.chain];
-  if (plan.target.revision >= (base?.revision ?? 0) || follows(plan.history, history)) return false;
-  return (first?.number ?? 0) < (rival?.number ?? 0) || isContinuation(first);
+  if (follows(plan.history, history)) return false;
+  const isPruned = isContinuation(first) && plan.target.revision < (base?.revision ?? 0);
+  return isPruned || (first?.number ?? 0) < (rival?.number ?? 0);
 }
 
 /** The file in which the target ends. Two histories that share it give the same state. */

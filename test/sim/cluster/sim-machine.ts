@@ -7,8 +7,9 @@ import { defined } from '../../../src/base/assert.ts';
 import { CodedError } from '../../../src/base/coded-error.ts';
 import { FileError, type FileErrorCode } from '../../../src/base/ports/file-system.ts';
 import type { Logger } from '../../../src/base/ports/logger.ts';
-import type { Message } from '../../../src/pb/index.ts';
+import type { Entry, Message } from '../../../src/pb/index.ts';
 import type { BackupStore } from '../../../src/server/care/backup/store.ts';
+import { entriesBeforeSnapshot } from '../../../src/server/care/backup/stored-entries.ts';
 import { Care } from '../../../src/server/care/care.ts';
 import { CareError } from '../../../src/server/care/chore.ts';
 import { Provenance } from '../../../src/server/care/provenance.ts';
@@ -264,6 +265,8 @@ export class SimMachine {
     const origin = { provenance, mountPoints: [MOUNT_POINT], nonces: host.rejoin?.nonces ?? [] };
     const others = plan?.others ?? [];
     const repair = this.#repairHooks(opened, questions, { ...origin, others });
+    const disk = { files: this.disks.files, logger: this.#logger() };
+    const older = this.#ports.care === undefined ? [] : entriesBeforeSnapshot(opened, disk);
     let storage = opened;
     const begin: BeginLog = async (found, log) => {
       storage = plan === undefined ? found : await bootstrap(found, plan, log);
@@ -289,13 +292,13 @@ export class SimMachine {
       },
     });
     host.care = this.#careOf(process, questions, origin);
-    await this.#serve(process, storage);
+    await this.#serve(process, [...older, ...storage.entries]);
   }
 
-  async #serve(process: MemberProcess, storage: OpenedStorage): Promise<void> {
+  async #serve(process: MemberProcess, entries: readonly Entry[]): Promise<void> {
     const { host } = this;
     const { member } = process;
-    host.care?.backups?.log.remember(storage.entries);
+    host.care?.backups?.log.remember(entries);
     await member.published;
     if (host.care !== undefined) await host.care.start();
     this.#isPublished = true;

@@ -22,7 +22,11 @@ const retention: Kind<number> = {
 /** A YAML list, or one text with commas or white space between the keys. */
 const keyList: Kind<readonly string[]> = {
   ...strings,
-  parse: (given) => given.split(/[\s,]+/).filter((key) => key !== ''),
+  parse: (given) => {
+    const keys = given.split(/[\s,]+/).filter((key) => key !== '');
+    // A template with empty variables must not switch encryption off.
+    return keys.length === 0 && given.includes(',') ? fail('has commas, but no key') : keys;
+  },
   fromYaml: (value) =>
     keyList.parse(typeof value === 'string' ? value : strings.fromYaml(value).join()),
 };

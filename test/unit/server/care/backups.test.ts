@@ -72,6 +72,26 @@ describe('backups: histories', () => {
     await assertRestores(files, upTo(2, 5));
   });
 
+  it('BACKUP-I1: a crash after a raft snapshot that the backup has not reached -> still one history', async () => {
+    const { files, member } = await production(2);
+    for (const value of upTo(3, 40)) await written(member.sim, 'k', String(value));
+    await member.sim.pass(500);
+    member.sim.crash('power');
+    const restarted = await start(member.sim, files);
+    await restarted.step(41);
+    assert.ok(member.sim.files.list('/data/member/snap').some((name) => name.endsWith('.snap')));
+    assert.deepEqual(await relationsOf(files), [undefined, 'restart']);
+    await assertRestores(files, [2, 3, 20, 40, 41]);
+  });
+
+  it('BACKUP-I4: a revision that only a clone has reached -> taken only with --series', async () => {
+    const { files, member } = await production(3);
+    await (await start(member.clone(2), files)).step(4, 5);
+    await member.idle();
+    await assert.rejects(valueAt(files, { revision: 5 }), /choose with --series/);
+    await assertRestores(files, [5], seriesOf(files)[1]?.name);
+  });
+
   it('BACKUP-I1 BACKUP-I4: a clone -> a series of its own; a restore asks which, and each is whole', async () => {
     const { files, member } = await production(4);
     const clone = await start(member.clone(2), files);

@@ -75,6 +75,7 @@ describe('config-file: values', () => {
       'backup-retention: 168\n',
       'backup-retention: 168 without a unit means nanoseconds, which would delete nearly all backups; write the unit, as in "backup-retention: 168h"',
     ],
+    ['backup-age-recipients: ","\n', 'backup-age-recipients: has commas, but no key'],
     ['log-outputs: stderr\n', 'log-outputs: must be a list of strings, not the string "stderr"'],
     ['log-outputs: [1]\n', 'log-outputs: must be a string, not the number 1'],
     [

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBatch, entriesBefore } from '../../../src/wal/index.ts';
+import {
+  appendEach,
+  entry,
+  hardState,
+  newLog,
+  WAL,
+  walSnapshot,
+} from '../../support/wal-fixture.ts';
+
+function indexesBefore({ files }: ReturnType<typeof newLog>, index: number, term: number) {
+  return entriesBefore({ files, directory: WAL, start: { index, term } }).map((one) => one.index);
+}
+
+test('entriesBefore: an own snapshot -> the entries up to it; none for another term', () => {
+  const log = newLog();
+  appendEach(log.writer, 1, 4);
+  log.writer.saveSnapshot(walSnapshot(3));
+  assert.deepEqual(indexesBefore(log, 3, 1), [1, 2, 3]);
+  assert.deepEqual(indexesBefore(log, 3, 2), []);
+});
+
+test("entriesBefore: entries that a leader's snapshot has overruled -> left out", () => {
+  const log = newLog();
+  log.writer.append([encodeBatch([entry(1, 1), entry(2, 1)], hardState(1, 0))]);
+  log.writer.saveSnapshot(walSnapshot(2, 2));
+  log.writer.append([encodeBatch([entry(3, 2), entry(4, 2)], hardState(2, 4))]);
+  log.writer.saveSnapshot(walSnapshot(4, 2));
+  assert.deepEqual(indexesBefore(log, 4, 2), [3, 4]);
+});
