@@ -86,7 +86,8 @@ async function recover(context: OperatorContext): Promise<void> {
   });
   await context.until('all machines serve, without a CORRUPT alarm', () =>
     cluster.machines.every(
-      (machine) => servingMember(machine)?.alarms.isActive(AlarmType.CORRUPT) === false,
+      (machine) =>
+        !machine.isStopping && servingMember(machine)?.alarms.isActive(AlarmType.CORRUPT) === false,
     ),
   );
   adding.cancel();

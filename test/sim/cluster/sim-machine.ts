@@ -109,6 +109,8 @@ export class SimMachine {
   lives = 0;
   /** An error of the disk was planned in this life. */
   hasFailingDisk = false;
+  /** A clean stop has begun, which may outlast the fault that began it. */
+  isStopping = false;
   readonly #ports: MachinePorts;
   #process: MemberProcess | undefined;
   /** Its life has ended by itself, but its disks are not let go of yet. */
@@ -190,6 +192,7 @@ export class SimMachine {
     const member = this.member;
     if (process === undefined || member === undefined) return;
     this.#note('stops');
+    this.isStopping = true;
     const stopping = async (): Promise<void> => {
       await member.handOver();
       process.calls.endAll();
@@ -444,6 +447,7 @@ export class SimMachine {
     this.#process = undefined;
     this.#isEnding = false;
     this.#isPublished = false;
+    this.isStopping = false;
     this.hasFailingDisk = false;
   }
 
