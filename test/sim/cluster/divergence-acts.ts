@@ -129,6 +129,9 @@ async function alter(context: OperatorContext, machine: SimMachine, change: Vict
 async function correctByHand(context: OperatorContext, victim: Victim): Promise<void> {
   const { cluster, figures } = context;
   await cluster.pass(3000);
+  // A member that is still checking its state at the start would be overlooked.
+  const isStarting = ({ hasWal, member }: SimMachine): boolean => hasWal && member === undefined;
+  if (cluster.machines.some(isStarting)) await cluster.pass(KNOWN_MS);
   for (const machine of cluster.machines) {
     const { member } = machine;
     if (member === undefined || (await cluster.settled(readValue(member, victim))) !== victim.to)
