@@ -24,7 +24,7 @@ const comparable = (output: string): string =>
   output
     .replace(/^\{"level":"warn".*\n/gm, '')
     .replace(/"(cluster|member)_id":\d+/g, '"$1_id":N')
-    .replace(/\b[0-9a-f]{15,16}\b/g, 'ID')
+    .replace(/\b[0-9a-f]{13,16}\b/g, 'ID')
     .replace(/remaining\(\d+s\)/g, 'remaining(N)');
 
 const cmd = (...args: readonly string[]): CommandStep => ({ args, normalise: comparable });

@@ -9,13 +9,14 @@ const CONCURRENT_MS = 3_600_000;
 /** Whether all that is kept of `later` comes after the end of `earlier`, whose place it has taken. */
 export function follows(later: History, earlier: History): boolean {
   if (replaces(later, earlier)) return true;
-  const [[first], end] = [filesOf(later).sort(inLogOrder), endOf(earlier)];
-  if (first === undefined || end === undefined || replaces(earlier, later)) return false;
+  const [first] = filesOf(later).sort(inLogOrder);
+  if (first === undefined || replaces(earlier, later)) return false;
   // The two are known to have run together, whatever their clocks say, and that time is still in the backup.
   const branchMs = first.uptimeMs - (later.chain[0]?.ancestor?.endUptimeMs ?? 0);
   if (isBranchOf(later, earlier) && branchMs < CONCURRENT_MS) return false;
   if (later.tip.number < earlier.tip.number && !isBranchOf(earlier, later)) return false;
-  return isRelated(later, earlier) && end.atMs < first.atMs;
+  // Every file, not the last one: a clock may have been set back.
+  return isRelated(later, earlier) && filesOf(earlier).every(({ atMs }) => atMs < first.atMs);
 }
 
 /** Without a common origin, a history with lower revisions may be an empty cluster that started after a loss of all disks. */

@@ -84,6 +84,18 @@ describe('backups: histories', () => {
     await assertRestores(files, [2, 3, 20, 40, 41]);
   });
 
+  it('BACKUP-I4: a clone beside a restarted original whose clock is set back -> a restore asks which', async () => {
+    const { files, member } = await production(3);
+    const disk = member.clone(2);
+    member.sim.crash('kill');
+    const original = await start(member.sim, files);
+    await original.step(4);
+    await (await start(disk, files)).step('clone');
+    original.stepClock(-YEAR_MS);
+    await original.step(5);
+    await assert.rejects(valueAt(files), /overlap in time/);
+  });
+
   it('BACKUP-I4: a revision that only a clone has reached -> taken only with --series', async () => {
     const { files, member } = await production(3);
     await (await start(member.clone(2), files)).step(4, 5);
