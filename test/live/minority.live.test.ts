@@ -172,8 +172,10 @@ async function answersWhileAlone(
       'old watch that wants a leader': await watched,
       health: await health(member),
     };
+    // The responses are compared. The recovery has one right outcome, for which etcd is not needed.
+    if (kind === 'etcd') return told;
     network.heal();
-    told['k in the end'] = await untilRead(client);
+    assert.equal(await untilRead(client), 'v');
     await cluster.equalHash();
     return told;
   } finally {
