@@ -22,7 +22,7 @@ export { type CallClient, type CallTarget, InProcessCall } from './in-process-ca
 export { framedMessage } from './message-prefix.ts';
 export { MessageReader } from './message-reader.ts';
 export { CallForwarder, type RelayPlan } from './relay/call-forwarder.ts';
-export { RelayServer } from './relay/relay-server.ts';
+export { type RelayedMethod, type RelayedTable, RelayServer } from './relay/relay-server.ts';
 export { SharedMessages } from './relay/shared-messages.ts';
 export type { GrpcStream } from './served-call.ts';
 export type { CallOrigin } from './server-scope.ts';

@@ -1,59 +1,61 @@
 /**
- * The bytes that pass between a thread that has connections and the thread that serves their calls.
- * A batch is a row of records; a record is four 32-bit words (kind, call, argument, length) and a body.
+ * The wire format between a connection thread and the main thread. A batch is a sequence of records;
+ * a record is four 32-bit words (kind, call ID, argument, body length) and a body.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 
 export const Relayed = {
-  /** To the core. Argument: a slot; body: the caller who has it from now on. */
+  /** To the main thread. Argument: a slot. Body: the caller that the slot stands for from now on. */
   CALLER: 0,
-  /** To the core. Argument: slot of the caller above 8 bits of method; body: the request. */
-  OPEN: 1,
-  /** To the core. */
-  HALF_CLOSE: 2,
-  /** To the core, which answers with END unless it has ended the call. */
-  CANCEL: 3,
-  /** Both ways. Body: a message of a stream; with an argument, a run of so many. */
-  MESSAGE: 4,
-  /** Both ways. Argument: weight of the messages that were taken; below 0, weight that is held back. */
-  CREDIT: 5,
-  /** From the core: the last MESSAGE or SHARED once more, for this call. */
-  AGAIN: 6,
-  /** From the core. Body: name of the user. */
-  USER: 7,
-  /** From the core. Argument: 0 for a range, 1 for a transaction. */
-  READS: 8,
-  /** From the core: as MESSAGE, whose body is among the shared messages. Body: its place there. */
-  SHARED: 9,
-  /** From the core, last of its call. Body: the answer. */
-  REPLY: 10,
-  /** From the core, last of its call. Body: the failure. */
-  FAIL: 11,
-  /** From the core, last of its call. */
-  END: 12,
+  /** To the main thread, directly before OPEN. Argument: milliseconds until the call's deadline. */
+  TIMEOUT: 1,
+  /** To the main thread. Argument: the caller's slot << 8 | the method. Body: the request. */
+  OPEN: 2,
+  /** To the main thread: the client has sent its last message. */
+  HALF_CLOSE: 3,
+  /** To the main thread, which responds with END unless it has already completed the call. */
+  CANCEL: 4,
+  /** Both ways. Body: a stream message, or as many framed messages as a nonzero argument says. */
+  MESSAGE: 5,
+  /** Both ways. Argument: weight added to the flow-control window; negative to shrink it. */
+  CREDIT: 6,
+  /** From the main thread: repeats the last MESSAGE or SHARED for this call. */
+  AGAIN: 7,
+  /** From the main thread. Body: the name of the authenticated user. */
+  USER: 8,
+  /** From the main thread: the call only reads. Argument: 0 for a range, 1 for a transaction. */
+  READS: 9,
+  /** From the main thread: a MESSAGE that is stored in `SharedMessages`. Body: its offset there. */
+  SHARED: 10,
+  /** From the main thread; completes the call. Body: the response. */
+  REPLY: 11,
+  /** From the main thread; completes the call. Body: the failure. */
+  FAIL: 12,
+  /** From the main thread; completes the call. */
+  END: 13,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 
-/** Weight of the client's messages of one stream that may be on their way to the core. */
+/** Flow-control window of one stream, for the client's messages on their way to the main thread. */
 export const REQUEST_WINDOW_BYTES = 131_072;
 /**
- * The same for the core's messages. It holds the events of a thousand short writes: a watcher beyond it
- * has to be read for, only because its thread has not had a turn yet.
+ * The same for the main thread's messages. It holds the events of a thousand small writes, so that a
+ * watcher does not become unsynced only because its thread has not been scheduled yet.
  */
 export const ANSWER_WINDOW_BYTES = 524_288;
-/** Part of a window that is taken before the sender hears of it. */
+/** The share of a window that is consumed before a CREDIT is sent. */
 export const CREDIT_SHARE: number = 1 / 4;
-/** Weight of a message beside its bytes: empty ones take memory, too. */
+/** Added to the length of each message: empty messages take memory, too. */
 export const MESSAGE_WEIGHT = 32;
 
 const HEAD_WORDS = 4;
 const BATCH_WORDS = 16_384;
 
-/** One end of the way between two threads. */
+/** One side of the channel between two threads. */
 export interface RelayPort {
   readonly scheduler: Pick<Scheduler, 'defer'>;
-  /** Takes a batch, with all of its buffer. Batches arrive whole and in order, in a later turn. */
+  /** Takes ownership of the batch's buffer. Batches arrive whole and in order, in a later turn. */
   readonly post: (batch: Uint8Array) => void;
 }
 
@@ -120,7 +122,7 @@ export type RecordTaker = (
   body: Uint8Array,
 ) => void;
 
-/** Hands over the records of a batch in their order. Bodies are views of the batch. */
+/** Passes the records of a batch to `take`, in order. Bodies are views of the batch. */
 export function readBatch({ buffer }: Uint8Array, take: RecordTaker): void {
   const words = new Int32Array(buffer);
   for (let at = 0; at < words.length; ) {

@@ -1,4 +1,4 @@
-/** The end of a relay that has the clients: a table of methods whose handlers are in another thread. */
+/** The connection thread's side of a relay: a service table whose handlers run on the main thread. */
 import { assert, defined } from '../../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
@@ -27,11 +27,19 @@ import {
 import { CallerSlots } from './caller-slots.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 
-/** Weight of the calls of one thread that the core has not done with; more are refused. */
+/** Weight of one thread's calls in flight, above which further calls are rejected. */
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
+/**
+ * Requests up to `SMALL_REQUEST_BYTES` may exceed that bound by this much, so that a client with a
+ * backlog of large requests does not get everybody's reads and put bundles rejected.
+ */
+export const SMALL_REQUEST_RESERVE_BYTES: number = 32 * 1024 * 1024;
+const SMALL_REQUEST_BYTES = 65_536;
 const CALL_WEIGHT = 256;
+/** The largest argument of a record; about 25 days. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** The facts on which both ends of a relay agree. */
+/** The facts on which both sides of a relay agree. */
 export interface RelayPlan {
   /** At most 256. */
   readonly methods: readonly (readonly [path: string, kind: ServiceMethod['kind']])[];
@@ -41,17 +49,17 @@ export interface RelayPlan {
   readonly shared: SharedArrayBuffer;
 }
 
-/** A call from its OPEN until the core has ended it; only then its id is free again. */
+/** A call from OPEN until REPLY, FAIL or END. Only then can its ID be reused, even after CANCEL. */
 class Forwarded {
   readonly id: number;
   readonly call: Call;
-  /** Its part of the weight that the core has not done with. */
+  /** Its share of {@link FORWARDED_BYTES_MAX}. */
   readonly weight: number;
-  /** Weight of the client's messages that the core has not given credit for. */
+  /** Weight of the client's messages for which no CREDIT has arrived. */
   unconfirmed = 0;
-  /** Weight of the core's messages that it was not given credit for. */
+  /** Weight of the main thread's messages for which no CREDIT was sent. */
   owed = 0;
-  /** Whether the client takes no more for now. */
+  /** Whether the client's connection applies backpressure. */
   isBlocked = false;
   intake: Pick<BidiCall, 'pause' | 'resume'> | undefined = undefined;
 
@@ -73,10 +81,10 @@ export class CallForwarder {
   readonly #freeIds: number[] = [];
   #weight = 0;
   #lastMessage = EMPTY_BYTES;
-  /** Set if the last message is a run of them. */
+  /** Set if the last message is a batch of framed messages. */
   #lastRun: MessageRun | undefined;
 
-  /** `busy` ends the calls beyond {@link FORWARDED_BYTES_MAX}. */
+  /** `busy` is the failure for calls beyond {@link FORWARDED_BYTES_MAX}. */
   constructor({ methods, metadata, shared }: RelayPlan, port: RelayPort, busy: RpcFailure) {
     assert(methods.length <= 256, 'the number of a method is a byte');
     this.#scheduler = port.scheduler;
@@ -87,12 +95,12 @@ export class CallForwarder {
     this.table = new Map(methods.map(([path, kind], at) => [path, this.#method(kind, at)]));
   }
 
-  /** Takes a batch of the core. */
+  /** Handles a batch from the main thread. */
   receive(batch: Uint8Array): void {
     readBatch(batch, this.#take);
   }
 
-  /** Posts what waits for the end of the turn, now. */
+  /** Posts the pending records now, instead of at the end of the turn. */
   flush(): void {
     this.#out.flush();
   }
@@ -109,7 +117,8 @@ export class CallForwarder {
   }
 
   #open(call: Call, method: number, request: Uint8Array): Forwarded | undefined {
-    if (this.#weight >= FORWARDED_BYTES_MAX) {
+    const reserve = request.length <= SMALL_REQUEST_BYTES ? SMALL_REQUEST_RESERVE_BYTES : 0;
+    if (this.#weight >= FORWARDED_BYTES_MAX + reserve) {
       call.fail(this.#busy);
       return undefined;
     }
@@ -117,7 +126,11 @@ export class CallForwarder {
     const forwarded = new Forwarded(id, call, CALL_WEIGHT + request.length);
     this.#calls[id] = forwarded;
     this.#weight += forwarded.weight;
-    this.#out.write(Relayed.OPEN, id, (this.#callers.slotOf(call) << 8) | method, request);
+    const slot = this.#callers.slotOf(call);
+    const { timeoutMs } = call;
+    if (timeoutMs !== undefined)
+      this.#out.write(Relayed.TIMEOUT, id, Math.min(timeoutMs, TIMEOUT_MS_MAX));
+    this.#out.write(Relayed.OPEN, id, (slot << 8) | method, request);
     call.onEnd(() => {
       if (this.#calls[id] === forwarded) this.#out.write(Relayed.CANCEL, id);
     });
@@ -148,7 +161,7 @@ export class CallForwarder {
   }
 
   readonly #take: RecordTaker = (kind, id, argument, body) => {
-    const forwarded = defined(this.#calls[id], 'the core speaks of calls that it has not ended');
+    const forwarded = defined(this.#calls[id], 'the main thread sends records for open calls only');
     const { call } = forwarded;
     if (kind >= Relayed.REPLY) this.#forget(forwarded);
     switch (kind) {
@@ -218,8 +231,8 @@ export class CallForwarder {
 }
 
 /**
- * Reads messages of a client only while the core keeps up, and the client takes its answers: others
- * stay with the connection, whose limits they count for.
+ * Reads a client's messages only while the main thread keeps up and the client reads its responses.
+ * Unread messages stay in the connection, where they count against its memory limits.
  */
 function pace({ intake, isBlocked, unconfirmed }: Forwarded): void {
   if (isBlocked || unconfirmed >= REQUEST_WINDOW_BYTES) intake?.pause();

@@ -1,11 +1,11 @@
-/** Tells the core who calls once for a connection, and not with each call. */
+/** Sends a caller's address and metadata to the main thread once per connection, not once per call. */
 import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Call } from '../call.ts';
 import { type BatchWriter, Relayed } from './batch.ts';
 
-/** Callers that the core remembers for a thread. When all slots are taken, they are given anew. */
+/** Callers that the main thread keeps for one thread. When all slots are taken, all are reused. */
 export const CALLER_SLOTS_MAX = 16_384;
-/** A caller with longer metadata is told with each call, in slot 0. */
+/** A caller with longer metadata is sent with each call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;
 
 export interface RelayedCaller {
@@ -19,26 +19,26 @@ export class CallerSlots {
   readonly #names: readonly string[];
   readonly #out: BatchWriter;
   /** The last caller from each address. */
-  readonly #told = new Map<string, { readonly slot: number; readonly caller: RelayedCaller }>();
+  readonly #sent = new Map<string, { readonly slot: number; readonly caller: RelayedCaller }>();
 
   constructor(names: readonly string[], out: BatchWriter) {
     this.#names = names;
     this.#out = out;
   }
 
-  /** The slot in which the core will find the caller when it reads the next record. */
+  /** Returns the caller's slot for the next OPEN, after writing a CALLER record if one is needed. */
   slotOf(call: Call): number {
     const { peer, clientCommonName } = call;
-    const told = this.#told.get(peer);
-    if (told !== undefined && this.#isSame(told.caller, call)) return told.slot;
+    const sent = this.#sent.get(peer);
+    if (sent !== undefined && this.#isSame(sent.caller, call)) return sent.slot;
     const values = this.#names.map((name) => call.metadata(name) ?? null);
     const caller = { peer, clientCommonName, values };
     const body = jsonBytes(caller);
     let slot = 0;
     if (body.length <= KEPT_CALLER_BYTES) {
-      if (told === undefined && this.#told.size === CALLER_SLOTS_MAX) this.#told.clear();
-      slot = told?.slot ?? this.#told.size + 1;
-      this.#told.set(peer, { slot, caller });
+      if (sent === undefined && this.#sent.size === CALLER_SLOTS_MAX) this.#sent.clear();
+      slot = sent?.slot ?? this.#sent.size + 1;
+      this.#sent.set(peer, { slot, caller });
     }
     this.#out.write(Relayed.CALLER, 0, slot, body);
     return slot;

@@ -1,6 +1,6 @@
 /**
- * Bounds the time that the calls of one thread take of a turn of the core: what clients ask for may cost
- * far more than to ask. Calls beyond that wait, and their connections take turns.
+ * Bounds the time that one connection thread's calls take of a turn of the main thread: a request can
+ * cost far more to serve than to send. Further calls are queued per connection and served round robin.
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
@@ -14,8 +14,8 @@ export interface FairTurnPorts {
 export class FairTurns {
   readonly #scheduler: FairTurnPorts['scheduler'];
   readonly #turn: ReadTurn;
-  /** By connection, the one that is next first. */
-  readonly #lines = new Map<string, { readonly tasks: (() => void)[]; next: number }>();
+  /** The queue of each connection, in round-robin order. */
+  readonly #queues = new Map<string, { readonly tasks: (() => void)[]; next: number }>();
   #isInTurn = false;
 
   constructor({ clock, scheduler }: FairTurnPorts) {
@@ -26,13 +26,13 @@ export class FairTurns {
   /** Whether one more call may be handled at once. If not, it has to {@link wait}. */
   hasTime(): boolean {
     if (!this.#isInTurn) this.#begin();
-    return this.#lines.size === 0 && !this.#turn.isOver();
+    return this.#queues.size === 0 && !this.#turn.isOver();
   }
 
   wait(peer: string, task: () => void): void {
-    const line = this.#lines.get(peer) ?? { tasks: [], next: 0 };
-    line.tasks.push(task);
-    this.#lines.set(peer, line);
+    const queue = this.#queues.get(peer) ?? { tasks: [], next: 0 };
+    queue.tasks.push(task);
+    this.#queues.set(peer, queue);
   }
 
   #begin(): void {
@@ -43,13 +43,14 @@ export class FairTurns {
 
   readonly #end = (): void => {
     this.#isInTurn = false;
-    if (this.#lines.size === 0) return;
+    if (this.#queues.size === 0) return;
     this.#begin();
-    for (const [peer, line] of this.#lines) {
-      line.tasks[line.next++]?.();
-      if (2 * line.next >= line.tasks.length) line.next -= line.tasks.splice(0, line.next).length;
-      this.#lines.delete(peer);
-      if (line.tasks.length > 0) this.#lines.set(peer, line);
+    for (const [peer, queue] of this.#queues) {
+      queue.tasks[queue.next++]?.();
+      if (2 * queue.next >= queue.tasks.length)
+        queue.next -= queue.tasks.splice(0, queue.next).length;
+      this.#queues.delete(peer);
+      if (queue.tasks.length > 0) this.#queues.set(peer, queue);
       if (this.#turn.isOver()) return;
     }
   };

@@ -1,7 +1,8 @@
-/** Calls whose clients are in another thread, as their handlers see them. */
+/** Calls from a connection thread, as their handlers on the main thread see them. */
 import { assert } from '../../base/assert.ts';
 import { copyBytes, writeU32Be } from '../../base/bytes.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
+import type { Clock } from '../../base/ports/clock.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
 import type { MessageRun } from '../message-run.ts';
@@ -23,19 +24,20 @@ const placeBytes = new Uint8Array(4);
 /** Shared by all calls that come from one thread. */
 export interface RelayScope {
   readonly out: BatchWriter;
+  readonly clock: Clock;
   /** One for the relays of all threads. */
   readonly shared: SharedMessages;
   readonly metadata: readonly string[];
   /** The open calls, by id. */
   readonly calls: (RelayedCall | undefined)[];
-  /** The message that the other thread has got last. */
+  /** The body of the last MESSAGE or SHARED, which AGAIN repeats. */
   lastMessage: Uint8Array | undefined;
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
 export class RelayedCall implements UnaryCall {
-  /** The other thread watches the deadline, and cancels the call. */
-  readonly timeoutMs: undefined = undefined;
+  /** On the monotonic clock. The connection thread has the timer, and sends CANCEL when it fires. */
+  deadlineMs: number = Infinity;
   cancelled = false;
   protected readonly scope: RelayScope;
   protected readonly id: number;
@@ -52,6 +54,11 @@ export class RelayedCall implements UnaryCall {
     this.id = id;
     this.#caller = caller;
     this.#path = path;
+  }
+
+  get timeoutMs(): number | undefined {
+    if (this.deadlineMs === Infinity) return undefined;
+    return Math.max(0, this.deadlineMs - this.scope.clock.monotonicMs());
   }
 
   get peer(): string {
@@ -123,7 +130,7 @@ export class RelayedCall implements UnaryCall {
     this.fail(failure);
   }
 
-  /** To be called when the call has ended in the other thread. */
+  /** Handles CANCEL, or the exit of the connection thread. */
   lost(): void {
     this.cancelled = true;
     this.end();
@@ -138,12 +145,12 @@ export class RelayedCall implements UnaryCall {
   #close(): void {
     this.isOpen = false;
     this.scope.calls[this.id] = undefined;
-    this.tell(this.#endListener);
-    if (this.cancelled) this.tell(this.#cancelListener);
+    this.notify(this.#endListener);
+    if (this.cancelled) this.notify(this.#cancelListener);
   }
 
-  /** Runs code of the handler. */
-  protected tell(listener: (() => void) | undefined): void {
+  /** Runs one of the handler's listeners; an exception fails the call. */
+  protected notify(listener: (() => void) | undefined): void {
     try {
       listener?.();
     } catch (error) {
@@ -153,13 +160,13 @@ export class RelayedCall implements UnaryCall {
 }
 
 export class RelayedStream extends RelayedCall implements BidiCall, ServerStreamCall {
-  /** Messages that the handler has not got yet; undefined stands for their end. */
+  /** Messages that the handler has not received yet; undefined stands for HALF_CLOSE. */
   readonly #inbox: (Uint8Array | undefined)[] = [];
-  /** Weight of sent messages that the client has not taken, as far as is known here. */
+  /** Weight of sent messages for which no CREDIT has arrived. */
   #unconfirmed = 0;
-  /** Weight of the client's messages that the other thread was not given credit for. */
+  /** Weight of the client's messages for which no CREDIT was sent. */
   #owed = 0;
-  /** Whether `send` has returned false, and there was no room since. */
+  /** Whether `send` has returned false, and the window has not reopened since. */
   #isBlocked = false;
   #isPaused = false;
   #isDelivering = false;
@@ -178,7 +185,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   #send(message: Uint8Array, runLength: number): boolean {
     if (!this.isOpen) return true;
     const { scope, id } = this;
-    // Watchers of one key get the same bytes: those cross once for each thread.
+    // Watchers of one key get the same bytes: they are sent once per thread.
     if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
     else this.#sendNew(message, runLength);
     return this.#sent(message.length);
@@ -221,18 +228,18 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     this.#deliver();
   }
 
-  /** Takes a message of the client, or with undefined the news that it was the last. */
+  /** Handles a MESSAGE of the client, or HALF_CLOSE if `message` is undefined. */
   take(message: Uint8Array | undefined): void {
     this.#inbox.push(message && copyBytes(message));
     this.#deliver();
   }
 
-  /** To be called when the other thread gives room in the window, or takes it away. */
+  /** Handles CREDIT, which widens or shrinks the window. */
   credited(weight: number): void {
     this.#unconfirmed -= weight;
     if (!this.#isBlocked || this.#unconfirmed >= ANSWER_WINDOW_BYTES) return;
     this.#isBlocked = false;
-    this.tell(this.#drainListener);
+    this.notify(this.#drainListener);
   }
 
   #sent(bytes: number): boolean {
@@ -246,10 +253,10 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     this.#isDelivering = true;
     while (this.isOpen && !this.#isPaused && this.#inbox.length > 0) {
       const message = this.#inbox.shift();
-      if (message === undefined) this.tell(this.#halfCloseListener);
+      if (message === undefined) this.notify(this.#halfCloseListener);
       else {
         this.#owed += MESSAGE_WEIGHT + message.length;
-        this.tell(() => this.#messageListener?.(message));
+        this.notify(() => this.#messageListener?.(message));
       }
     }
     this.#isDelivering = false;

@@ -1,6 +1,6 @@
 /**
- * A ring of long messages in memory that all threads see. The core copies a message in once, however
- * many threads send it; each of those is told its place, and copies it out.
+ * A ring of long messages in memory that all threads see. The main thread copies a message in once,
+ * however many threads send it; each of them gets its offset in a SHARED record, and copies it out.
  *
  * An entry is two 32-bit words (threads that have yet to take it, length) and the message.
  */
@@ -13,12 +13,12 @@ const RING_BYTES = 8 * 1024 * 1024;
 export const SHARED_BYTES_MIN = 1024;
 const HEAD_BYTES = 8;
 
-/** The core's end. */
+/** The main thread's side. */
 export class SharedMessages {
   readonly memory: SharedArrayBuffer;
   readonly #words: Int32Array;
   readonly #bytes: Uint8Array;
-  /** The messages in the ring with their places, the oldest first. */
+  /** The messages in the ring with their offsets, the oldest first. */
   readonly #places = new Map<Uint8Array, number>();
   /** Where the newest entry ends. */
   #end = 0;
@@ -30,7 +30,7 @@ export class SharedMessages {
   }
 
   /**
-   * The place of a message, whose bytes must not change. It stays there until it has been taken once
+   * The offset of a message, whose bytes must not change. It stays there until it has been taken once
    * for each time that it was offered. Undefined if it is short, or the ring has no room.
    */
   offer(message: Uint8Array): number | undefined {
@@ -62,7 +62,7 @@ export class SharedMessages {
     return size <= oldest ? 0 : undefined;
   }
 
-  /** Gives up the entries before the oldest one that a thread has yet to take, and returns its place. */
+  /** Frees the entries before the oldest one that a thread has yet to take, and returns its offset. */
   #oldestHeld(): number | undefined {
     for (const [message, place] of this.#places) {
       if (Atomics.load(this.#words, place >> 2) > 0) return place;
@@ -72,7 +72,7 @@ export class SharedMessages {
   }
 }
 
-/** A thread's end. */
+/** A connection thread's side. */
 export class SharedMessagesReader {
   readonly #words: Int32Array;
 
@@ -80,7 +80,7 @@ export class SharedMessagesReader {
     this.#words = new Int32Array(memory);
   }
 
-  /** Returns a copy of the message that was offered at `place`, and lets go of it. */
+  /** Returns a copy of the message that was offered at `place`, and releases it. */
   take(place: number): Uint8Array {
     const words = this.#words;
     const length = words[(place >> 2) + 1] as number;

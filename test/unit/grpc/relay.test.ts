@@ -13,7 +13,10 @@ import {
   CREDIT_SHARE,
   REQUEST_WINDOW_BYTES,
 } from '../../../src/grpc/relay/batch.ts';
-import { FORWARDED_BYTES_MAX } from '../../../src/grpc/relay/call-forwarder.ts';
+import {
+  FORWARDED_BYTES_MAX,
+  SMALL_REQUEST_RESERVE_BYTES,
+} from '../../../src/grpc/relay/call-forwarder.ts';
 import { CALLER_SLOTS_MAX } from '../../../src/grpc/relay/caller-slots.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { FakeBidiCall, FakeUnaryCall, runOf } from '../../support/server/fake-calls.ts';
@@ -112,18 +115,34 @@ describe('a relay between threads', () => {
     assert.ok(call.waiting >= 1000 - REQUEST_WINDOW_BYTES / 1024, `${call.waiting}`);
   });
 
-  it('RELAY-I2: FORWARDED_BYTES_MAX wait at the core -> further calls are refused, until there is room', () => {
+  it('RELAY-I2: FORWARDED_BYTES_MAX in flight -> large requests are rejected, small ones after their reserve', () => {
     const held: UnaryCall[] = [];
     const relay = relayTo({ kind: 'unary', handler: (call) => held.push(call) });
-    const request = new Uint8Array(FORWARDED_BYTES_MAX / 64);
-    for (let at = 0; at < 64; at++) {
-      assert.equal(relay.open(new FakeUnaryCall(), request).failure, undefined);
-      relay.settle();
-    }
-    assert.equal(relay.open(new FakeUnaryCall()).failure, BUSY);
+    const admitted = (request: Uint8Array<ArrayBuffer>): number => {
+      let count = 0;
+      for (; relay.open(new FakeUnaryCall(), request).failure !== BUSY; count++) relay.settle();
+      return count;
+    };
+    const [large, small] = [new Uint8Array(FORWARDED_BYTES_MAX / 64), new Uint8Array(65_536 - 256)];
+    assert.equal(admitted(large), 64);
+    assert.equal(admitted(small), SMALL_REQUEST_RESERVE_BYTES / 65_536);
     held[0]?.reply(Uint8Array.of());
     relay.settle();
-    assert.equal(relay.open(new FakeUnaryCall()).failure, undefined);
+    assert.deepEqual([admitted(large), admitted(small)], [0, 64]);
+  });
+
+  it('RELAY-I4: calls with and without a deadline -> each handler sees the time that its own has left', () => {
+    const held: UnaryCall[] = [];
+    const relay = relayTo({ kind: 'unary', handler: (call) => held.push(call) });
+    for (const timeoutMs of [100.5, undefined, 0, 10, 1e12]) {
+      relay.open(Object.assign(new FakeUnaryCall(), { timeoutMs }));
+    }
+    relay.settle();
+    relay.seen.nowMs += 30;
+    assert.deepEqual(
+      held.map(({ timeoutMs }) => timeoutMs),
+      [70, undefined, 0, 0, 2 ** 31 - 31],
+    );
   });
 
   it('more than CALLER_SLOTS_MAX addresses, changing and long tokens -> each call has its own caller', () => {
@@ -221,7 +240,7 @@ describe('the window of answers', () => {
     assert.equal(fill(stream.call), fill(streamOver().call));
   });
 
-  it('a client that is full within a turn only -> the core hears nothing of it', () => {
+  it('a client that is full within a turn only -> the main thread is not notified', () => {
     const { relay, client, call } = streamOver();
     client.sendMax = 1;
     call.send(Uint8Array.of(1));
