@@ -5,7 +5,7 @@ import { Callers } from './api/callers.ts';
 import { ClientRequests } from './api/client-requests.ts';
 import { Limits } from './api/limits/limits.ts';
 import { LeaderWatch, OpenCalls } from './api/open-calls.ts';
-import { withCoreMethods } from './api/relayed/core-methods.ts';
+import { withMainThreadMethods } from './api/relayed/main-thread-methods.ts';
 import { failureOf } from './api/rpc-errors.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
@@ -99,8 +99,10 @@ export class Serving implements Reloadable {
     this.#known = new KnownPasswords(this.#passwords);
     const options = serviceOptions(config, this.#signedTokens());
     this.#callers = new Callers(options, member);
-    const table = serviceTable(options, {
+    this.#limits = new Limits({ member, logger, callers: this.#callers, scheduler: realScheduler });
+    this.#table = serviceTable(options, {
       member,
+      limits: this.#limits,
       passwords: this.#known,
       scheduler: realScheduler,
       random: realRandom,
@@ -108,13 +110,11 @@ export class Serving implements Reloadable {
       requests: this.#requests,
       streams: this.#records.streams,
     });
-    this.#limits = new Limits({ member, logger, callers: this.#callers, scheduler: realScheduler });
-    this.#table = readsFilesAgain(config) ? this.#limits.around(table) : table;
     this.#threads = new ConnectionThreads(config, {
       member,
       meters,
       writeAudit,
-      table: withCoreMethods(this.#table, member, this.#callers),
+      table: withMainThreadMethods(this.#table, options, { member, callers: this.#callers }),
       counters: this.#counters,
       requests: this.#requests,
       loggers: { 'etcd-ts': parts.logger, rpc: logger },

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import type { MethodName } from '../../src/console/api/wire.ts';
 import { shown } from '../../src/console/bytes/text.ts';
-import { READING } from '../../src/server/console/offered-methods.ts';
+import { CONSOLE_ROUTES } from '../../src/server/console/offered-methods.ts';
 import { fill, putAll } from '../../tools/console/demo-data.ts';
 import { launchChromium } from '../support/console/chromium.ts';
 import { ConsoleMember, SCHEMA } from '../support/console/console-member.ts';
@@ -18,6 +18,11 @@ import { freePort } from '../support/processes.ts';
 import { Authority } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
 
+const READING = new Set(
+  [...CONSOLE_ROUTES.values()]
+    .filter((method) => method.console === 'read')
+    .map(({ name }) => name),
+);
 const METHODS = Object.keys(SCHEMA.methods) as MethodName[];
 const STRANGER = { headers: { host: '192.0.2.1', origin: 'http://192.0.2.1' } };
 const MARKUP = [

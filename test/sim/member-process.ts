@@ -8,9 +8,7 @@ import { defined } from '../../src/base/assert.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
-import { ClientRequests } from '../../src/server/api/client-requests.ts';
 import { OpenCalls } from '../../src/server/api/open-calls.ts';
-import { type ServiceOptions, serviceTable } from '../../src/server/api/service-table.ts';
 import { Member } from '../../src/server/member/member.ts';
 import type { MemberOptions, MemberPorts } from '../../src/server/member/member-options.ts';
 import type { StagedState } from '../../src/server/snapshot/ports.ts';
@@ -20,7 +18,7 @@ import {
   type StorageOptions,
 } from '../../src/server/storage/open-storage.ts';
 import { type LogCommand, LogSession, type LogWriter, type WalBatch } from '../../src/wal/index.ts';
-import { PLAIN_PASSWORDS } from '../support/auth/plain-passwords.ts';
+import { simServices } from '../support/server/sim-services.ts';
 import { START_PORTS } from '../support/server/start-ports.ts';
 import { HeldCommits } from './held-commits.ts';
 import type { MemoryBackend } from './memory-backend.ts';
@@ -28,14 +26,6 @@ import { LifeTime, type ProcessTime } from './process-time.ts';
 import type { SimDisks } from './sim-disks.ts';
 import { SimLogWriter } from './sim-log-writer.ts';
 import { SimThreads } from './sim-threads.ts';
-
-export const SERVICE_OPTIONS: ServiceOptions = {
-  trustsCommonNames: true,
-  txnOpsMax: 128,
-  requestBytesMax: 1_572_864,
-  fastLeaseKeepAlive: true,
-  progressIntervalMs: 600_000,
-};
 
 const DATA_DIR = '/data';
 const BACKEND_DIR = `${DATA_DIR}/member/kv`;
@@ -175,17 +165,10 @@ export class MemberProcess {
       fatal,
     });
     this.#member = member;
-    this.#table = serviceTable(
-      { ...SERVICE_OPTIONS, requestBytesMax: this.#options.requestBytesMax },
-      {
-        member,
-        scheduler: time,
-        random,
-        passwords: PLAIN_PASSWORDS,
-        calls: this.#calls,
-        requests: new ClientRequests(),
-      },
-    );
+    this.#table = simServices(
+      { member, scheduler: time, random, calls: this.#calls },
+      { requestBytesMax: this.#options.requestBytesMax },
+    ).table;
     const { threads = 0 } = this.#ports;
     if (threads > 0) this.threads = new SimThreads(threads, member, this.#table, { time, random });
     return member;

@@ -1,5 +1,5 @@
 /**
- * Connection threads of a simulated member. Each batch between one and the core is delayed by a draw, and
+ * Connection threads of a simulated member. Each batch between one and the main thread is delayed by a draw, and
  * each call goes to a thread by a draw, too.
  */
 import type { Clock } from '../../src/base/ports/clock.ts';
@@ -8,15 +8,18 @@ import type { Scheduler } from '../../src/base/ports/scheduler.ts';
 import { type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
 import { Callers } from '../../src/server/api/callers.ts';
 import { ClientRequests } from '../../src/server/api/client-requests.ts';
-import { withCoreMethods } from '../../src/server/api/relayed/core-methods.ts';
+import { withMainThreadMethods } from '../../src/server/api/relayed/main-thread-methods.ts';
 import { ThreadReads } from '../../src/server/api/relayed/thread-reads.ts';
 import { threadTable } from '../../src/server/api/relayed/thread-table.ts';
+import type { ServiceOptions } from '../../src/server/api/service-table.ts';
 import type { Member } from '../../src/server/member/member.ts';
 import { type JoinedRelayPorts, joinedRelay, routed } from '../support/joined-relay.ts';
 
 export interface SimThreadPorts {
   readonly time: Clock & Scheduler;
   readonly random: Random;
+  /** Must be those of the services. */
+  readonly options?: Pick<ServiceOptions, 'hasV2' | 'signedTokens'>;
 }
 
 /** So small that a few writes evict a row, and a few events leave no room for the next. */
@@ -29,7 +32,9 @@ export class SimThreads {
 
   constructor(count: number, member: Member, services: ServiceTable, ports: SimThreadPorts) {
     const { time, random } = ports;
-    const all = withCoreMethods(services, member, new Callers({ trustsCommonNames: true }, member));
+    const options = { trustsCommonNames: true, authTokenTtlMs: 300_000, ...ports.options };
+    const callers = new Callers(options, member);
+    const all = withMainThreadMethods(services, options, { member, callers });
     const relay: JoinedRelayPorts = {
       time,
       shared: new SharedMessages(RING_BYTES),
@@ -41,14 +46,14 @@ export class SimThreads {
     this.#threads = Array.from({ length: count }, () => {
       const own = {
         member: member.shared.open(RING_BYTES),
-        core: joinedRelay(all, relay),
+        main: joinedRelay(all, relay),
         clock: time,
         scheduler: time,
         requests: this.requests,
         ranges: member.meters.ranges,
       };
-      const reads = new ThreadReads({ authTokenTtlMs: 300_000 }, own);
-      return { reads, table: threadTable(reads, own) };
+      const reads = new ThreadReads(options, own);
+      return { reads, table: threadTable(reads, options, own) };
     });
     this.table = routed(services, () => this.#threads[random.below(count)]?.table);
   }

@@ -9,7 +9,7 @@ import {
   type ServiceTable,
   type SharedMessages,
 } from '../../src/grpc/index.ts';
-import { RELAYED_METADATA } from '../../src/server/api/relayed/core-methods.ts';
+import { RELAYED_METADATA } from '../../src/server/api/relayed/main-thread-methods.ts';
 import { failureOf } from '../../src/server/api/rpc-errors.ts';
 
 export interface JoinedRelayPorts {

@@ -1,65 +1,158 @@
-/**
- * Checks the caller of methods that are for root alone, or for any user, while auth is on. For all
- * other methods the answer depends on the request, too, so their handlers check it themselves.
- */
-import type { ServiceMethod, ServiceTable } from '../../grpc/index.ts';
+/** The checks that a call must pass before its handler runs, in the order of etcd's interceptors. */
+import { type Call, RpcError } from '../../grpc/index.ts';
+import { RangeRequest } from '../../pb/index.ts';
+import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
+import type { Quota } from '../member/state/quota.ts';
+import type { MemberStatus } from '../member/state/shared-state.ts';
 import type { Callers } from './callers.ts';
+import { type ClientRequests, versionOf } from './client-requests.ts';
+import { decoded, operationOf } from './decoded-request.ts';
+import type { Method } from './methods.ts';
+import type { OpenCalls, StreamRecords } from './open-calls.ts';
+import { writesReservedKeys } from './reserved-keys.ts';
+import { failureOf } from './rpc-errors.ts';
 
-/** The methods for callers with the role root, as in etcd 3.6.14. */
-const FOR_ROOT: readonly string[] = [
-  'KV/Compact',
-  'Cluster/MemberAdd',
-  'Cluster/MemberRemove',
-  'Cluster/MemberUpdate',
-  'Cluster/MemberPromote',
-  'Maintenance/Defragment',
-  'Maintenance/Snapshot',
-  'Maintenance/Hash',
-  'Maintenance/HashKV',
-  'Maintenance/MoveLeader',
-  'Maintenance/Downgrade',
-];
-
-/** The methods for callers who are any user. */
-const FOR_USERS: readonly string[] = ['Cluster/MemberList', 'Maintenance/Status'];
-
-/** The same table, but the handlers of these methods run only for callers who may. */
-export function withAccess(table: ServiceTable, callers: Callers): ServiceTable {
-  const guarded = new Map(table);
-  const guard = (names: readonly string[], admit: Admit): void => {
-    for (const name of names) {
-      const path = `/etcdserverpb.${name}`;
-      const method = table.get(path);
-      if (method !== undefined) guarded.set(path, behind(admit, method));
-    }
-  };
-  guard(FOR_ROOT, (call, goOn) => callers.admitRoot(call, goOn));
-  guard(FOR_USERS, (call, goOn) => callers.admitUser(call, goOn));
-  return guarded;
+export interface AdmissionOptions {
+  /** Whether this member serves the v2 API, whose keys v3 clients must not write. */
+  readonly hasV2?: boolean;
 }
 
-/** Calls `goOn` if the caller may, and fails the call otherwise. */
-type Admit = (call: Parameters<Callers['admitRoot']>[0], goOn: () => void) => void;
+/** A call that waits for the decision of a check. */
+export interface PendingCall {
+  readonly call: Call;
+  /** Empty for a bidirectional stream. */
+  readonly request: Uint8Array;
+  readonly method: Method;
+  /** Continues with the next check, and then the handler. */
+  readonly resume: () => void;
+}
 
-export function behind(admit: Admit, method: ServiceMethod): ServiceMethod {
-  switch (method.kind) {
-    case 'unary': {
-      const { handler } = method;
-      return {
-        kind: 'unary',
-        handler: (call, request) => admit(call, () => handler(call, request)),
-      };
-    }
-    case 'server-stream': {
-      const { handler } = method;
-      return {
-        kind: 'server-stream',
-        handler: (call, request) => admit(call, () => handler(call, request)),
-      };
-    }
-    case 'bidi': {
-      const { handler } = method;
-      return { kind: 'bidi', handler: (call) => admit(call, () => handler(call)) };
-    }
-  }
+/** The state of the main thread that checks use to enforce and to record. */
+export interface AdmissionPorts {
+  readonly status: MemberStatus;
+  readonly callers: Pick<Callers, 'admitRoot' | 'admitUser'>;
+  readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
+  readonly limits: { enforce(pending: PendingCall): void };
+  readonly calls: OpenCalls;
+  readonly requests: ClientRequests;
+  /** Is notified of streams that open. A stream that is rejected earlier only has an end. */
+  readonly streams?: Pick<StreamRecords, 'opened'> | undefined;
+}
+
+export interface Check {
+  appliesTo(method: Method, options: AdmissionOptions): boolean;
+  /**
+   * Whether the call certainly passes. Runs on any thread, so it must have no effect and read only
+   * its arguments. A check that needs other state returns false whenever that state matters.
+   */
+  passes(status: MemberStatus, call: Call, request: Uint8Array, method: Method): boolean;
+  /** Decides on the main thread, if `passes` was false: fails the call or resumes it, once. */
+  enforce(pending: PendingCall, ports: AdmissionPorts): void;
+  /** Bookkeeping on the main thread, if `passes` was true. A fast path does its own. */
+  record?(ports: AdmissionPorts, call: Call, method: Method): void;
+}
+
+const rateLimits: Check = {
+  appliesTo: (method) => method.rateLimited,
+  passes: (status) => !status.hasRateLimits,
+  enforce: (pending, { limits }) => limits.enforce(pending),
+};
+
+const clusterVersion: Check = {
+  appliesTo: () => true,
+  passes: (status) => status.hasClusterVersion,
+  enforce: rejectWith('API_NOT_CAPABLE'),
+};
+
+const repair: Check = {
+  appliesTo: (method) => method.duringRepair !== true,
+  passes: (status) => !status.isRepairing,
+  enforce: rejectWith('API_REPAIRING'),
+};
+
+const learner: Check = {
+  appliesTo: (method) => method.learner !== 'always',
+  passes: (status, _call, request, method) => {
+    if (!status.isLearner) return true;
+    if (method.learner !== 'serializable') return false;
+    const range = decoded(RangeRequest, request, 'unary');
+    // The handler rejects a request that cannot be decoded, with the error that etcd has for it.
+    return range instanceof RpcError || range.serializable;
+  },
+  enforce: rejectWith('API_NOT_FOR_LEARNER'),
+};
+
+const clientVersion: Check = {
+  appliesTo: () => true,
+  passes: (_status, call) => versionOf(call.metadata('client-api-version')) !== undefined,
+  enforce: rejectWith('API_CLIENT_VERSION'),
+  record: ({ requests }, call, method) =>
+    requests.count(isStream(method) ? 'stream' : 'unary', call.metadata('client-api-version')),
+};
+
+const requireLeader: Check = {
+  appliesTo: () => true,
+  passes: (status, call) => status.hasLeader || !requiresLeader(call),
+  enforce: rejectWith('SERVER_NO_LEADER'),
+  record: ({ calls, streams }, call, method) => {
+    if (!isStream(method)) return;
+    // For a stream the requirement lasts: `LeaderWatch` aborts it when the leader is lost.
+    calls.add(call, { leader: requiresLeader(call) });
+    streams?.opened(call, method.path);
+  },
+};
+
+const reservedKeys: Check = {
+  appliesTo: ({ operation }, { hasV2 }) =>
+    hasV2 === true && (operation === 'put' || operation === 'deleteRange' || operation === 'txn'),
+  passes: (_status, _call, request, method) => !writesReservedKeys(operationOf(method, request)),
+  enforce: rejectWith('API_RESERVED_KEYS'),
+};
+
+const access: Check = {
+  appliesTo: (method) => method.access === 'root' || method.access === 'user',
+  passes: (status) => !status.isAuthEnabled,
+  enforce: ({ call, method, resume }, { callers }) =>
+    method.access === 'root' ? callers.admitRoot(call, resume) : callers.admitUser(call, resume),
+};
+
+/** etcd checks the quota before it validates the request or identifies the caller. */
+const quota: Check = {
+  appliesTo: (method) => method.quota === true,
+  // The upper bound saves decoding the request twice, except close to the quota.
+  passes: (status, _call, request, method) =>
+    status.hasSpaceFor(spaceCostMax(method.operation, request.length)),
+  enforce: ({ call, request, method, resume }, ports) => {
+    const operation = operationOf(method, request);
+    const cost = operation === undefined || operation.kind === 'range' ? 0 : spaceCost(operation);
+    if (ports.quota.hasRoomFor(cost)) resume();
+    else ports.quota.raiseAlarm(() => call.fail(failureOf('SERVER_NO_SPACE')));
+  },
+};
+
+/** Checked once for each call of a client. */
+export const CLIENT_CHECKS: readonly Check[] = [
+  rateLimits,
+  clusterVersion,
+  repair,
+  learner,
+  clientVersion,
+  requireLeader,
+];
+
+/** Checked next, and also for the calls that locks and elections make on behalf of a client. */
+export const REQUEST_CHECKS: readonly Check[] = [reservedKeys, access, quota];
+
+export const CHECKS: readonly Check[] = [...CLIENT_CHECKS, ...REQUEST_CHECKS];
+
+function rejectWith(code: Parameters<typeof failureOf>[0]): Check['enforce'] {
+  return ({ call }) => call.fail(failureOf(code));
+}
+
+function isStream({ requestStream, responseStream }: Method): boolean {
+  return requestStream || responseStream;
+}
+
+function requiresLeader(call: Call): boolean {
+  return call.metadata('hasleader') === 'true';
 }

@@ -17,14 +17,12 @@ export class ClientRequests {
   };
 
   /**
-   * Counts a call. `header` is the version as it came, one character for each byte, or undefined.
-   * Returns false, and counts nothing, if it is not valid UTF-8.
+   * Counts calls. `header` is the version as it came, one character for each byte, or undefined.
+   * Calls whose version is not valid UTF-8 are not counted.
    */
-  count(kind: CallKind, header: string | undefined): boolean {
+  count(kind: CallKind, header: string | undefined, calls = 1): void {
     const version = versionOf(header);
-    if (version === undefined) return false;
-    this.add(kind, version, 1);
-    return true;
+    if (version !== undefined) this.add(kind, version, calls);
   }
 
   add(kind: CallKind, version: string, calls: number): void {

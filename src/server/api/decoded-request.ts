@@ -1,7 +1,9 @@
 /** Helps to write methods: decodes their requests, and answers with the outcomes of proposals. */
 import { RpcError, type ServiceMethod, type UnaryCall } from '../../grpc/index.ts';
 import { type MessageCodec, WireError, type WireErrorCode } from '../../pb/index.ts';
+import type { KeyRequest } from '../apply/key-permissions.ts';
 import type { Outcome, RequestKind, ResponseOf } from '../apply/requests.ts';
+import type { Method } from './methods.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 /** A row of a service table. */
@@ -47,6 +49,15 @@ export function decoded<Request>(
     const reason = GO_WORDS[error.code] ?? `proto: ${error.message}`;
     return new RpcError('Internal', `${UNREADABLE[kind]}: ${reason}`);
   }
+}
+
+/** Undefined for a method without an `operation`, and for bytes that the handler will reject. */
+export function operationOf(method: Method, bytes: Uint8Array): KeyRequest | undefined {
+  if (method.operation === undefined) return undefined;
+  const request = decoded(method.request, bytes, 'unary');
+  return request instanceof RpcError
+    ? undefined
+    : ({ kind: method.operation, request } as KeyRequest);
 }
 
 /**

@@ -33,7 +33,6 @@ import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
 import { completeHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, type ServiceEntry, unary } from './decoded-request.ts';
-import { hasRoom } from './quota.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
@@ -85,7 +84,6 @@ class KvService {
 
   put(call: UnaryCall, request: PutRequest): void {
     const wanted = { kind: 'put', request } as const;
-    if (!hasRoom(call, this.#member, wanted)) return;
     if (refused(call, checkPutRequest(request))) return;
     const done = answer<'put'>(call, (response) => this.#encoded(PutResponse, response));
     this.#write(call, wanted, (identity) => this.#member.propose('put', request, done, identity));
@@ -103,7 +101,6 @@ class KvService {
 
   txn(call: UnaryCall, request: TxnRequest): void {
     const wanted = { kind: 'txn', request } as const;
-    if (!hasRoom(call, this.#member, wanted)) return;
     if (refused(call, checkTxnRequest(request, this.#txnOpsMax))) return;
     if (isReadTxn(request)) {
       this.#read(call, {

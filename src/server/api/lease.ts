@@ -22,7 +22,6 @@ import { completeHeader, fullHeader, type MemberView } from '../member/member-vi
 import type { LeaderQuestion } from '../member/peers/leader-requests.ts';
 import { anonymousRefusal, type Callers } from './callers.ts';
 import { answer, decoded, type ServiceEntry, unary } from './decoded-request.ts';
-import { hasRoom } from './quota.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 /**
@@ -68,7 +67,6 @@ interface Service {
 }
 
 function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }: Service): void {
-  if (!hasRoom(call, member, { kind: 'leaseGrant', request })) return;
   const ID = request.ID === 0n ? member.newLeaseId() : request.ID;
   const done = answer<'leaseGrant'>(call, (response) => {
     response.header = completeHeader(member, response.header);

@@ -1,52 +1,19 @@
 /**
- * Keeps clients from writing among the keys of etcd's first API, which share the store with theirs: a
- * key that is put or deleted there by hand would break it, and deleting everything would empty it.
+ * The v2 API keeps its keys in the same store as v3 clients. A v3 put or delete among them would
+ * corrupt the v2 tree, and deleting all keys would empty it.
  */
 import { latin1 } from '../../base/bytes.ts';
-import {
-  RpcError,
-  type ServiceMethod,
-  type ServiceTable,
-  type UnaryCall,
-} from '../../grpc/index.ts';
-import {
-  DeleteRangeRequest,
-  type MessageCodec,
-  PutRequest,
-  type RequestOp,
-  TxnRequest,
-} from '../../pb/index.ts';
+import type { DeleteRangeRequest, RequestOp, TxnRequest } from '../../pb/index.ts';
 import { ROW_PREFIX } from '../../v2/index.ts';
-import { decoded } from './decoded-request.ts';
-import { failureOf } from './rpc-errors.ts';
+import type { KeyRequest } from '../apply/key-permissions.ts';
 
-/** The first key behind the reserved ones. */
+/** The first key after the reserved ones. */
 const END = `${ROW_PREFIX.slice(0, -1)}0`;
 
-/** The same services, which refuse writes to reserved keys. */
-export function withReservedKeys(table: ServiceTable): ServiceTable {
-  const guarded = new Map(table);
-  guard(guarded, '/etcdserverpb.KV/Put', PutRequest, ({ key }) => isReserved(key));
-  guard(guarded, '/etcdserverpb.KV/DeleteRange', DeleteRangeRequest, reaches);
-  guard(guarded, '/etcdserverpb.KV/Txn', TxnRequest, writesReserved);
-  return guarded;
-}
-
-function guard<Request>(
-  table: Map<string, ServiceMethod>,
-  path: string,
-  codec: MessageCodec<Request>,
-  isRefused: (request: Request) => boolean,
-): void {
-  const method = table.get(path);
-  if (method?.kind !== 'unary') return;
-  const handler = (call: UnaryCall, bytes: Uint8Array): void => {
-    const request = decoded(codec, bytes, 'unary');
-    const isBad = !(request instanceof RpcError) && isRefused(request);
-    if (isBad) call.fail(failureOf('API_RESERVED_KEYS'));
-    else method.handler(call, bytes);
-  };
-  table.set(path, { ...method, handler });
+export function writesReservedKeys(operation: KeyRequest | undefined): boolean {
+  if (operation?.kind === 'put') return isReserved(operation.request.key);
+  if (operation?.kind === 'deleteRange') return reaches(operation.request);
+  return operation?.kind === 'txn' && writesReserved(operation.request);
 }
 
 function writesReserved({ success, failure }: TxnRequest): boolean {
@@ -59,7 +26,7 @@ function isReservedWrite({ requestPut, requestDeleteRange, requestTxn }: Request
   return requestTxn !== undefined && writesReserved(requestTxn);
 }
 
-export function isReserved(key: Uint8Array): boolean {
+function isReserved(key: Uint8Array): boolean {
   for (let at = 0; at < ROW_PREFIX.length; at++)
     if (key[at] !== ROW_PREFIX.charCodeAt(at)) return false;
   return true;

@@ -4,12 +4,16 @@
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
-import type { WatchHub } from '../../mvcc/index.ts';
 import type { Passwords } from '../logins/passwords.ts';
-import type { MemberView } from '../member/member-view.ts';
-import { withAccess } from './access.ts';
+import type { Member } from '../member/member.ts';
+import { withAdmission } from './admission.ts';
+import {
+  type AdmissionOptions,
+  type AdmissionPorts,
+  CLIENT_CHECKS,
+  REQUEST_CHECKS,
+} from './admission-checks.ts';
 import { authService } from './auth.ts';
-import { withCallRules } from './call-rules.ts';
 import { type CallerOptions, Callers } from './callers.ts';
 import type { ClientRequests } from './client-requests.ts';
 import { clusterService } from './cluster.ts';
@@ -22,20 +26,18 @@ import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamRecords } from './open-calls.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { reflectionService } from './reflection.ts';
-import { withReservedKeys } from './reserved-keys.ts';
 import { snapshotService } from './snapshot.ts';
 import { watchService } from './watch.ts';
 
-export interface ServiceOptions extends CallerOptions, LeaseOptions {
+export interface ServiceOptions extends AdmissionOptions, CallerOptions, LeaseOptions {
   readonly txnOpsMax: number;
-  /** Whether this member serves etcd's first API, whose keys clients must not write. */
-  readonly hasV2?: boolean;
   readonly requestBytesMax: number;
   readonly progressIntervalMs: number;
 }
 
 export interface ServicePorts {
-  readonly member: MemberView & { readonly hub: WatchHub; readonly catchUp: { kick(): void } };
+  readonly member: Member;
+  readonly limits: AdmissionPorts['limits'];
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly passwords: Passwords;
@@ -49,7 +51,8 @@ export interface ServicePorts {
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
   const { member } = ports;
   const callers = new Callers(options, member);
-  const table = withAccess(
+  const admission = { ...ports, callers, status: member.shared, quota: member.quota };
+  const table = withAdmission(
     new Map([
       ...kvService(options, member, callers),
       rangeStreamMethod(options, member, callers),
@@ -69,10 +72,12 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       ...healthService(),
       ...reflectionService(),
     ]),
-    callers,
+    REQUEST_CHECKS,
+    options,
+    admission,
   );
   const local = { ...ports, table };
-  const all = new Map([...table, ...lockService(local), ...electionService(local)]);
-  const ruled = withCallRules(all, ports);
-  return options.hasV2 === true ? withReservedKeys(ruled) : ruled;
+  const composed = new Map([...lockService(local), ...electionService(local)]);
+  const all = new Map([...table, ...withAdmission(composed, REQUEST_CHECKS, options, admission)]);
+  return withAdmission(all, CLIENT_CHECKS, options, admission);
 }

@@ -25,6 +25,12 @@ export function spaceCost({ kind, request }: AnyRequest): number {
   }
 }
 
+/** An upper bound of {@link spaceCost} for a request that is encoded in `bytes` bytes. */
+export function spaceCostMax(kind: string | undefined, bytes: number): number {
+  // A put inside a txn takes at least four bytes more than its key and value: two tags and lengths.
+  return kind === 'txn' ? (KEY_OVERHEAD / 4) * bytes : KEY_OVERHEAD + bytes;
+}
+
 function putCost({ key, value }: PutRequest): number {
   return KEY_OVERHEAD + key.length + value.length;
 }

@@ -316,7 +316,7 @@ export class StateRepair implements Chore {
       : `the state differs from that of ${dissenters.join(', ')}, and no majority allows a repair`;
     member.concerns.state = serves ? undefined : reason;
     if (serves === served) return;
-    member.shared.withhold('state', !serves);
+    member.shared.changed();
     this.#retryMs = RETRY_MS;
     onServing(serves);
   }

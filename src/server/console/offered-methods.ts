@@ -1,60 +1,31 @@
-/** The methods that a console port offers. Whatever is not listed here is not served there. */
+/** The methods that a console port offers: its own, and those of etcd that `METHODS` marks. */
 import { ConsoleService } from '../../pb/generated/console.ts';
+import type { Method } from '../api/methods.ts';
 import { type ApiMethod, ROUTES } from '../http/json/api-paths.ts';
 
-/** These change nothing: all that `--console-access=read-only` lets through. */
-export const READING: ReadonlySet<string> = new Set([
-  'Session',
-  'Authenticate',
-  'Range',
-  'Watch',
-  'Children',
-  'Page',
-  'History',
-  'Search',
-  'RevisionAt',
-  'Origin',
-  'Sizes',
-  'Members',
-  'Series',
-  'Ticket',
-  'Snapshot',
-  'LeaseLeases',
-  'LeaseTimeToLive',
-  'UserList',
-  'UserGet',
-  'RoleList',
-  'RoleGet',
-]);
+type OwnMethod = keyof typeof ConsoleService.methods;
 
-const CHANGING: ReadonlySet<string> = new Set([
-  'Txn',
-  'Compact',
-  'Alarm',
-  'LeaseGrant',
-  'LeaseRevoke',
-  'LeaseKeepAlive',
-  'MemberRemove',
-  'MemberPromote',
-  'DefragmentMember',
-  'MakeLeader',
-  'AuthEnable',
-  'AuthDisable',
-  'UserAdd',
-  'UserDelete',
-  'UserChangePassword',
-  'UserGrantRole',
-  'UserRevokeRole',
-  'RoleAdd',
-  'RoleDelete',
-  'RoleGrantPermission',
-  'RoleRevokePermission',
-]);
+const OWN: Readonly<Record<OwnMethod, NonNullable<Method['console']>>> = {
+  Session: 'read',
+  Children: 'read',
+  Page: 'read',
+  History: 'read',
+  Search: 'read',
+  RevisionAt: 'read',
+  Members: 'read',
+  Series: 'read',
+  Origin: 'read',
+  Sizes: 'read',
+  Ticket: 'read',
+  DefragmentMember: 'write',
+  MakeLeader: 'write',
+};
 
-const own = Object.values<ApiMethod>(ConsoleService.methods).map(
-  (method) => [`/v3/console/${method.name.toLowerCase()}`, method] as const,
-);
+const own = Object.values<ApiMethod>(ConsoleService.methods).map((method) => {
+  const route = `/v3/console/${method.name.toLowerCase()}`;
+  return [route, { ...method, console: OWN[method.name as OwnMethod] }] as const;
+});
 
-export const CONSOLE_ROUTES: ReadonlyMap<string, ApiMethod> = new Map(
-  [...ROUTES, ...own].filter(([, { name }]) => READING.has(name) || CHANGING.has(name)),
+export const CONSOLE_ROUTES: typeof ROUTES = new Map<string, ApiMethod & Pick<Method, 'console'>>(
+  [...ROUTES, ...own].filter(([, method]) => method.console !== undefined),
 );

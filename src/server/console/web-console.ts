@@ -11,7 +11,6 @@ import {
   type ServiceTable,
 } from '../../grpc/index.ts';
 import { ConsoleService } from '../../pb/generated/console.ts';
-import { behind } from '../api/access.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { originOf } from '../net/connection-origin.ts';
@@ -24,7 +23,7 @@ import { consoleHttpServer, type Entrance } from './console-http.ts';
 import { consoleMethods } from './console-method.ts';
 import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
-import { CONSOLE_ROUTES, READING } from './offered-methods.ts';
+import { CONSOLE_ROUTES } from './offered-methods.ts';
 import { RecordedSeries, SAMPLE_MS, type SeriesSources } from './recorded-series.ts';
 import { type SessionPorts, sessionMethod } from './session.ts';
 import { SnapshotDownloads } from './snapshot-downloads.ts';
@@ -94,16 +93,16 @@ export class WebConsole {
   #entrance(all: ServiceTable, isTrusted: boolean): Entrance {
     const { config, member } = this.#ports;
     const table = new Map<string, ServiceMethod>([sessionMethod(this.#ports, isTrusted)]);
-    for (const { name, path } of CONSOLE_ROUTES.values()) {
-      const admit = (call: Call, goOn: () => void): void => {
+    for (const { path, console: effect } of CONSOLE_ROUTES.values()) {
+      if (table.has(path)) continue;
+      const { kind, handler } = defined(all.get(path), `${path} is served`);
+      const guarded = (call: Call, request?: Uint8Array): void => {
         if (!isTrusted && !member.auth.isEnabled) return call.fail(CLOSED);
-        if (config.console.access === 'read-only' && !READING.has(name))
-          return call.fail(READ_ONLY);
+        if (config.console.access === 'read-only' && effect !== 'read') return call.fail(READ_ONLY);
         if (!isTrusted) (this.#ofStrangers ??= new WeakSet()).add(call);
-        goOn();
+        (handler as typeof guarded)(call, request);
       };
-      if (!table.has(path))
-        table.set(path, behind(admit, defined(all.get(path), `${path} is served`)));
+      table.set(path, { kind, handler: guarded });
     }
     const grpc = new GrpcServer(table, config, {
       ...this.#ports,

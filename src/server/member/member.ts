@@ -292,7 +292,7 @@ export class Member implements MemberView {
 
   #halt(): void {
     this.#isStopped = true;
-    this.shared.withhold('stopped', true);
+    this.shared.stop();
     this.requests.refuse();
     for (const timer of this.#timers) timer.cancel();
     this.#parts.publisher.stop();

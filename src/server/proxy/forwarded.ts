@@ -5,33 +5,8 @@
 import { copyBytes } from '../../base/bytes.ts';
 import type { ServerStreamCall, ServiceMethod, ServiceTable, UnaryCall } from '../../grpc/index.ts';
 import { HealthService, SERVICES } from '../../pb/index.ts';
+import { methodAt } from '../api/methods.ts';
 import { failureBy, optionsFor, type Upstream } from './upstream.ts';
-
-/** Methods that change nothing, so that a call can be repeated at another member. */
-const READS: ReadonlySet<string> = new Set([
-  '/etcdserverpb.KV/Range',
-  '/etcdserverpb.Lease/LeaseTimeToLive',
-  '/etcdserverpb.Lease/LeaseLeases',
-  '/etcdserverpb.Cluster/MemberList',
-  '/etcdserverpb.Maintenance/Status',
-  '/etcdserverpb.Maintenance/Hash',
-  '/etcdserverpb.Maintenance/HashKV',
-  '/etcdserverpb.Auth/AuthStatus',
-  '/etcdserverpb.Auth/UserGet',
-  '/etcdserverpb.Auth/UserList',
-  '/etcdserverpb.Auth/RoleGet',
-  '/etcdserverpb.Auth/RoleList',
-  '/v3electionpb.Election/Leader',
-]);
-
-/**
- * Methods that wait for the caller's turn. If the client gives up, the call to the member is
- * cancelled, or the client would get a lock that it does not know of.
- */
-const WAITS: ReadonlySet<string> = new Set([
-  '/v3lockpb.Lock/Lock',
-  '/v3electionpb.Election/Campaign',
-]);
 
 /** The method that a call is passed on to, and the cluster that it goes to. */
 interface Route {
@@ -58,7 +33,7 @@ export function forwardedTable(upstream: Upstream): ServiceTable {
 }
 
 function unary(route: Route): ServiceMethod {
-  const forward = WAITS.has(route.path) ? forwardWaiting : forwardUnary;
+  const forward = methodAt(route.path).proxy === 'cancel' ? forwardWaiting : forwardUnary;
   return { kind: 'unary', handler: (call, request) => forward(call, request, route) };
 }
 
@@ -74,7 +49,8 @@ export function forwardUnary(
   request: Uint8Array,
   { path, upstream, onAnswer }: Route,
 ): void {
-  upstream.call(path, request, { ...optionsFor(call), isRepeatable: READS.has(path) }).then(
+  const isRepeatable = methodAt(path).proxy === 'retry';
+  upstream.call(path, request, { ...optionsFor(call), isRepeatable }).then(
     (response) => {
       onAnswer?.();
       call.reply(response);

@@ -5,8 +5,8 @@ import { Worker } from 'node:worker_threads';
 import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import { RelayServer, type ServiceTable, type SharedMessages } from '../../grpc/index.ts';
-import { RELAYED_METADATA } from '../api/relayed/core-methods.ts';
+import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
+import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { PortSocket } from './port-socket.ts';
@@ -29,7 +29,7 @@ class ThreadError extends CodedError<'THREAD_FAILED'> {
 
 export interface ConnectionThreadPorts {
   /** etcd's services and the core's own methods. */
-  readonly table: ServiceTable;
+  readonly table: RelayedTable;
   readonly shared: SharedMessages;
   readonly http: HttpServer;
   readonly loggers: Readonly<Record<'etcd-ts' | 'rpc', Logger>>;

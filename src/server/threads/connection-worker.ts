@@ -13,7 +13,7 @@ import { failureOf } from '../api/rpc-errors.ts';
 import { listenPoints } from '../config/listen-points.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
-import { Standing } from '../member/state/shared-state.ts';
+import { SharedStatus } from '../member/state/shared-state.ts';
 import { RangeMeters } from '../meters/apply-meters.ts';
 import { RequestMeters } from '../meters/request-meters.ts';
 import { FileReserve } from '../net/file-reserve.ts';
@@ -49,15 +49,15 @@ const records = openCallRecords(config, {
   slowLinesMax: Math.ceil(REPEATED_LINES_MAX / data.threads),
   writeAudit: (lines) => tell({ kind: 'audit', lines }),
 });
-const core = new CallForwarder(
+const main = new CallForwarder(
   data.plan,
   { scheduler, post: (batch) => postBatch(parent, batch) },
   failureOf('SERVER_TOO_MANY_REQUESTS'),
 );
 const { ranges } = meters;
-const own = { member, core, clock, scheduler, requests, ranges };
+const own = { member, main, clock, scheduler, requests, ranges };
 const reads = new ThreadReads(config, own);
-const grpc = new GrpcServer(threadTable(reads, own), config, {
+const grpc = new GrpcServer(threadTable(reads, config, own), config, {
   clock,
   scheduler,
   counters,
@@ -77,8 +77,8 @@ async function serve(): Promise<void> {
   const tls =
     data.certificate && config.clientTls && new ServerTls(config.clientTls, data.certificate);
   const port = await ports.open({ points, tls, listens: false });
-  const standing = new Standing(member.standing);
-  const access = new HttpAccess(config, () => ({ isEnabled: standing.isAuthEnabled }));
+  const status = new SharedStatus(member.status);
+  const access = new HttpAccess(config, () => ({ isEnabled: status.load().isAuthEnabled }));
   const gateway = config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined;
   const http = threadHttpServer({ access, gateway }, (origin) => {
     const { port1, port2 } = new MessageChannel();
@@ -94,7 +94,7 @@ async function serve(): Promise<void> {
     if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
   });
   parent.on('message', (message: ArrayBuffer | ToThread) => {
-    if (message instanceof ArrayBuffer) core.receive(new Uint8Array(message));
+    if (message instanceof ArrayBuffer) main.receive(new Uint8Array(message));
     else obey(message);
   });
 }

@@ -14,9 +14,6 @@ import type { Random } from '../../../src/base/ports/random.ts';
 import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
 import type { ServiceTable } from '../../../src/grpc/index.ts';
 import { Message, type MessageCodec, MessageType } from '../../../src/pb/index.ts';
-import { ClientRequests } from '../../../src/server/api/client-requests.ts';
-import { OpenCalls } from '../../../src/server/api/open-calls.ts';
-import { serviceTable } from '../../../src/server/api/service-table.ts';
 import { clusterId } from '../../../src/server/cluster/ids.ts';
 import { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions, PeerEnds } from '../../../src/server/member/member-options.ts';
@@ -24,16 +21,15 @@ import { NO_TRANSPORT } from '../../../src/server/member/peers/peer-links.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { openStorage } from '../../../src/server/storage/open-storage.ts';
 import { LogSession } from '../../../src/wal/index.ts';
-import { SERVICE_OPTIONS } from '../../sim/member-process.ts';
 import type { MemoryBackend } from '../../sim/memory-backend.ts';
 import { PowerLossError } from '../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
 import { SimLogWriter } from '../../sim/sim-log-writer.ts';
 import { SimScheduler } from '../../sim/sim-scheduler.ts';
-import { PLAIN_PASSWORDS } from '../auth/plain-passwords.ts';
 import { RecordingLogger } from '../recording-logger.ts';
 import { FakeBidiCall, FakeUnaryCall } from './fake-calls.ts';
+import { simServices } from './sim-services.ts';
 import { memoryGrowingFiles } from './snapshots.ts';
 import { START_PORTS } from './start-ports.ts';
 
@@ -207,14 +203,7 @@ export class PairMember {
         fatal: (error) => this.#failed(error),
       }),
     );
-    this.#table = serviceTable(SERVICE_OPTIONS, {
-      member: this.#member,
-      scheduler: life,
-      random,
-      passwords: PLAIN_PASSWORDS,
-      calls: new OpenCalls(),
-      requests: new ClientRequests(),
-    });
+    this.#table = simServices({ member: this.#member, scheduler: life, random }).table;
   }
 
   async stop(): Promise<void> {

@@ -1,37 +1,12 @@
 /** The keys that a request names, and the ranges that it reads. */
 import { compareBytes } from '../../../base/bytes.ts';
-import { RpcError } from '../../../grpc/index.ts';
 import { type KeySpan, MvccError, type Store } from '../../../mvcc/index.ts';
-import {
-  DeleteRangeRequest,
-  type MessageCodec,
-  PutRequest,
-  RangeRequest,
-  TxnRequest,
-} from '../../../pb/index.ts';
+import { RangeRequest } from '../../../pb/index.ts';
 import type { KeyRequest } from '../../apply/key-permissions.ts';
-import { decoded } from '../decoded-request.ts';
 
 export interface Keys {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
-}
-
-const REQUESTS: Readonly<Record<string, readonly [KeyRequest['kind'], MessageCodec<object>]>> = {
-  '/etcdserverpb.KV/Range': ['range', RangeRequest],
-  '/etcdserverpb.KV/RangeStream': ['range', RangeRequest],
-  '/etcdserverpb.KV/Put': ['put', PutRequest],
-  '/etcdserverpb.KV/DeleteRange': ['deleteRange', DeleteRangeRequest],
-  '/etcdserverpb.KV/Txn': ['txn', TxnRequest],
-};
-
-/** Undefined for other methods, and for bytes that the handler will refuse. */
-export function keyRequestOf(path: string, bytes: Uint8Array): KeyRequest | undefined {
-  const [kind, codec] = REQUESTS[path] ?? [];
-  const request = codec && decoded(codec, bytes, 'unary');
-  return request === undefined || request instanceof RpcError
-    ? undefined
-    : ({ kind, request } as KeyRequest);
 }
 
 /** Those of a transaction are those of its comparisons and of both branches. */

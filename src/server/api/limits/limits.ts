@@ -1,22 +1,20 @@
 /** Holds calls against the rules of `--limits-file`, and refuses those of a caller who is over one. */
 import type { Identity } from '../../../auth/index.ts';
-import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
-import type { BidiCall, Call, ServiceMethod, ServiceTable } from '../../../grpc/index.ts';
+import type { BidiCall, Call } from '../../../grpc/index.ts';
 import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
 import { keyRefusal } from '../../apply/key-permissions.ts';
 import type { LimitRule } from '../../config/limits-file.ts';
 import type { Member } from '../../member/member.ts';
+import type { PendingCall } from '../admission-checks.ts';
 import { type Callers, certifiedName } from '../callers.ts';
+import { operationOf } from '../decoded-request.ts';
 import { Allowance, type Excess } from './allowance.ts';
-import { isRange, type Keys, keyRequestOf, keysOf, keysVisited, touches } from './demand.ts';
+import { isRange, type Keys, keysOf, keysVisited, touches } from './demand.ts';
 
-/** Renewals of leases, logins, and all that an operator needs in trouble, are never limited. */
-const LIMITED =
-  /KV\/(?!Compact)|Watch\/|Lease\/Lease(?:Grant|TimeToLive|Leases)|Lock\/Lock|Election\/(?!Resign)/;
 /** A refusal is held back at least so long: a client that asks again at once would else cost more than one that is served. */
 const HOLD_MS = 250;
 const GOLDEN_RATIO = 0.618;
@@ -64,39 +62,26 @@ export class Limits {
       toldMs: -Infinity,
     });
     this.#limits = new Map(rules.map((rule) => [rule.name, limitOf(rule)]));
-    this.#ports.member.shared.withhold('limits', rules.length > 0);
+    this.#ports.member.shared.reloaded({ hasRateLimits: rules.length > 0 });
   }
 
-  around(table: ServiceTable): ServiceTable {
-    return new Map(
-      [...table].map(([path, method]) => [
-        path,
-        LIMITED.test(path) ? this.#around(path, method) : method,
-      ]),
-    );
+  /** Charges the call to the rules that match it and resumes it, or rejects it. */
+  enforce(pending: PendingCall): void {
+    const { call, method, resume } = pending;
+    // Verifying a token may be asynchronous, and no message may arrive before the handler listens.
+    const stream = method.requestStream ? (call as BidiCall) : undefined;
+    stream?.pause();
+    this.#ports.callers.find(call, (identity) => {
+      if (call.cancelled) return;
+      if (!(identity instanceof CodedError) && !this.#admits(pending, identity)) return;
+      resume();
+      stream?.resume();
+    });
   }
 
-  #around(path: string, { kind, handler }: ServiceMethod): ServiceMethod {
-    const handle = handler as (call: Call, request: Uint8Array) => void;
-    const limited = (call: Call, request = EMPTY_BYTES): void => {
-      if (this.#limits.size === 0) return handle(call, request);
-      // A token may take a while, and no message must come before its handler listens.
-      const stream = kind === 'bidi' ? (call as BidiCall) : undefined;
-      stream?.pause();
-      this.#ports.callers.find(call, (identity) => {
-        if (call.cancelled) return;
-        if (!(identity instanceof CodedError) && !this.#admits(call, identity, path, request))
-          return;
-        handle(call, request);
-        stream?.resume();
-      });
-    };
-    return { kind, handler: limited };
-  }
-
-  #admits(call: Call, identity: Identity, path: string, request: Uint8Array): boolean {
+  #admits({ call, method, request }: PendingCall, identity: Identity): boolean {
     const { member } = this.#ports;
-    const wanted = keyRequestOf(path, request);
+    const wanted = operationOf(method, request);
     // Whoever may not use a prefix does not use up its limit, either.
     const keys =
       wanted === undefined || keyRefusal(wanted, identity, member) !== undefined

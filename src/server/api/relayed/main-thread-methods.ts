@@ -1,14 +1,16 @@
-/** The methods that the core serves to connection threads beside etcd's. No client reaches them. */
-import type { AuthStore, Identity } from '../../../auth/index.ts';
+/** The methods that the main thread serves to connection threads only. No client can call them. */
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import type { ServiceTable, UnaryCall } from '../../../grpc/index.ts';
-import { AuthRoleGetResponse, RangeRequest, ResponseHeader } from '../../../pb/index.ts';
+import type { RelayedMethod, RelayedTable, ServiceTable, UnaryCall } from '../../../grpc/index.ts';
+import { AuthRoleGetResponse, KVService, RangeRequest, ResponseHeader } from '../../../pb/index.ts';
+import type { Member } from '../../member/member.ts';
+import { Admission } from '../admission.ts';
+import type { AdmissionOptions } from '../admission-checks.ts';
 import type { Callers } from '../callers.ts';
 import { rpcFailure } from '../rpc-errors.ts';
-import { proposePuts, type SharingMember } from './put-bundle.ts';
+import { proposePuts } from './put-bundle.ts';
 
-/** All metadata that handlers look at. */
+/** All metadata that handlers and admission checks read. */
 export const RELAYED_METADATA: readonly string[] = [
   'client-api-version',
   'hasleader',
@@ -17,16 +19,16 @@ export const RELAYED_METADATA: readonly string[] = [
   'grpcgateway-accept',
 ];
 
-export const RANGE_PATH = '/etcdserverpb.KV/Range';
-export const PUT_PATH = '/etcdserverpb.KV/Put';
+export const RANGE_PATH: string = KVService.methods.Range.path;
+export const PUT_PATH: string = KVService.methods.Put.path;
 
-export const CoreMethod = {
-  /** Answers, with nothing, when the state is at least as new as the cluster's was at the call. */
+export const MainThreadMethod = {
+  /** Responds, with an empty message, when a ReadIndex that began after the call is applied. */
   BARRIER: 'barrier',
-  /** A Range of one key, which threads shall find themselves next time. */
+  /** A Range of one key that also shares the key's row, so that threads can serve the next read. */
   MISSED_RANGE: 'missed range',
-  /** The caller's permissions, as an AuthRoleGetResponse whose revision is that of auth. */
-  PERMIT: 'permit',
+  /** The caller's permissions, as an AuthRoleGetResponse whose revision is the status epoch. */
+  PERMISSIONS: 'permissions',
   /** See `put-bundle.ts`. */
   PUTS: 'puts',
 } as const;
@@ -39,33 +41,36 @@ export function unaryHandler(table: ServiceTable, path: string): UnaryHandler {
   return method.handler;
 }
 
-export function withCoreMethods(
+export function withMainThreadMethods(
   table: ServiceTable,
-  member: SharingMember,
-  callers: Callers,
-): ServiceTable {
+  options: AdmissionOptions,
+  { member, callers }: { readonly member: Member; readonly callers: Callers },
+): RelayedTable {
   const range = unaryHandler(table, RANGE_PATH);
-  const handlers: Record<string, UnaryHandler> = {
-    [CoreMethod.BARRIER]: (call) =>
-      member.linearizable({
-        run: () => call.reply(EMPTY_BYTES),
-        fail: (error) => call.fail(rpcFailure(error)),
-      }),
-    [CoreMethod.MISSED_RANGE]: (call, request) => {
-      member.store.shareRow(RangeRequest.decode(request).key);
-      range(call, request);
-    },
-    [CoreMethod.PERMIT]: (call) =>
-      callers.identify(call, (identity) => call.reply(permitOf(identity, member.auth))),
-    [CoreMethod.PUTS]: (call, request) =>
-      callers.identify(call, (identity) => proposePuts(call, request, identity, member)),
+  const puts = { member, callers, admission: new Admission(PUT_PATH, options) };
+  const barrier: UnaryHandler = (call) =>
+    member.linearizable({
+      run: () => call.reply(EMPTY_BYTES),
+      fail: (error) => call.fail(rpcFailure(error)),
+    });
+  const missedRange: UnaryHandler = (call, request) => {
+    member.store.shareRow(RangeRequest.decode(request).key);
+    range(call, request);
   };
-  const all = new Map(table);
-  for (const [path, handler] of Object.entries(handlers)) all.set(path, { kind: 'unary', handler });
-  return all;
-}
-
-function permitOf(identity: Identity, auth: AuthStore): Uint8Array {
-  const header = ResponseHeader.create({ revision: auth.revision });
-  return AuthRoleGetResponse.encode({ header, perm: auth.permissionsHeld(identity) });
+  const permissions: UnaryHandler = (call) => {
+    // Read first: identifying may be asynchronous, and its result must not count for a later epoch.
+    const header = ResponseHeader.create({ revision: member.shared.epoch });
+    callers.identify(call, (identity) => {
+      const perm = member.auth.permissionsHeld(identity);
+      call.reply(AuthRoleGetResponse.encode({ header, perm }));
+    });
+  };
+  const bundle: UnaryHandler = (call, request) => proposePuts(call, request, puts);
+  return new Map<string, RelayedMethod>([
+    ...table,
+    [MainThreadMethod.BARRIER, { kind: 'unary', handler: barrier, isShared: true }],
+    [MainThreadMethod.MISSED_RANGE, { kind: 'unary', handler: missedRange }],
+    [MainThreadMethod.PERMISSIONS, { kind: 'unary', handler: permissions }],
+    [MainThreadMethod.PUTS, { kind: 'unary', handler: bundle, isShared: true }],
+  ]);
 }

@@ -1,7 +1,9 @@
 /**
- * The keys that callers may read, as the core has told a connection thread. A permit holds for one
- * auth revision, and until the end of the second in which it was asked for: signed tokens end on whole
- * seconds, and the core has to see that a simple one is still in use.
+ * A connection thread's cache of the keys that each caller may read, filled by the main thread.
+ *
+ * An entry is valid for one status epoch, and only until the end of the wall-clock second in which
+ * it was requested: a JWT expires on a whole second, and the main thread must see that a simple
+ * token is still in use to extend its TTL.
  */
 import { type KeyRanges, readableBy } from '../../../auth/index.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
@@ -10,69 +12,73 @@ import type { Call } from '../../../grpc/index.ts';
 import { AuthRoleGetResponse, type RangeRequest } from '../../../pb/index.ts';
 import { certifiedName, tokenOf } from '../callers.ts';
 import { LocalUnaryCall } from '../local-call.ts';
-import type { UnaryHandler } from './core-methods.ts';
+import type { UnaryHandler } from './main-thread-methods.ts';
 
-/** Tokens, and names, that get a permit in one second; reads of further ones go to the core. */
-export const PERMITS_MAX = 4096;
+/** Tokens, and common names, that are cached at a time. Reads of further callers are forwarded. */
+export const CACHED_CALLERS_MAX = 4096;
 const TOKEN_CHARACTERS_MAX = 4096;
-/** Reads of a caller in a second from which on a permit saves more than it costs. */
-const READS_BEFORE_ASKING = 2;
+/** Reads of one caller in a second from which an entry saves more than it costs. */
+const READS_BEFORE_FETCH = 2;
 
-interface Permit {
+interface Entry {
   reads: number;
-  revision: number;
   user: string | undefined;
-  /** Undefined until the core has answered, and if it has refused. */
+  /** Undefined until the main thread has responded, and if it has rejected the token. */
   readable: KeyRanges | undefined;
 }
 
-export class ReadPermits {
-  readonly #ask: UnaryHandler;
+export class PermissionCache {
+  readonly #fetch: UnaryHandler;
   readonly #clock: Clock;
-  readonly #byToken = new Map<string, Permit>();
-  readonly #byName = new Map<string, Permit>();
+  readonly #byToken = new Map<string, Entry>();
+  readonly #byName = new Map<string, Entry>();
   #second = 0;
+  #epoch = 0;
 
-  constructor(ask: UnaryHandler, clock: Clock) {
-    this.#ask = ask;
+  constructor(fetch: UnaryHandler, clock: Clock) {
+    this.#fetch = fetch;
     this.#clock = clock;
   }
 
-  /** Whether the caller is known to be allowed this read at an auth revision. False decides nothing. */
-  allow(call: Call, request: RangeRequest, revision: number): boolean {
-    const permit = this.#permitOf(call);
-    if (permit === undefined) return false;
-    if (++permit.reads === READS_BEFORE_ASKING) this.#fill(permit, call);
-    if (permit.revision !== revision || permit.readable?.covers(request) !== true) return false;
-    call.user = permit.user;
+  /** Whether the caller is known to be allowed this read in `epoch`. False is not a denial. */
+  allows(call: Call, request: RangeRequest, epoch: number): boolean {
+    this.#expire(epoch);
+    const entry = this.#entryOf(call);
+    if (entry === undefined) return false;
+    if (++entry.reads === READS_BEFORE_FETCH) this.#fill(entry, call, epoch);
+    if (entry.readable?.covers(request) !== true) return false;
+    call.user = entry.user;
     return true;
   }
 
-  #permitOf(call: Call): Permit | undefined {
+  #expire(epoch: number): void {
     const second = Math.floor(this.#clock.wallMs() / 1000);
-    if (second !== this.#second) {
-      this.#second = second;
-      this.#byToken.clear();
-      this.#byName.clear();
-    }
-    const token = tokenOf(call);
-    const permits = token === undefined ? this.#byName : this.#byToken;
-    const shown = token ?? certifiedName(call);
-    if (shown === undefined || shown.length > TOKEN_CHARACTERS_MAX) return undefined;
-    if (!permits.has(shown) && permits.size < PERMITS_MAX) {
-      permits.set(shown, { reads: 0, revision: 0, user: undefined, readable: undefined });
-    }
-    return permits.get(shown);
+    if (second === this.#second && epoch === this.#epoch) return;
+    this.#second = second;
+    this.#epoch = epoch;
+    this.#byToken.clear();
+    this.#byName.clear();
   }
 
-  #fill(permit: Permit, call: Call): void {
-    const question = new LocalUnaryCall(call, (outcome) => {
+  #entryOf(call: Call): Entry | undefined {
+    const token = tokenOf(call);
+    const entries = token === undefined ? this.#byName : this.#byToken;
+    const credential = token ?? certifiedName(call);
+    if (credential === undefined || credential.length > TOKEN_CHARACTERS_MAX) return undefined;
+    if (!entries.has(credential) && entries.size < CACHED_CALLERS_MAX) {
+      entries.set(credential, { reads: 0, user: undefined, readable: undefined });
+    }
+    return entries.get(credential);
+  }
+
+  #fill(entry: Entry, call: Call, epoch: number): void {
+    const fetch = new LocalUnaryCall(call, (outcome) => {
       if (!(outcome instanceof Uint8Array)) return;
       const { header, perm } = AuthRoleGetResponse.decode(outcome);
-      permit.revision = header?.revision ?? 0;
-      permit.user = call.user;
-      permit.readable = readableBy(perm);
+      if (header?.revision !== epoch) return;
+      entry.user = call.user;
+      entry.readable = readableBy(perm);
     });
-    this.#ask(question, EMPTY_BYTES);
+    this.#fetch(fetch, EMPTY_BYTES);
   }
 }

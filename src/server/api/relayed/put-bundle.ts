@@ -1,43 +1,58 @@
 /**
- * Checked puts of one caller that cross to the core as one call. Each becomes an entry of its own.
+ * Validated puts of one caller that reach the main thread as one call. Each becomes its own entry.
  *
- * The request is the PutRequests, each behind its length. The answer is the term, then for each put its
- * revision, or 0 and its failure. An empty answer says that none was proposed: each has to come alone.
+ * The request is the PutRequests, each prefixed by its length. The response is the term, then for
+ * each put its revision, or 0 and its failure. An empty response means that none was proposed, and
+ * that the thread must forward each put alone.
  */
 import type { Identity } from '../../../auth/index.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { CodedError } from '../../../base/coded-error.ts';
 import type { Revision, Term } from '../../../base/ids.ts';
 import { fromJsonBytes, jsonBytes } from '../../../base/json-bytes.ts';
 import type { RpcFailure, UnaryCall } from '../../../grpc/index.ts';
 import { PutRequest, Reader, Writer } from '../../../pb/index.ts';
 import { keyRefusal } from '../../apply/key-permissions.ts';
 import type { Outcome } from '../../apply/requests.ts';
-import { spaceCost } from '../../apply/space-cost.ts';
-import type { MemberView } from '../../member/member-view.ts';
-import type { SharedState } from '../../member/state/shared-state.ts';
+import type { Member } from '../../member/member.ts';
+import type { Admission } from '../admission.ts';
+import type { Callers } from '../callers.ts';
 import { rpcFailure } from '../rpc-errors.ts';
 
-export type SharingMember = MemberView & { readonly shared: Pick<SharedState, 'isUsual'> };
+export interface PutBundlePorts {
+  readonly member: Member;
+  readonly callers: Callers;
+  /** The admission of Put. */
+  readonly admission: Admission;
+}
+
 type PutResult = Revision | RpcFailure;
 
 const writer = new Writer();
 
-/** The bytes are good until the next call. */
+/** The bytes are valid until the next call. */
 export function encodedPuts(requests: readonly Uint8Array[]): Uint8Array {
   writer.reset();
   for (let at = requests.length - 1; at >= 0; at--) writer.bytes(requests[at] as Uint8Array);
   return writer.view();
 }
 
-/** The core's end. */
-export function proposePuts(
+/** The main thread's side. It rejects nothing itself, so that errors keep their usual precedence. */
+export function proposePuts(call: UnaryCall, bytes: Uint8Array, ports: PutBundlePorts): void {
+  ports.callers.find(call, (identity) => {
+    if (identity instanceof CodedError) return call.reply(EMPTY_BYTES);
+    const requests = admitAll(call, bytes, identity, ports);
+    if (requests === undefined) call.reply(EMPTY_BYTES);
+    else proposeAll(call, requests, identity, ports.member);
+  });
+}
+
+function proposeAll(
   call: UnaryCall,
-  bytes: Uint8Array,
+  requests: readonly PutRequest[],
   identity: Identity,
-  member: SharingMember,
+  member: Member,
 ): void {
-  const requests = admitted(bytes, identity, member);
-  if (requests === undefined) return call.reply(EMPTY_BYTES);
   const results = requests.map((): PutResult => 0);
   let left = requests.length;
   requests.forEach((request, at) => {
@@ -52,24 +67,22 @@ export function proposePuts(
   });
 }
 
-/** The puts, unless the KV service might refuse one of them. */
-function admitted(
+/** Decodes the puts; undefined if one of them does not pass admission, or is not permitted. */
+function admitAll(
+  call: UnaryCall,
   bytes: Uint8Array,
   identity: Identity,
-  member: SharingMember,
+  { member, admission }: PutBundlePorts,
 ): PutRequest[] | undefined {
-  if (!member.shared.isUsual) return undefined;
   const requests: PutRequest[] = [];
-  let costMost = 0;
   for (const reader = new Reader(bytes); !reader.done; ) {
-    const outerEnd = reader.enter();
-    const wanted = { kind: 'put', request: PutRequest.decodeFrom(reader) } as const;
-    reader.leave(outerEnd);
-    if (keyRefusal(wanted, identity, member) !== undefined) return undefined;
-    costMost = Math.max(costMost, spaceCost(wanted));
-    requests.push(wanted.request);
+    const encoded = reader.bytes();
+    if (!admission.admits(call, encoded, member.shared)) return undefined;
+    const request = PutRequest.decode(encoded);
+    if (keyRefusal({ kind: 'put', request }, identity, member) !== undefined) return undefined;
+    requests.push(request);
   }
-  return member.quota.hasRoomFor(costMost) ? requests : undefined;
+  return requests;
 }
 
 function encodedResults(term: Term, results: PutResult[]): Uint8Array {
@@ -83,9 +96,9 @@ function encodedResults(term: Term, results: PutResult[]): Uint8Array {
   return writer.finishBrief();
 }
 
-/** Reads an answer that is not empty. */
-export function decodedResults(answer: Uint8Array): { term: Term; results: PutResult[] } {
-  const reader = new Reader(answer);
+/** Decodes a response that is not empty. */
+export function decodedResults(response: Uint8Array): { term: Term; results: PutResult[] } {
+  const reader = new Reader(response);
   const term = reader.uint64Counter();
   const results: PutResult[] = [];
   while (!reader.done) {

@@ -1,34 +1,38 @@
 /**
- * Checks puts in a connection thread, sends those of a turn to the core in bundles, and encodes their
- * answers. It refuses nothing by itself: whatever is not plain goes to the core alone.
+ * Validates puts in a connection thread, sends those of one turn to the main thread in bundles, and
+ * encodes their responses. It never rejects a put: one that cannot be bundled is forwarded alone.
  */
 import { defined } from '../../../base/assert.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
 import { checkPutRequest } from '../../../mvcc/index.ts';
 import { PutRequest, PutResponse } from '../../../pb/index.ts';
-import { ASK_THE_CORE, Standing } from '../../member/state/shared-state.ts';
-import { certifiedName, tokenOf } from '../callers.ts';
-import { versionOf } from '../client-requests.ts';
+import { SharedStatus } from '../../member/state/shared-state.ts';
+import { Admission } from '../admission.ts';
+import type { AdmissionOptions } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';
 import { LocalUnaryCall } from '../local-call.ts';
-import { isReserved } from '../reserved-keys.ts';
-import { CoreMethod, PUT_PATH, type UnaryHandler, unaryHandler } from './core-methods.ts';
+import { isFastPathOpen, type ThreadPorts } from './fast-path.ts';
+import {
+  MainThreadMethod,
+  PUT_PATH,
+  RELAYED_METADATA,
+  type UnaryHandler,
+  unaryHandler,
+} from './main-thread-methods.ts';
 import { decodedResults, encodedPuts } from './put-bundle.ts';
-import type { ThreadPorts } from './thread-reads.ts';
 
-/** Puts of a bundle, which the core takes in one go. */
+/** Puts in one bundle, which the main thread proposes without yielding. */
 export const BUNDLE_PUTS_MAX = 128;
-/** Bytes at which a bundle is full. A put of more goes alone. */
+/** Bytes at which a bundle is full. A larger put is forwarded alone. */
 const BUNDLE_BYTES = 32_768;
-/** Bundled puts that may wait for their answers; further ones go alone, under the relay's bound. */
+/** Bundled puts that may be in flight. Further puts are forwarded alone, under the relay's bound. */
 const WAITING_PUTS = 16_384;
 
 interface Bundle {
-  /** The core takes this call's caller for that of all: they show the same token and name. */
+  /** The main thread sees this call only, so all calls must have its metadata and certificate. */
   readonly first: UnaryCall;
-  readonly token: string | undefined;
-  readonly name: string | undefined;
-  readonly version: string;
+  /** The values of `RELAYED_METADATA`. */
+  readonly metadata: readonly (string | undefined)[];
   readonly calls: UnaryCall[];
   readonly requests: Uint8Array[];
   bytes: number;
@@ -36,28 +40,28 @@ interface Bundle {
 
 export class ThreadPuts {
   readonly #ports: ThreadPorts;
-  readonly #standing: Standing;
+  readonly #status: SharedStatus;
+  readonly #admission: Admission;
   readonly #alone: UnaryHandler;
   readonly #together: UnaryHandler;
   #forming: Bundle | undefined;
   #waiting = 0;
   #isPlanned = false;
 
-  constructor(ports: ThreadPorts) {
+  constructor(options: AdmissionOptions, ports: ThreadPorts) {
     this.#ports = ports;
-    this.#standing = new Standing(ports.member.standing);
-    this.#alone = unaryHandler(ports.core.table, PUT_PATH);
-    this.#together = unaryHandler(ports.core.table, CoreMethod.PUTS);
+    this.#status = new SharedStatus(ports.member.status);
+    this.#admission = new Admission(PUT_PATH, options);
+    this.#alone = unaryHandler(ports.main.table, PUT_PATH);
+    this.#together = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
   }
 
   put(call: UnaryCall, bytes: Uint8Array): void {
-    const version = versionOf(call.metadata('client-api-version'));
-    const isUsual = this.#waiting < WAITING_PUTS && this.#standing.access !== ASK_THE_CORE;
-    if (version === undefined || !isUsual || !isPlain(bytes)) {
+    if (!this.#isBundleable(call, bytes)) {
       this.send();
       return this.#alone(call, bytes);
     }
-    const bundle = this.#bundleFor(call, version);
+    const bundle = this.#bundleFor(call);
     bundle.calls.push(call);
     bundle.requests.push(bytes);
     bundle.bytes += bytes.length;
@@ -67,38 +71,50 @@ export class ThreadPuts {
     this.#isPlanned = true;
   }
 
-  /** Sends the puts that have come, so that no later write passes them. */
+  /** Sends the open bundle now, so that a later write does not overtake its puts. */
   send(): void {
     const bundle = this.#forming;
     if (bundle === undefined) return;
     this.#forming = undefined;
-    const question = new LocalUnaryCall(bundle.first, (outcome) => this.#settle(bundle, outcome));
-    this.#together(question, encodedPuts(bundle.requests));
+    const call = new LocalUnaryCall(bundle.first, (outcome) => this.#settle(bundle, outcome));
+    this.#together(call, encodedPuts(bundle.requests));
   }
 
   readonly #endTurn = (): void => {
     this.#isPlanned = false;
     this.send();
-    this.#ports.core.flush();
+    this.#ports.main.flush();
   };
 
-  #bundleFor(call: UnaryCall, version: string): Bundle {
-    const token = tokenOf(call);
-    const name = certifiedName(call);
-    const forming = this.#forming;
-    if (forming?.version === version && forming.token === token && forming.name === name)
-      return forming;
+  /** Whether a put is admitted, valid, cheap to propose, and has only a header as its response. */
+  #isBundleable(call: UnaryCall, bytes: Uint8Array): boolean {
+    if (this.#waiting >= WAITING_PUTS || bytes.length > BUNDLE_BYTES) return false;
+    const status = this.#status.load();
+    if (!isFastPathOpen(status) || !this.#admission.admits(call, bytes, status)) return false;
+    const request = decoded(PutRequest, bytes, 'unary');
+    if (request instanceof RpcError || request.prevKv) return false;
+    // Authorizing a put with a lease visits every key of the lease. Bundles are not queued, so such
+    // a put has to wait in the queue of its own connection.
+    if (status.isAuthEnabled && request.lease !== 0n) return false;
+    return checkPutRequest(request) === undefined;
+  }
+
+  #bundleFor(call: UnaryCall): Bundle {
+    if (this.#forming !== undefined && hasSameCaller(this.#forming, call)) return this.#forming;
     this.send();
-    this.#forming = { first: call, token, name, version, calls: [], requests: [], bytes: 0 };
+    const metadata = RELAYED_METADATA.map((name) => call.metadata(name));
+    this.#forming = { first: call, metadata, calls: [], requests: [], bytes: 0 };
     return this.#forming;
   }
 
-  #settle({ first, calls, requests, version }: Bundle, outcome: Uint8Array | RpcFailure): void {
+  #settle({ first, calls, requests }: Bundle, outcome: Uint8Array | RpcFailure): void {
     this.#waiting -= calls.length;
     if (outcome instanceof Uint8Array && outcome.length === 0) {
+      // Each put is identified again, or rejected before that; its record must say which.
+      first.user = undefined;
       return calls.forEach((call, at) => this.#alone(call, requests[at] as Uint8Array));
     }
-    this.#ports.requests.add('unary', version, calls.length);
+    this.#ports.requests.count('unary', first.metadata('client-api-version'), calls.length);
     if (!(outcome instanceof Uint8Array)) return calls.forEach((call) => call.fail(outcome));
     const { clusterId, memberId } = this.#ports.member;
     const { term: raftTerm, results } = decodedResults(outcome);
@@ -112,10 +128,9 @@ export class ThreadPuts {
   }
 }
 
-/** Whether a put passes all checks that need no state, and is answered by a header alone. */
-function isPlain(bytes: Uint8Array): boolean {
-  if (bytes.length > BUNDLE_BYTES) return false;
-  const request = decoded(PutRequest, bytes, 'unary');
-  if (request instanceof RpcError || request.prevKv) return false;
-  return checkPutRequest(request) === undefined && !isReserved(request.key);
+function hasSameCaller({ first, metadata }: Bundle, call: UnaryCall): boolean {
+  for (let at = 0; at < metadata.length; at++) {
+    if (metadata[at] !== call.metadata(RELAYED_METADATA[at] as string)) return false;
+  }
+  return first.clientCommonName === call.clientCommonName;
 }

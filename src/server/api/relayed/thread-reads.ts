@@ -1,123 +1,127 @@
 /**
- * Answers reads of one key in a connection thread, from the rows that the store shares. It refuses
- * nothing by itself: whatever is not plainly allowed and at hand goes to the core.
+ * Serves reads of one key in a connection thread, from the rows that the store shares. It never
+ * rejects a read: one that it cannot admit, authorize or find is forwarded to the main thread.
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import type { Clock } from '../../../base/ports/clock.ts';
-import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import {
-  type CallForwarder,
-  RpcError,
-  type RpcFailure,
-  type UnaryCall,
-} from '../../../grpc/index.ts';
+import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
 import { isPlainGet, SharedRowsReader } from '../../../mvcc/index.ts';
 import { encodeBrief, RangeRequest, RangeResponse } from '../../../pb/index.ts';
 import { READS_WAITING_MAX } from '../../member/node/reads.ts';
-import {
-  ASK_THE_CORE,
-  OPEN_TO_ALL,
-  type SharedMember,
-  Standing,
-} from '../../member/state/shared-state.ts';
-import type { RangeMeters } from '../../meters/apply-meters.ts';
-import type { ClientRequests } from '../client-requests.ts';
+import { SharedStatus, type StatusSnapshot } from '../../member/state/shared-state.ts';
+import { Admission } from '../admission.ts';
+import type { AdmissionOptions } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';
 import { LocalUnaryCall } from '../local-call.ts';
-import { CoreMethod, RANGE_PATH, type UnaryHandler, unaryHandler } from './core-methods.ts';
-import { ReadPermits } from './read-permits.ts';
+import { isFastPathOpen, type ThreadPorts } from './fast-path.ts';
+import {
+  MainThreadMethod,
+  RANGE_PATH,
+  type UnaryHandler,
+  unaryHandler,
+} from './main-thread-methods.ts';
+import { PermissionCache } from './permission-cache.ts';
 
-/** A simple token may end up to a second early by a permit: that must be a small part of its time. */
-const PERMITTED_TOKEN_TTL_MS_MIN = 30_000;
+/**
+ * A read that is authorized from the cache does not extend the TTL of a simple token, which can
+ * therefore expire up to a second early. Below this TTL that would be noticeable.
+ */
+const CACHED_TOKEN_TTL_MS_MIN = 30_000;
 
-export interface ThreadPorts {
-  readonly member: SharedMember;
-  readonly core: CallForwarder;
-  readonly clock: Clock;
-  readonly scheduler: Pick<Scheduler, 'defer'>;
-  readonly requests: ClientRequests;
-  readonly ranges: RangeMeters;
+export interface ThreadReadOptions extends AdmissionOptions {
+  readonly authTokenTtlMs: number;
 }
 
 interface KeyRead {
   readonly call: UnaryCall;
   readonly request: RangeRequest;
   readonly bytes: Uint8Array;
+  /** The status under which the read was admitted. */
+  readonly status: StatusSnapshot;
 }
 
 export class ThreadReads {
-  /** Reads that were answered here. */
+  /** Reads that this thread has served itself. */
   served = 0;
   readonly #ports: ThreadPorts;
   readonly #rows: SharedRowsReader;
-  readonly #standing: Standing;
-  readonly #permits: ReadPermits | undefined;
-  readonly #atCore: Readonly<Record<'range' | 'missed' | 'barrier', UnaryHandler>>;
-  /** Linearizable reads of this turn. */
+  readonly #status: SharedStatus;
+  readonly #admission: Admission;
+  readonly #permissions: PermissionCache | undefined;
+  readonly #main: Readonly<Record<'range' | 'missed' | 'barrier', UnaryHandler>>;
+  /** The linearizable reads of this turn, which share one barrier. */
   #forming: KeyRead[] = [];
   #waiting = 0;
 
-  constructor({ authTokenTtlMs }: { readonly authTokenTtlMs: number }, ports: ThreadPorts) {
-    const { member, core, clock } = ports;
+  constructor(options: ThreadReadOptions, ports: ThreadPorts) {
+    const { member, main, clock } = ports;
     this.#ports = ports;
     this.#rows = new SharedRowsReader(member.rows);
-    this.#standing = new Standing(member.standing);
-    if (authTokenTtlMs >= PERMITTED_TOKEN_TTL_MS_MIN) {
-      this.#permits = new ReadPermits(unaryHandler(core.table, CoreMethod.PERMIT), clock);
+    this.#status = new SharedStatus(member.status);
+    this.#admission = new Admission(RANGE_PATH, options);
+    if (options.authTokenTtlMs >= CACHED_TOKEN_TTL_MS_MIN) {
+      const fetch = unaryHandler(main.table, MainThreadMethod.PERMISSIONS);
+      this.#permissions = new PermissionCache(fetch, clock);
     }
-    this.#atCore = {
-      range: unaryHandler(core.table, RANGE_PATH),
-      missed: unaryHandler(core.table, CoreMethod.MISSED_RANGE),
-      barrier: unaryHandler(core.table, CoreMethod.BARRIER),
+    this.#main = {
+      range: unaryHandler(main.table, RANGE_PATH),
+      missed: unaryHandler(main.table, MainThreadMethod.MISSED_RANGE),
+      barrier: unaryHandler(main.table, MainThreadMethod.BARRIER),
     };
   }
 
   range(call: UnaryCall, bytes: Uint8Array): void {
-    const request = decoded(RangeRequest, bytes, 'unary');
-    if (request instanceof RpcError || !isPlainGet(request)) return this.#atCore.range(call, bytes);
-    const read = { call, request, bytes };
-    if (request.serializable) return this.#answer(read);
-    // The core waits for a read index of its own: who will end there should not wait twice.
-    if (!this.#isAllowed(read, this.#standing.access) || this.#waiting >= READS_WAITING_MAX) {
-      return this.#atCore.range(call, bytes);
+    const status = this.#status.load();
+    if (!isFastPathOpen(status) || !this.#admission.admits(call, bytes, status)) {
+      return this.#main.range(call, bytes);
     }
-    if (!this.#rows.mayHave(request.key)) return this.#atCore.missed(call, bytes);
+    const request = decoded(RangeRequest, bytes, 'unary');
+    if (request instanceof RpcError || !isPlainGet(request)) return this.#main.range(call, bytes);
+    const read = { call, request, bytes, status };
+    if (request.serializable) return this.#respond(read);
+    // If this read will be forwarded anyway, forward it now: the main thread runs its own ReadIndex,
+    // so waiting for the barrier first would cost a second round trip.
+    if (!this.#isAuthorized(read) || this.#waiting >= READS_WAITING_MAX) {
+      return this.#main.range(call, bytes);
+    }
+    if (!this.#rows.mayHave(request.key)) return this.#main.missed(call, bytes);
     call.reads = 'range';
     this.#waiting++;
-    if (this.#forming.push(read) === 1) this.#ports.scheduler.defer(() => this.#askBarrier(call));
+    if (this.#forming.push(read) === 1) this.#ports.scheduler.defer(() => this.#sendBarrier(call));
   }
 
-  #askBarrier(first: UnaryCall): void {
+  #sendBarrier(first: UnaryCall): void {
     const reads = this.#forming;
     this.#forming = [];
-    const question = new LocalUnaryCall(first, (outcome) => {
+    const barrier = new LocalUnaryCall(first, (outcome) => {
       this.#waiting -= reads.length;
       for (const read of reads) {
-        if (outcome instanceof Uint8Array) this.#answer(read);
+        if (outcome instanceof Uint8Array) this.#respond(read);
         else this.#fail(read, outcome);
       }
     });
-    this.#atCore.barrier(question, EMPTY_BYTES);
-    this.#ports.core.flush();
+    this.#main.barrier(barrier, EMPTY_BYTES);
+    this.#ports.main.flush();
   }
 
-  #answer(read: KeyRead): void {
-    const { call, request, bytes } = read;
-    if (call.cancelled) return void this.#count(call);
+  #respond(read: KeyRead): void {
+    const { call, request, bytes, status } = read;
+    if (call.cancelled) return this.#count(call);
     const { member, clock, ranges } = this.#ports;
-    const { access } = this.#standing;
-    if (!this.#isAllowed(read, access)) return this.#atCore.range(call, bytes);
     const startMs = clock.monotonicMs();
     const row = this.#rows.read(request.key);
-    if (row === undefined) return this.#atCore.missed(call, bytes);
-    if (this.#standing.access !== access || !this.#count(call)) {
-      return this.#atCore.range(call, bytes);
+    // Checked after the row was read, so a row written after an auth change is never served under
+    // the permissions from before it.
+    if (this.#status.load() !== status || !this.#isAuthorized(read)) {
+      call.user = undefined;
+      return this.#main.range(call, bytes);
     }
+    if (row === undefined) return this.#main.missed(call, bytes);
+    this.#count(call);
     this.served++;
     ranges.ended(true, clock.monotonicMs() - startMs);
     const { clusterId, memberId } = member;
     const { revision } = this.#rows;
-    const header = { clusterId, memberId, revision, raftTerm: this.#standing.term };
+    const header = { clusterId, memberId, revision, raftTerm: this.#status.term };
     const kvs = row.length === 0 ? [] : [row];
     call.reads = 'range';
     call.reply(encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length }));
@@ -128,13 +132,12 @@ export class ThreadReads {
     call.fail(failure);
   }
 
-  #isAllowed({ call, request }: KeyRead, access: number): boolean {
-    if (access === OPEN_TO_ALL) return true;
-    return access !== ASK_THE_CORE && this.#permits?.allow(call, request, access) === true;
+  #isAuthorized({ call, request, status }: KeyRead): boolean {
+    return !status.isAuthEnabled || this.#permissions?.allows(call, request, status.epoch) === true;
   }
 
-  /** Counts a call that the core will not see; false if its client's version is no text. */
-  #count(call: UnaryCall): boolean {
-    return this.#ports.requests.count('unary', call.metadata('client-api-version'));
+  /** Counts a call that the main thread will not see. */
+  #count(call: UnaryCall): void {
+    this.#ports.requests.count('unary', call.metadata('client-api-version'));
   }
 }

@@ -1,15 +1,26 @@
 import type { ServiceMethod, ServiceTable } from '../../../grpc/index.ts';
-import { CoreMethod, PUT_PATH, RANGE_PATH, type UnaryHandler } from './core-methods.ts';
+import type { AdmissionOptions } from '../admission-checks.ts';
+import type { ThreadPorts } from './fast-path.ts';
+import {
+  MainThreadMethod,
+  PUT_PATH,
+  RANGE_PATH,
+  type UnaryHandler,
+} from './main-thread-methods.ts';
 import { ThreadPuts } from './thread-puts.ts';
-import type { ThreadPorts, ThreadReads } from './thread-reads.ts';
+import type { ThreadReads } from './thread-reads.ts';
 
 /** The services for the clients of a connection thread. */
-export function threadTable(reads: ThreadReads, ports: ThreadPorts): ServiceTable {
-  const puts = new ThreadPuts(ports);
-  const table = new Map<string, ServiceMethod>(ports.core.table);
+export function threadTable(
+  reads: ThreadReads,
+  options: AdmissionOptions,
+  ports: ThreadPorts,
+): ServiceTable {
+  const puts = new ThreadPuts(options, ports);
+  const table = new Map<string, ServiceMethod>(ports.main.table);
   const serve = (path: string, handler: UnaryHandler): void =>
     void table.set(path, { kind: 'unary', handler });
-  for (const path of Object.values(CoreMethod)) table.delete(path);
+  for (const path of Object.values(MainThreadMethod)) table.delete(path);
   for (const [path, method] of table) {
     if (method.kind !== 'unary') continue;
     serve(path, (call, bytes) => {

@@ -1,100 +1,183 @@
-/** Shows other threads as much of a member as they need to answer the read of a key themselves. */
+/** Publishes to connection threads what they need of a member to admit calls and to serve reads. */
 import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import { type SharedRowsMemory, SharedRowsWriter } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { MemberView } from '../member-view.ts';
 
-/** Words of the standing; the term is the 64-bit number behind them. */
-const Word = { ACCESS: 0, IS_AUTH_ENABLED: 1 } as const;
+/** Each is one bit of the status word, in this order. The epoch takes the bits above them. */
+const FLAGS = [
+  'hasClusterVersion',
+  'hasLeader',
+  'hasRateLimits',
+  'isAuthEnabled',
+  'isLearner',
+  'isRepairing',
+  'isStopped',
+] as const;
 
-/** Values of {@link Standing.access} that are no auth revision. */
-export const ASK_THE_CORE = -1;
-export const OPEN_TO_ALL = 0;
+type StatusFlags = Readonly<Record<(typeof FLAGS)[number], boolean>>;
+
+/** The facts about a member on which the admission of a call depends. */
+export interface MemberStatus extends StatusFlags {
+  /** Whether the backend quota allows `cost` more bytes. */
+  hasSpaceFor(cost: number): boolean;
+}
+
+/** The status at one moment. A decision made on it is valid while `SharedStatus.load` returns it. */
+export interface StatusSnapshot extends MemberStatus {
+  /** See {@link SharedState.epoch}. */
+  readonly epoch: number;
+}
+
+/** A decision is cached for a second at most, in which the epoch cannot wrap around. */
+const EPOCHS = 2 ** (31 - FLAGS.length);
 
 export interface SharedMember {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly rows: SharedRowsMemory;
-  readonly standing: SharedArrayBuffer;
+  readonly status: SharedArrayBuffer;
 }
 
-/** The facts that decide whether and how a read is answered, as each thread sees them. */
-export class Standing {
-  readonly #words: Int32Array;
+/** The status in shared memory: flags and epoch in one word, so that they are read together. */
+export class SharedStatus {
+  readonly #word: Int32Array;
   readonly #term: Float64Array;
+  #loadedWord = 0;
+  #loaded = snapshotOf(0);
 
   constructor(memory: SharedArrayBuffer) {
-    this.#words = new Int32Array(memory, 0, 2);
+    this.#word = new Int32Array(memory, 0, 1);
     this.#term = new Float64Array(memory, 8, 1);
-  }
-
-  /** ASK_THE_CORE, OPEN_TO_ALL, or the auth revision by which a reader must have been permitted. */
-  get access(): number {
-    return Atomics.load(this.#words, Word.ACCESS);
-  }
-
-  get isAuthEnabled(): boolean {
-    return Atomics.load(this.#words, Word.IS_AUTH_ENABLED) === 1;
   }
 
   get term(): Term {
     return this.#term[0] as number;
   }
 
-  write({ cluster, raft, auth }: MemberView, isWithheld: boolean): void {
-    const isUsual =
-      cluster.version !== undefined && !cluster.isLearner && raft.leader !== NO_MEMBER;
-    const access = auth.isEnabled ? auth.revision : OPEN_TO_ALL;
-    const isTold = isUsual && !isWithheld && access < 2 ** 31;
-    this.#term[0] = raft.term;
-    Atomics.store(this.#words, Word.IS_AUTH_ENABLED, auth.isEnabled ? 1 : 0);
-    Atomics.store(this.#words, Word.ACCESS, isTold ? access : ASK_THE_CORE);
+  /** Returns the same object for as long as the status is unchanged. */
+  load(): StatusSnapshot {
+    const word = Atomics.load(this.#word, 0);
+    if (word !== this.#loadedWord) {
+      this.#loadedWord = word;
+      this.#loaded = snapshotOf(word);
+    }
+    return this.#loaded;
+  }
+
+  store(flags: StatusFlags, epoch: number, term: Term): void {
+    const bits = FLAGS.reduce((all, flag, at) => (flags[flag] ? all | (1 << at) : all), 0);
+    this.#term[0] = term;
+    Atomics.store(this.#word, 0, (epoch << FLAGS.length) | bits);
   }
 }
 
-/** The member's end. It shares no rows, and takes no memory for them, before {@link open}. */
-export class SharedState {
+function snapshotOf(word: number): StatusSnapshot {
+  const flags = Object.fromEntries(FLAGS.map((flag, at) => [flag, (word & (1 << at)) !== 0]));
+  return { ...(flags as StatusFlags), epoch: word >>> FLAGS.length, hasSpaceFor: assumeSpace };
+}
+
+/** The size of the backend is not shared: the main thread admits every write again. */
+function assumeSpace(): boolean {
+  return true;
+}
+
+const STOPPED: StatusFlags = { ...snapshotOf(0), isStopped: true };
+
+/**
+ * The main thread's side, where the status is read from the member itself. No memory is allocated
+ * for rows before {@link open}.
+ */
+export class SharedState implements MemberStatus {
+  hasRateLimits = false;
+  isStopped = false;
   readonly #member: MemberView;
   readonly #memory = new SharedArrayBuffer(16);
-  readonly #standing = new Standing(this.#memory);
-  readonly #reasonsToWithhold = new Set<string>();
+  readonly #status = new SharedStatus(this.#memory);
   #rows: SharedRowsWriter | undefined;
+  #epoch = 0;
+  /** The auth revision of the current epoch; 0 while auth is disabled. */
+  #authRevision = 0;
 
   constructor(member: MemberView) {
     this.#member = member;
   }
 
-  /** Whether no rule for calls, and no limit, can be against a call. */
-  get isUsual(): boolean {
-    return this.#standing.access !== ASK_THE_CORE;
+  get hasClusterVersion(): boolean {
+    return this.#member.cluster.version !== undefined;
   }
 
-  /** The memory for a thread. Simulations give a small `ringBytes`, so that rows are evicted. */
+  get hasLeader(): boolean {
+    return this.#member.raft.leader !== NO_MEMBER;
+  }
+
+  get isAuthEnabled(): boolean {
+    return this.#member.auth.isEnabled;
+  }
+
+  get isLearner(): boolean {
+    return this.#member.cluster.isLearner;
+  }
+
+  get isRepairing(): boolean {
+    return this.#member.concerns.state !== undefined;
+  }
+
+  hasSpaceFor(cost: number): boolean {
+    return this.#member.quota.hasRoomFor(cost);
+  }
+
+  /**
+   * Changes whenever a cached decision about a caller may have become wrong. The auth revision is
+   * not enough: it stays the same when auth is enabled and when the JWT keys are reloaded, and a
+   * snapshot that repairs this member can bring other users under the same revision.
+   */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  /** The memory for a thread. Simulations pass a small `ringBytes`, so that rows are evicted. */
   open(ringBytes?: number): SharedMember {
     if (this.#rows === undefined) {
       this.#rows = new SharedRowsWriter(ringBytes);
       this.replaced();
     }
     const { id: clusterId, localId: memberId } = this.#member.cluster;
-    return { clusterId, memberId, rows: this.#rows.memory, standing: this.#memory };
+    return { clusterId, memberId, rows: this.#rows.memory, status: this.#memory };
   }
 
-  /** To be called when leader, term, membership, version or auth have changed, before any answer. */
+  /** Must be called when a flag, the term or auth has changed, before that is acknowledged. */
   changed(): void {
-    this.#standing.write(this.#member, this.#reasonsToWithhold.size > 0);
+    const { auth, raft } = this.#member;
+    const authRevision = auth.isEnabled ? auth.revision : 0;
+    if (authRevision !== this.#authRevision) this.#nextEpoch();
+    this.#authRevision = authRevision;
+    this.#status.store(this, this.#epoch, raft.term);
   }
 
-  /** To be called when the member has another store. */
+  /** Must be called when a snapshot has replaced the state machine. */
   replaced(): void {
-    this.#standing.write(this.#member, true);
+    // Fast paths are closed during the swap, or rows of one state could be served under the
+    // permissions of the other.
+    this.#status.store(STOPPED, this.#epoch, this.#member.raft.term);
     if (this.#rows !== undefined) this.#member.store.shareRows(this.#rows);
+    this.#nextEpoch();
     this.changed();
   }
 
-  /** Has each call come to the core's services, for as long as there is any reason. */
-  withhold(reason: string, holds: boolean): void {
-    if (holds) this.#reasonsToWithhold.add(reason);
-    else this.#reasonsToWithhold.delete(reason);
+  /** Must be called when settings were loaded: rate limits, and with them the JWT keys. */
+  reloaded({ hasRateLimits }: Pick<StatusFlags, 'hasRateLimits'>): void {
+    this.hasRateLimits = hasRateLimits;
+    this.#nextEpoch();
     this.changed();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.changed();
+  }
+
+  #nextEpoch(): void {
+    this.#epoch = (this.#epoch + 1) % EPOCHS;
   }
 }

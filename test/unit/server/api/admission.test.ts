@@ -4,7 +4,8 @@ import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import type { RpcFailure, ServiceMethod, ServiceTable } from '../../../../src/grpc/index.ts';
 import { RangeRequest } from '../../../../src/pb/index.ts';
-import { withCallRules } from '../../../../src/server/api/call-rules.ts';
+import { Admission, withAdmission } from '../../../../src/server/api/admission.ts';
+import { CHECKS } from '../../../../src/server/api/admission-checks.ts';
 import { CLIENT_VERSIONS_MAX, ClientRequests } from '../../../../src/server/api/client-requests.ts';
 import { LeaderWatch, OpenCalls } from '../../../../src/server/api/open-calls.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
@@ -43,31 +44,35 @@ function served() {
     [PATHS.snapshot, { kind: 'server-stream', handler: () => void seen.push(PATHS.snapshot) }],
     [PATHS.watch, { kind: 'bidi', handler: () => void seen.push(PATHS.watch) }],
   ]);
-  const member = {
-    concerns: { state: undefined as string | undefined },
-    cluster: {
-      get version() {
-        return state.version;
-      },
-      get isLearner() {
-        return state.isLearner;
-      },
+  const status = {
+    get hasClusterVersion() {
+      return state.version !== undefined;
     },
-    raft: {
-      get leader() {
-        return state.leader;
-      },
+    get hasLeader() {
+      return state.leader !== 0n;
     },
+    get isLearner() {
+      return state.isLearner;
+    },
+    isRepairing: false,
+    isAuthEnabled: false,
+    isStopped: false,
+    hasRateLimits: false,
+    hasSpaceFor: () => true,
   };
+  const unused = () => assert.fail('this check passes by the status alone');
   const ports = {
-    member,
+    status,
+    callers: { admitRoot: unused, admitUser: unused },
+    quota: { hasRoomFor: unused, raiseAlarm: unused },
+    limits: { enforce: unused },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
   };
-  const rules = withCallRules(table, ports);
+  const rules = withAdmission(table, CHECKS, {}, ports);
   return {
     ...ports,
-    raft: member.raft,
+    raft: state,
     state,
     seen,
     unary: (path: string, headers: Headers = {}, request: Uint8Array = EMPTY_BYTES) => {
@@ -86,7 +91,25 @@ function served() {
   };
 }
 
-describe('call rules', () => {
+describe('admission', () => {
+  it('on a fast path -> any check that does not pass means false, and nothing is failed or counted', () => {
+    const { status } = served();
+    const admission = new Admission(PATHS.put, {});
+    const call = new FakeUnaryCall({ hasleader: 'true' });
+    assert.equal(admission.admits(call, EMPTY_BYTES, status), true);
+    for (const obstacle of [
+      { hasRateLimits: true },
+      { hasClusterVersion: false },
+      { isRepairing: true },
+      { isLearner: true },
+      { hasLeader: false },
+      { hasSpaceFor: () => false },
+    ]) {
+      assert.equal(admission.admits(call, EMPTY_BYTES, { ...status, ...obstacle }), false);
+    }
+    assert.equal(call.isOver, false);
+  });
+
   it('a member that serves -> calls of every kind get through', () => {
     const { unary, stream, seen } = served();
     assert.ok(unary(PATHS.put).response !== undefined);
@@ -116,8 +139,8 @@ describe('call rules', () => {
   });
 
   it('a wrong state -> only its status is served', () => {
-    const { unary, stream, member, seen } = served();
-    member.concerns.state = 'differs';
+    const { unary, stream, status, seen } = served();
+    status.isRepairing = true;
     const calls = [
       unary(PATHS.range),
       unary(PATHS.put),

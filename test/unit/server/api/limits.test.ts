@@ -10,18 +10,13 @@ import {
   SortTarget,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { Callers } from '../../../../src/server/api/callers.ts';
-import {
-  ALLOWANCES_MAX,
-  HELD_REFUSALS_MAX,
-  Limits,
-} from '../../../../src/server/api/limits/limits.ts';
-import { unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { ALLOWANCES_MAX, HELD_REFUSALS_MAX } from '../../../../src/server/api/limits/limits.ts';
+import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
 import { LIMIT_RULES_MAX, readLimits } from '../../../../src/server/config/limits-file.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
+import { simServices } from '../../../support/server/sim-services.ts';
 
 const keys = (key: string, end = '') => ({
   key: utf8Bytes(key),
@@ -34,15 +29,9 @@ async function limitedBy(rule: string) {
   const sim = new SimMember(1);
   await sim.start();
   for (let at = 0; at < 20; at++) await written(sim, `/a/${at}`, 'v'.repeat(1000));
-  const { member, scheduler } = sim;
-  const limits = new Limits({
-    member,
-    scheduler,
-    logger: new RecordingLogger(),
-    callers: new Callers({ trustsCommonNames: true }, member),
-  });
+  const { member, scheduler, random } = sim;
+  const { table, limits } = simServices({ member, scheduler, random });
   limits.use(await readLimits(utf8Bytes(`limits: [{name: r, ${rule}}]`)));
-  const table = limits.around(sim.services);
   const ask = <R>(
     { path, request }: MethodDescriptor<R, unknown>,
     fields: NoInfer<Partial<R>>,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SERVICES } from '../../../../src/pb/index.ts';
+import { METHODS } from '../../../../src/server/api/methods.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
 describe('service table', () => {
@@ -14,5 +15,12 @@ describe('service table', () => {
     }
     assert.deepEqual(new Map([...sim.services].map(([path, { kind }]) => [path, kind])), expected);
     await sim.stop();
+  });
+
+  it('API-I8: every service has its rows in the table of methods, and no HTTP route is used twice', () => {
+    const paths = SERVICES.flatMap(({ methods }) => Object.values(methods).map(({ path }) => path));
+    assert.deepEqual(METHODS.map(({ path }) => path).sort(), paths.sort());
+    const routes = METHODS.flatMap(({ http }) => http);
+    assert.equal(new Set(routes).size, routes.length);
   });
 });

@@ -7,15 +7,21 @@ import {
   DeleteRangeResponse,
   PutRequest,
   PutResponse,
+  RangeRequest,
 } from '../../../../src/pb/index.ts';
-import { PUT_PATH, unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import {
+  PUT_PATH,
+  RANGE_PATH,
+  unaryHandler,
+} from '../../../../src/server/api/relayed/main-thread-methods.ts';
 import { BUNDLE_PUTS_MAX } from '../../../../src/server/api/relayed/thread-puts.ts';
-import { withReservedKeys } from '../../../../src/server/api/reserved-keys.ts';
+import { readLimits } from '../../../../src/server/config/limits-file.ts';
 import { ROW_PREFIX } from '../../../../src/v2/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { SimThreads } from '../../../sim/sim-threads.ts';
+import { type SimThreadPorts, SimThreads } from '../../../sim/sim-threads.ts';
 import { usersMember } from '../../../support/auth/sim-users.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+import { simServices } from '../../../support/server/sim-services.ts';
 
 function putOf(key: string, fields: Partial<PutRequest> = {}): Uint8Array {
   return PutRequest.encode(PutRequest.create({ key: fromLatin1(key), ...fields }));
@@ -27,13 +33,23 @@ function send(table: ServiceTable, bytes: Uint8Array, call = new FakeUnaryCall()
 }
 
 function withThread(sim: SimMember) {
-  const core = withReservedKeys(sim.services);
-  const { table, requests } = new SimThreads(1, sim.member, core, {
-    time: sim.scheduler,
-    random: sim.random,
+  const { member, scheduler, random } = sim;
+  const options = { hasV2: true };
+  const { table: main, limits } = simServices({ member, scheduler, random }, options);
+  const { table, requests } = new SimThreads(1, member, main, {
+    time: scheduler,
+    random,
+    options,
   });
   const ended = (calls: FakeUnaryCall[]) => sim.until(() => calls.every(({ isOver }) => isOver));
-  return { sim, core, table, ended, bundled: () => requests.counts.unary.get('unknown') ?? 0 };
+  return {
+    sim,
+    main,
+    limits,
+    table,
+    ended,
+    bundled: () => requests.counts.unary.get('unknown') ?? 0,
+  };
 }
 
 async function started() {
@@ -43,8 +59,8 @@ async function started() {
 }
 
 describe('puts in a connection thread', () => {
-  it('THREAD-I4: each kind of put in one turn -> the answers of the core, in its order', async () => {
-    const play = async (way: 'core' | 'table') => {
+  it('THREAD-I4: each kind of put in one turn -> the responses of the main thread, in its order', async () => {
+    const play = async (way: 'main' | 'table') => {
       const member = await started();
       const calls = [
         putOf('a'),
@@ -64,10 +80,10 @@ describe('puts in a connection thread', () => {
         send(member[way], putOf('a'), new FakeUnaryCall({ 'client-api-version': '\xff' })),
       );
       await member.ended(calls);
-      assert.equal(member.bundled(), way === 'core' ? 0 : 5);
+      assert.equal(member.bundled(), way === 'main' ? 0 : 5);
       return calls.map(({ response, failure }) => [response, failure?.code, failure?.message]);
     };
-    assert.deepEqual(await play('table'), await play('core'));
+    assert.deepEqual(await play('table'), await play('main'));
   });
 
   it('THREAD-I4: several callers in one turn -> each is judged, and recorded, as who it is', async () => {
@@ -100,7 +116,7 @@ describe('puts in a connection thread', () => {
         'u OK',
       ],
     );
-    assert.equal(bundled(), 4);
+    assert.equal(bundled(), 3);
   });
 
   it('more than BUNDLE_PUTS_MAX, the first cancelled, then a delete -> applied as they came', async () => {
@@ -123,6 +139,35 @@ describe('puts in a connection thread', () => {
     );
   });
 
+  it('THREAD-I6: a connection with a backlog opens a bundle and a barrier -> neither waits for the backlog', async () => {
+    const { sim, main, ended } = await started();
+    let costlyDone = 0;
+    const time = Object.assign(Object.create(null) as SimThreadPorts['time'], {
+      defer: (task: () => void) => sim.scheduler.defer(task),
+      after: (_ms: number, task: () => void) => sim.scheduler.after(0, task),
+      wallMs: () => 0,
+      // Each costly call takes 10 ms of the main thread.
+      monotonicMs: () => 10 * costlyDone,
+    });
+    const costly = { kind: 'unary', handler: () => void costlyDone++ } as const;
+    const services = new Map([...main, ['costly', costly]]);
+    const { table } = new SimThreads(1, sim.member, services, { time, random: sim.random });
+    const get = (call: FakeUnaryCall): FakeUnaryCall => {
+      const request = RangeRequest.encode(RangeRequest.create({ key: fromLatin1('a') }));
+      unaryHandler(table, RANGE_PATH)(call, request);
+      return call;
+    };
+    await ended([get(new FakeUnaryCall())]);
+    for (let at = 0; at < 2000; at++) unaryHandler(table, 'costly')(new FakeUnaryCall(), putOf(''));
+    const quiet = () => Object.assign(new FakeUnaryCall(), { peer: 'quiet' });
+    get(new FakeUnaryCall());
+    send(table, putOf('a'));
+    const calls = [get(quiet()), send(table, putOf('b'), quiet())];
+    await ended(calls);
+    assert.ok(calls.every(({ response }) => response !== undefined));
+    assert.ok(costlyDone < 500, `${costlyDone} costly calls went first`);
+  });
+
   it('no room -> refused, and nothing is written', async () => {
     const { sim, table, ended } = await started();
     sim.member.quota.bytes = 1;
@@ -133,9 +178,10 @@ describe('puts in a connection thread', () => {
   });
 
   it('limits begin while a bundle is on its way -> its puts pass the services, once each', async () => {
-    const { sim, table, ended, bundled } = await started();
+    const { sim, limits, table, ended, bundled } = await started();
+    const rules = await readLimits(fromLatin1('limits: [{requests-per-second: 100}]'));
     const calls = [send(table, putOf('a')), send(table, putOf('b'))];
-    sim.member.shared.withhold('limits', true);
+    limits.use(rules);
     await ended(calls);
     assert.deepEqual([bundled(), sim.member.store.currentRevision], [0, 3]);
   });

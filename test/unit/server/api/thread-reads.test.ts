@@ -3,17 +3,27 @@ import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import type { ServiceTable } from '../../../../src/grpc/index.ts';
 import { AuthUserRevokeRoleRequest, RangeRequest } from '../../../../src/pb/index.ts';
-import { RANGE_PATH, unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
-import { PERMITS_MAX, ReadPermits } from '../../../../src/server/api/relayed/read-permits.ts';
+import {
+  RANGE_PATH,
+  unaryHandler,
+} from '../../../../src/server/api/relayed/main-thread-methods.ts';
+import {
+  CACHED_CALLERS_MAX,
+  PermissionCache,
+} from '../../../../src/server/api/relayed/permission-cache.ts';
+import type { ServiceOptions } from '../../../../src/server/api/service-table.ts';
+import { NO_LOGINS, type SignedTokens } from '../../../../src/server/logins/signed-tokens.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { SimThreads } from '../../../sim/sim-threads.ts';
 import { usersMember } from '../../../support/auth/sim-users.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
+import { simServices } from '../../../support/server/sim-services.ts';
 
-/** Gives a function that reads ten times through a thread, as the core does; it counts those of the thread. */
-function comparing(sim: SimMember) {
-  const threads = new SimThreads(1, sim.member, sim.services, {
+/** Gives a function that reads ten times through a thread, as the main thread does; it counts those of the thread. */
+function comparing(sim: SimMember, services = sim.services, options: Partial<ServiceOptions> = {}) {
+  const threads = new SimThreads(1, sim.member, services, {
+    options,
     time: sim.scheduler,
     random: sim.random,
   });
@@ -27,14 +37,14 @@ function comparing(sim: SimMember) {
     const bytes = RangeRequest.encode(RangeRequest.create({ key: utf8Bytes(key), ...fields }));
     const before = threads.served;
     for (let at = 0; at < 10; at++) {
-      assert.deepEqual(await read(threads.table, bytes), await read(sim.services, bytes));
+      assert.deepEqual(await read(threads.table, bytes), await read(services, bytes));
     }
     return threads.served - before;
   };
 }
 
 describe('reads in a connection thread', () => {
-  it('THREAD-I2: each kind of range -> the bytes of the core; plain ones are answered in the thread', async () => {
+  it('THREAD-I2: each kind of range -> the bytes of the main thread; plain ones are answered in the thread', async () => {
     const sim = new SimMember(1);
     await sim.start();
     await written(sim, 'old', '1');
@@ -83,12 +93,34 @@ describe('reads in a connection thread', () => {
     assert.equal(await inThread('u', { serializable: true }), 0);
   });
 
-  it('more than PERMITS_MAX tokens in a second -> no more permits are asked for', () => {
+  for (const event of ['a reload', 'a snapshot'] as const) {
+    it(`THREAD-I5: ${event} invalidates a token under the same auth revision -> rejected at once`, async () => {
+      const { sim } = await usersMember();
+      const { member, scheduler, random } = sim;
+      let isValid = true;
+      const signedTokens: SignedTokens = {
+        ...NO_LOGINS,
+        find: (_token, done) => done(isValid ? member.auth.root : undefined),
+      };
+      const { table, limits } = simServices({ member, scheduler, random }, { signedTokens });
+      const inThread = comparing(sim, table, { signedTokens });
+      sim.headers = { token: 'signed' };
+      // The rest of the test must fit into the second in which the permissions are cached.
+      await sim.until(() => scheduler.wallMs() % 1000 < 100);
+      assert.ok((await inThread('x', { serializable: true })) > 0);
+      isValid = false;
+      if (event === 'a reload') limits.use([]);
+      else member.shared.replaced();
+      assert.equal(await inThread('x', { serializable: true }), 0);
+    });
+  }
+
+  it('more than CACHED_CALLERS_MAX tokens in a second -> permissions of the rest are not fetched', () => {
     let asked = 0;
-    const permits = new ReadPermits(() => asked++, { wallMs: () => 5000, monotonicMs: () => 0 });
-    for (let at = 0; at < 4 * PERMITS_MAX; at++) {
-      permits.allow(new FakeUnaryCall({ token: `${at >> 1}` }), RangeRequest.create(), 1);
+    const cache = new PermissionCache(() => asked++, { wallMs: () => 5000, monotonicMs: () => 0 });
+    for (let at = 0; at < 4 * CACHED_CALLERS_MAX; at++) {
+      cache.allows(new FakeUnaryCall({ token: `${at >> 1}` }), RangeRequest.create(), 1);
     }
-    assert.equal(asked, PERMITS_MAX);
+    assert.equal(asked, CACHED_CALLERS_MAX);
   });
 });

@@ -11,7 +11,7 @@ import {
 } from '../../../../src/pb/generated/console.ts';
 import { CompactionRequest, CompactionResponse } from '../../../../src/pb/index.ts';
 import { Callers } from '../../../../src/server/api/callers.ts';
-import { unaryHandler } from '../../../../src/server/api/relayed/core-methods.ts';
+import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
 import { auditedChange } from '../../../../src/server/console/audit-search.ts';
 import { ChangeNotes, NOTES_MAX } from '../../../../src/server/console/change-notes.ts';
 import { consoleMethods } from '../../../../src/server/console/console-method.ts';

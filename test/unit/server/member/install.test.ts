@@ -23,7 +23,6 @@ import {
 import { Callers } from '../../../../src/server/api/callers.ts';
 import { rangeStreamMethod } from '../../../../src/server/api/range-stream.ts';
 import { mvccSeries } from '../../../../src/server/metrics/mvcc-series.ts';
-import { SERVICE_OPTIONS } from '../../../sim/member-process.ts';
 import { FakeBidiCall, type FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import {
   assertEqual,
@@ -34,6 +33,7 @@ import {
 } from '../../../support/server/installs.ts';
 import { MemberPair } from '../../../support/server/member-pair.ts';
 import { merged, takeChunks } from '../../../support/server/range-streams.ts';
+import { SERVICE_OPTIONS } from '../../../support/server/sim-services.ts';
 import { FakeSink } from '../../../support/watch/fake-sink.ts';
 
 const SNAP = '/data/member/snap';

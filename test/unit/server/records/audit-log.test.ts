@@ -11,14 +11,11 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/pb/index.ts';
-import { ClientRequests } from '../../../../src/server/api/client-requests.ts';
 import { OpenCalls } from '../../../../src/server/api/open-calls.ts';
-import { serviceTable } from '../../../../src/server/api/service-table.ts';
 import { auditLog } from '../../../../src/server/records/audit-log.ts';
-import { SERVICE_OPTIONS } from '../../../sim/member-process.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { PLAIN_PASSWORDS } from '../../../support/auth/plain-passwords.ts';
 import { FakeBidiCall } from '../../../support/server/fake-calls.ts';
+import { simServices } from '../../../support/server/sim-services.ts';
 
 const AT = '2026-01-02T03:04:05.006Z';
 const key = new TextEncoder().encode('k');
@@ -106,15 +103,8 @@ describe('audit log', () => {
     const sim = new SimMember(1);
     await sim.start();
     const calls = new OpenCalls();
-    const table = serviceTable(SERVICE_OPTIONS, {
-      member: sim.member,
-      scheduler: sim.scheduler,
-      random: sim.random,
-      passwords: PLAIN_PASSWORDS,
-      calls,
-      requests: new ClientRequests(),
-      streams: audit,
-    });
+    const { member, scheduler, random } = sim;
+    const { table } = simServices({ member, scheduler, random, calls, streams: audit });
     const call = new FakeBidiCall();
     const method = table.get('/etcdserverpb.Watch/Watch');
     assert.ok(method?.kind === 'bidi');

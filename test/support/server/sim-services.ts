@@ -1,0 +1,37 @@
+/** The gRPC services of a simulated member, wired as in the server. */
+
+import type { ServiceTable } from '../../../src/grpc/index.ts';
+import { Callers } from '../../../src/server/api/callers.ts';
+import { ClientRequests } from '../../../src/server/api/client-requests.ts';
+import { Limits } from '../../../src/server/api/limits/limits.ts';
+import { OpenCalls } from '../../../src/server/api/open-calls.ts';
+import {
+  type ServiceOptions,
+  type ServicePorts,
+  serviceTable,
+} from '../../../src/server/api/service-table.ts';
+import { PLAIN_PASSWORDS } from '../auth/plain-passwords.ts';
+import { RecordingLogger } from '../recording-logger.ts';
+
+export const SERVICE_OPTIONS: ServiceOptions = {
+  trustsCommonNames: true,
+  txnOpsMax: 128,
+  requestBytesMax: 1_572_864,
+  fastLeaseKeepAlive: true,
+  progressIntervalMs: 600_000,
+};
+
+export function simServices(
+  ports: Pick<ServicePorts, 'member' | 'scheduler' | 'random'> & Partial<ServicePorts>,
+  overrides: Partial<ServiceOptions> = {},
+): { table: ServiceTable; limits: Limits } {
+  const { member, scheduler, random, streams, calls = new OpenCalls() } = ports;
+  const options = { ...SERVICE_OPTIONS, ...overrides };
+  const callers = new Callers(options, member);
+  const limits = new Limits({ member, scheduler, callers, logger: new RecordingLogger() });
+  const own = { limits, passwords: PLAIN_PASSWORDS, requests: new ClientRequests() };
+  return {
+    limits,
+    table: serviceTable(options, { member, scheduler, random, streams, calls, ...own }),
+  };
+}
