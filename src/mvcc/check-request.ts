@@ -35,15 +35,15 @@ export function isPlainGet(request: RangeRequest): boolean {
 }
 
 /**
- * Checks a range that is to be answered as a stream. Its rows are sent as they are read, in key
- * order and all of them, so a request that sorts or filters them is refused.
+ * Checks a range that is to be sent as a stream. As in etcd, an explicit order other than ascending
+ * by key is rejected, and so is a revision filter. A sort target without an order is accepted.
  */
 export function checkRangeStreamRequest(request: RangeRequest): MvccError | undefined {
   const mistake = checkRangeRequest(request);
   if (mistake !== undefined) return mistake;
-  // etcd lets another target pass when there is no order, and then repeats some keys and omits
-  // others.
-  if (request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND) {
+  const { sortOrder, sortTarget } = request;
+  const isByKey = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
+  if (sortOrder !== SortOrder.NONE && !isByKey) {
     return new MvccError('MVCC_STREAM_SORTED', 'a stream in an order of its own');
   }
   if (hasRevisionFilter(request)) {

@@ -165,7 +165,7 @@ export class Store implements History {
   /**
    * Serves a checked range from the state of this turn: at once when memory holds all of it,
    * else in slices. Of the header only the revision is set: the current one, not the one asked.
-   * With `part` only its first rows, of a request that `checkRangeStreamRequest` lets pass.
+   * With `part` only its first rows, of a request in key order and without filters.
    */
   range(request: RangeRequest, part?: RangePart): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
     if (this.#isClosed) return closed();

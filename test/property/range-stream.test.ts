@@ -69,6 +69,7 @@ class Run {
       limit: random.pick([0, 0, 7, 10, 55, 1000]),
       keysOnly: random.chance(200),
       countOnly: random.chance(50),
+      sortTarget: random.chance(200) ? random.below(5) : 0,
       serializable: true,
     };
     // Both see the state of this turn.

@@ -2,6 +2,9 @@
  * KV.RangeStream of etcd 3.7: a range in chunks, the last of which has the header and counts, too.
  * Each chunk is read when the client has room for it, all of them at the revision that the stream
  * began with. Nothing is held in between, so a compaction above that revision ends the stream.
+ *
+ * A range with a sort target other than the key has no first row until all rows are known. It is read
+ * at once, as a Range is, and only sent in chunks.
  */
 import type { Identity } from '../../auth/index.ts';
 import { defined } from '../../base/assert.ts';
@@ -9,7 +12,13 @@ import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { RpcError, type ServerStreamCall } from '../../grpc/index.ts';
 import { checkRangeStreamRequest, MvccError, type RangePart } from '../../mvcc/index.ts';
-import { KeyValue, RangeRequest, type RangeResponse, RangeStreamResponse } from '../../pb/index.ts';
+import {
+  KeyValue,
+  RangeRequest,
+  type RangeResponse,
+  RangeStreamResponse,
+  SortTarget,
+} from '../../pb/index.ts';
 import { keyRefusal } from '../apply/key-permissions.ts';
 import { fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
@@ -79,6 +88,8 @@ class RangeChunks {
   #rowsMax = FIRST_CHUNK_ROWS;
   /** The request for the rest of the range, of which the next chunk reads the beginning. */
   #rest: RangeRequest;
+  /** The rows that are not sent yet, of a range that is not in key order. */
+  #sorted: Uint8Array[] | undefined;
 
   constructor(request: RangeRequest, source: ChunkSource) {
     this.#request = request;
@@ -90,7 +101,9 @@ class RangeChunks {
   async begin(): Promise<void> {
     const { limit, countOnly, revision } = this.#request;
     this.#checkAccess();
-    const { header, count } = await this.#read({ ...this.#request, countOnly: true });
+    const isSorted = this.#request.sortTarget !== SortTarget.KEY && !countOnly;
+    const { header, count, kvs } = await this.#read({ ...this.#request, countOnly: !isSorted });
+    if (isSorted) this.#sorted = kvs;
     this.#current = defined(header, 'a range has its header').revision;
     this.#rest = { ...this.#request, revision: revision > 0 ? revision : this.#current };
     this.#count = count;
@@ -116,8 +129,10 @@ class RangeChunks {
 
   async #readRows(): Promise<Uint8Array[]> {
     const rowsMax = Math.min(this.#rowsMax, this.#rowsLeft);
-    const { kvs } = await this.#read(this.#rest, { rowsMax, bytesMax: this.#source.chunkBytes });
-    return kvs;
+    const part = { rowsMax, bytesMax: this.#source.chunkBytes };
+    if (this.#sorted === undefined) return (await this.#read(this.#rest, part)).kvs;
+    this.#checkAccess();
+    return takePart(this.#sorted, part);
   }
 
   async #read(request: RangeRequest, part?: RangePart): Promise<RangeResponse> {
@@ -133,6 +148,15 @@ class RangeChunks {
     const refusal = keyRefusal({ kind: 'range', request: this.#request }, identity, member);
     if (refusal !== undefined) throw refusal;
   }
+}
+
+/** Removes the first rows from `rows`, up to the one that reaches `bytesMax`, and returns them. */
+function takePart(rows: Uint8Array[], { rowsMax, bytesMax }: RangePart): Uint8Array[] {
+  let count = 0;
+  for (let bytes = 0; count < rowsMax && bytes < bytesMax; count++) {
+    bytes += defined(rows[count], HAS_ROWS).length;
+  }
+  return rows.splice(0, count);
 }
 
 const HAS_ROWS = 'the keys that were counted are there';

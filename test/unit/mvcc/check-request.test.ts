@@ -49,9 +49,11 @@ describe('request checks: range as a stream', () => {
     assert.equal(codeOf({ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.KEY }), undefined);
   });
 
-  it('another order, also one that is only said by its target -> MVCC_STREAM_SORTED', () => {
+  it('an explicit order other than ascending by key -> MVCC_STREAM_SORTED', () => {
     assert.equal(codeOf({ sortOrder: SortOrder.DESCEND }), 'MVCC_STREAM_SORTED');
-    assert.equal(codeOf({ sortTarget: SortTarget.CREATE }), 'MVCC_STREAM_SORTED');
+    const sortTarget = SortTarget.CREATE;
+    assert.equal(codeOf({ sortTarget, sortOrder: SortOrder.ASCEND }), 'MVCC_STREAM_SORTED');
+    assert.equal(codeOf({ sortTarget }), undefined, 'etcd accepts a target without an order');
   });
 
   it('a bound on revisions -> MVCC_STREAM_FILTERED, when the order is good', () => {

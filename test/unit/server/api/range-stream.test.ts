@@ -12,6 +12,7 @@ import {
   type RangeRequest,
   RangeResponse,
   SortOrder,
+  SortTarget,
 } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { FakeBidiCall } from '../../../support/server/fake-calls.ts';
@@ -89,6 +90,9 @@ describe('range stream', () => {
     ['an end before the beginning', { rangeEnd: utf8Bytes('a') }, [0]],
     ['no end', { rangeEnd: Uint8Array.of(0) }, [10, 16]],
     ['in key order, expressly', { sortOrder: SortOrder.ASCEND }, [10, 15]],
+    ['a sort target without an order', { sortTarget: SortTarget.VALUE }, [10, 15]],
+    ['a sort target and a limit', { sortTarget: SortTarget.MOD, limit: 5 }, [5]],
+    ['a sort target and a count', { sortTarget: SortTarget.MOD, countOnly: true }, [0]],
   ];
   it('every kind of request -> the chunks of etcd, and together what a Range says', async () => {
     const sim = await withKeys(25);
