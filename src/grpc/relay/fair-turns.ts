@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import { ReadTurn } from '../../http2/index.ts';
+import { READ_TURN_MS_MAX, ReadTurn } from '../../http2/index.ts';
 
 export interface FairTurnPorts {
   readonly clock: Clock;
@@ -13,12 +13,14 @@ export interface FairTurnPorts {
 
 export class FairTurns {
   readonly #scheduler: FairTurnPorts['scheduler'];
+  readonly #clock: Clock;
   readonly #turn: ReadTurn;
   /** The queue of each connection, in round-robin order. */
   readonly #queues = new Map<string, { readonly tasks: (() => void)[]; next: number }>();
   #isInTurn = false;
 
   constructor({ clock, scheduler }: FairTurnPorts) {
+    this.#clock = clock;
     this.#scheduler = scheduler;
     this.#turn = new ReadTurn(clock);
   }
@@ -45,13 +47,15 @@ export class FairTurns {
     this.#isInTurn = false;
     if (this.#queues.size === 0) return;
     this.#begin();
+    // Calls are queued because they are costly, so the clock is read after each, not after several.
+    const untilMs = this.#clock.monotonicMs() + READ_TURN_MS_MAX;
     for (const [peer, queue] of this.#queues) {
       queue.tasks[queue.next++]?.();
       if (2 * queue.next >= queue.tasks.length)
         queue.next -= queue.tasks.splice(0, queue.next).length;
       this.#queues.delete(peer);
       if (queue.tasks.length > 0) this.#queues.set(peer, queue);
-      if (this.#turn.isOver()) return;
+      if (this.#clock.monotonicMs() >= untilMs) return;
     }
   };
 }
