@@ -2,19 +2,84 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
+import type { IncomingHttpHeaders } from 'node:http2';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Event, KeyValue, WatchResponse } from '../../src/pb/index.ts';
-import { CORE_CONNECTIONS_MAX } from '../../src/server/threads/connection-threads.ts';
+import { MAIN_THREAD_CONNECTIONS_MAX } from '../../src/server/threads/connection-threads.ts';
 import { FreshReads } from '../support/fresh-reads.ts';
 import { call, encodeRequest, grpcClient, KV, openStream } from '../support/grpc-client.ts';
+import { beginCall, grpcFrame, http2Session } from '../support/http2-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { MemberProcess, temporaryFolder } from '../support/processes.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
+const PUT = '/etcdserverpb.KV/Put';
 const THREE = ['--connection-threads=3'];
+
+const SIX_CPUS = `
+  const fs = require('node:fs');
+  const read = fs.readFileSync;
+  fs.readFileSync = (path, ...rest) => (String(path).startsWith('/sys/fs/cgroup') ? '' : read(path, ...rest));
+  require('node:os').availableParallelism = () => 6;
+  require('node:module').syncBuiltinESMExports();`;
+
+/** Has every read of the threads' script return `text`, or fail, once the file `upgraded` exists. */
+function afterUpgrade(text: string): string {
+  return `
+    const readInstalled = fs.readFileSync;
+    fs.readFileSync = (path, ...rest) =>
+      String(path).endsWith('connection-worker.js') && fs.existsSync(__dirname + '/upgraded')
+        ? ${text}
+        : readInstalled(path, ...rest);`;
+}
+
+/** Runs `code` first in those connection threads whose number `n` fulfils `condition`. */
+function inThreads(condition: string, code: string): string {
+  return `
+    const n = require('node:worker_threads').workerData?.number;
+    if (n !== undefined && ${condition}) ${code};`;
+}
+
+/** What keeps threads from starting, how many of the four then run, and the logged cause. */
+const START_FAILURES: [name: string, script: string, running: number, cause?: RegExp][] = [
+  ['the install directory is gone', afterUpgrade("readInstalled(path + '.gone')"), 0, /unreadable/],
+  [
+    'another version is installed',
+    afterUpgrade(
+      `\`require('node:fs').writeFileSync(\${JSON.stringify(__dirname)} + '/ran', '')\``,
+    ),
+    0,
+    /has changed/,
+  ],
+  [
+    'the system has one thread left',
+    `const threads = require('node:worker_threads');
+    threads.Worker = class extends threads.Worker {
+      constructor(script, options) {
+        if (options?.workerData?.number > 1) throw new RangeError('EAGAIN');
+        super(script, options);
+      }
+    };`,
+    1,
+    /EAGAIN/,
+  ],
+  [
+    'two threads throw while loading',
+    inThreads('n > 2', "throw new RangeError('on purpose')"),
+    2,
+    /on purpose/,
+  ],
+  ['all threads exit while loading', inThreads('true', 'process.exit(7)'), 0, /exited with code 7/],
+  [
+    'all threads hang while loading',
+    inThreads('true', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'),
+    0,
+  ],
+];
 
 async function samples({ endpoint }: MemberProcess, start: string): Promise<number[]> {
   const lines = (await (await fetch(`http://${endpoint}/metrics`)).text()).split('\n');
@@ -88,11 +153,11 @@ describe('connection threads', () => {
     const counts = await Promise.all(
       cluster.members.map((member) => samples(member, 'etcd_ts_thread_reads_total')),
     );
-    const inThreads = counts.flat().reduce((sum, count) => sum + count);
+    const served = counts.flat().reduce((sum, count) => sum + count);
     t.diagnostic(
-      `${load.reads} reads, ${inThreads} in threads; revision ${load.revision}; ${moves} leaders`,
+      `${load.reads} reads, ${served} in threads; revision ${load.revision}; ${moves} leaders`,
     );
-    assert.ok(inThreads > load.reads / 2);
+    assert.ok(served > load.reads / 2);
   });
 
   it('RELAY-I3: short and long values of many writers -> quick and stalled watchers get each, in order', {
@@ -122,16 +187,7 @@ describe('connection threads', () => {
   });
 
   it('auto on six cores -> none for a few clients, then four with equal shares, and one count', async (t) => {
-    const member = await startWith(
-      t,
-      `
-      const fs = require('node:fs');
-      const read = fs.readFileSync;
-      fs.readFileSync = (path, ...rest) => (String(path).startsWith('/sys/fs/cgroup') ? '' : read(path, ...rest));
-      require('node:os').availableParallelism = () => 6;
-      require('node:module').syncBuiltinESMExports();`,
-      [],
-    );
+    const member = await startWith(t, SIX_CPUS, []);
     const connect = async (count: number): Promise<void> => {
       for (let at = 0; at < count; at++) {
         const client = grpcClient(member.endpoint);
@@ -139,7 +195,7 @@ describe('connection threads', () => {
         await KV.get(client, Buffer.from('k'));
       }
     };
-    await connect(CORE_CONNECTIONS_MAX - 4);
+    await connect(MAIN_THREAD_CONNECTIONS_MAX - 4);
     assert.deepEqual(await samples(member, 'etcd_ts_thread'), []);
     await connect(24);
     const shares = await samples(member, 'etcd_ts_thread_connections');
@@ -151,9 +207,34 @@ describe('connection threads', () => {
       'grpc_server_started_total{grpc_method="Range"',
       'etcd_server_client_requests_total',
     ]) {
-      assert.deepEqual(await samples(member, name), [CORE_CONNECTIONS_MAX + 20], name);
+      assert.deepEqual(await samples(member, name), [MAIN_THREAD_CONNECTIONS_MAX + 20], name);
     }
   });
+
+  for (const [name, script, running, cause] of START_FAILURES) {
+    it(`THREAD-I7: ${name} -> every connection is served, and the member stops cleanly`, async (t) => {
+      const member = await startWith(t, SIX_CPUS + script, []);
+      writeFileSync(join(member.folder, 'upgraded'), '');
+      // Unlike a gRPC client, a bare HTTP/2 session does not hide a lost connection by reconnecting.
+      const statuses = Array.from({ length: MAIN_THREAD_CONNECTIONS_MAX + 16 }, async () => {
+        const session = http2Session(member.endpoint);
+        t.after(() => session.destroy());
+        const stream = beginCall(session, PUT).end(grpcFrame(encodeRequest(PUT, { key: 'k' })));
+        const trailers = once(stream.resume(), 'trailers') as Promise<[IncomingHttpHeaders]>;
+        return Promise.race([trailers.then(([all]) => all['grpc-status']), once(stream, 'close')]);
+      });
+      assert.deepEqual(new Set(await Promise.all(statuses)), new Set(['0']));
+      const shares = await samples(member, 'etcd_ts_thread_connections');
+      assert.ok(shares.filter((share) => share > 0).length <= running, shares.join());
+      assert.equal(await member.stop(), -constants.signals.SIGTERM);
+      const warnings = member.log
+        .split('\n')
+        .filter((line) => line.includes('failed to start a connection thread'));
+      assert.equal(warnings.length, cause === undefined ? 0 : 4 - running);
+      for (const line of warnings) assert.match(line, cause as RegExp);
+      assert.equal(existsSync(join(member.folder, 'ran')), false);
+    });
+  }
 
   it('THREAD-I3: a thread dies -> the member ends with 1, and says why', async (t) => {
     const member = await startWith(

@@ -31,6 +31,8 @@ export interface ClientPortFacts {
   /** The memory in which all threads count the bytes that they hold for connections. */
   readonly held: SharedArrayBuffer;
   readonly certificate: CertificateFiles | undefined;
+  /** Accepts a connection again that `takes` took, but that no thread has read from. */
+  readonly giveBack: (socket: Socket, point: number) => void;
 }
 
 /** Other threads that serve connections of clients. */
@@ -161,7 +163,8 @@ export class MemberListeners {
   async serveClients({ http, threads }: PortHandlers): Promise<void> {
     const grpc = defined(this.#grpc, 'peers are served first');
     const { all, client, certificate } = this.#ports;
-    const facts = { http: http(grpc), held: all.held.memory, certificate };
+    const giveBack = (socket: Socket, at: number): void => client.adopt(socket, at);
+    const facts = { http: http(grpc), held: all.held.memory, certificate, giveBack };
     this.#threads = threads;
     await threads.open(facts);
     client.serve({

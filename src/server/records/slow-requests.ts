@@ -12,7 +12,7 @@ import { type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts
 import { KVService, type MessageCodec, messageText, type TxnResponse } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
 import { type SlowApplyTexts, warnOfSlowApply } from '../member/node/slow-applies.ts';
-import { zapTime } from '../platform/logging/logger.ts';
+import { zapTime } from '../platform/logging/zap-time.ts';
 
 /**
  * Longest answer that is decoded to count its keys: that takes time in which other requests wait.

@@ -1,7 +1,7 @@
-/** One connection thread, as the core sees it. */
+/** One connection thread, as the main thread sees it. */
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -9,6 +9,7 @@ import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { WorkerScript } from '../platform/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
 import { SocketSender } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
@@ -19,6 +20,15 @@ import {
   type ToThread,
 } from './thread-messages.ts';
 
+/** Fingerprinted when the process starts, because a thread may start after an upgrade. */
+const SCRIPT = new WorkerScript(new URL('./connection-worker.js', import.meta.url));
+
+/** How long connections wait for a thread that is starting, before they are served elsewhere. */
+const START_WAIT_MS = 3000;
+
+/** `late`: still starting after {@link START_WAIT_MS}. */
+type Phase = 'starting' | 'late' | 'running' | 'closed';
+
 class ThreadError extends CodedError<'THREAD_FAILED'> {
   override readonly name = 'ThreadError';
 
@@ -28,7 +38,7 @@ class ThreadError extends CodedError<'THREAD_FAILED'> {
 }
 
 export interface ConnectionThreadPorts {
-  /** etcd's services and the core's own methods. */
+  /** etcd's services, and the methods for threads only. */
   readonly table: RelayedTable;
   readonly shared: SharedMessages;
   readonly http: HttpServer;
@@ -36,25 +46,36 @@ export interface ConnectionThreadPorts {
   readonly writeAudit: (lines: string) => void;
   readonly onCounts: (counts: ThreadCounts, reads: number) => void;
   readonly onHandlerError: (error: unknown, path: string) => void;
-  /** The thread has ended by itself, and its clients' connections with it. */
+  /** The thread has failed before it got a connection, and is closed. */
+  readonly onStartFailure: (error: unknown) => void;
+  /** Takes back an unread connection that was waiting for this thread. */
+  readonly giveBack: (socket: Socket, point: number) => void;
+  /** A running thread has exited, and its clients' connections are lost. */
   readonly fatal: (error: unknown) => void;
 }
 
 export class ConnectionThread {
+  readonly number: number;
+  /** Resolves when the thread is running, or has failed to start. */
+  readonly started: Promise<void>;
   readonly #ports: ConnectionThreadPorts;
   readonly #sender = new SocketSender();
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #relay: RelayServer;
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  /** One for each question for counts that is not answered yet. */
+  /** One for each `count` message that awaits its `counts`. */
   readonly #counted: (() => void)[] = [];
-  #isClosing = false;
+  /** Connections that stay on the main thread, unread, until the thread is running. */
+  readonly #waiting: (readonly [socket: Socket, point: number])[] = [];
+  #phase: Phase = 'starting';
 
+  /** Throws if the script has changed since the process started, or the system has no thread left. */
   constructor(
     given: Omit<ConnectionThreadData, 'plan' | 'meeting' | 'connections'>,
     ports: ConnectionThreadPorts,
   ) {
+    this.number = given.number;
     this.#ports = ports;
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
       clock: realClock,
@@ -69,59 +90,85 @@ export class ConnectionThread {
       meeting: this.#sender.point,
       connections: this.#connections,
     };
-    this.#worker = new Worker(new URL('./connection-worker.js', import.meta.url), {
-      workerData,
-      name: `connections ${given.number}`,
-    });
+    try {
+      this.#worker = SCRIPT.start({ workerData, name: `connections ${given.number}` });
+    } catch (error) {
+      this.#sender.close();
+      throw error;
+    }
     this.#worker.on('message', (message: ArrayBuffer | FromThread) => {
       if (message instanceof ArrayBuffer) this.#relay.receive(new Uint8Array(message));
-      else this.#hear(message);
+      else this.#receive(message);
     });
     this.#worker.on('error', (error) => this.#fail(error));
-    this.#sender.met.catch((error: unknown) => this.#fail(error));
+    this.#worker.once('exit', (code) => this.#fail(`it exited with code ${code}`));
     this.#exited = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
-    this.#worker.once('exit', () => this.#fail('it has ended'));
+    const connected = this.#sender.met.then(
+      () => this.#run(),
+      (error: unknown) => this.#fail(error),
+    );
+    this.started = Promise.race([connected, this.#exited]);
+    setTimeout(() => this.#stopWaiting(), START_WAIT_MS).unref();
   }
 
-  /** Resolves when the thread takes connections. */
-  get ready(): Promise<unknown> {
-    return this.#sender.met;
+  get takesConnections(): boolean {
+    return this.#phase === 'starting' || this.#phase === 'running';
   }
 
   get connections(): number {
-    return Atomics.load(this.#connections, 0);
+    return Atomics.load(this.#connections, 0) + this.#waiting.length;
   }
 
-  /** Takes a connection to the client address with this number; it waits until the thread is ready. */
+  /** Takes an unread connection to the client address with this index. */
   take(socket: Socket, point: number): void {
+    if (this.#phase !== 'running') return void this.#waiting.push([socket, point]);
     Atomics.add(this.#connections, 0, 1);
-    const pass = (): void => {
-      if (socket.destroyed) Atomics.sub(this.#connections, 0, 1);
-      else this.#sender.send(socket, point);
-    };
-    this.ready.then(pass, () => socket.destroy());
+    this.#sender.send(socket, point);
   }
 
-  /** Resolves when the thread has handed in all that it has counted by now. */
+  /** Resolves when the thread has reported everything that it has counted so far. */
   count(): Promise<void> {
-    this.tell({ kind: 'count' });
+    if (this.#phase !== 'running') return Promise.resolve();
+    this.send({ kind: 'count' });
     return new Promise((resolve) => this.#counted.push(resolve));
   }
 
-  tell(message: ToThread): void {
+  send(message: ToThread): void {
     this.#worker.postMessage(message);
   }
 
-  /** Lets running calls end, for at most `graceMs`; then cuts the connections, and ends the thread. */
+  /** Lets calls in flight complete for at most `graceMs`, then closes the connections and the thread. */
   async close(graceMs: number): Promise<void> {
-    this.#isClosing = true;
-    this.tell({ kind: 'close', graceMs });
-    await this.#exited;
+    const isRunning = this.#phase === 'running';
+    this.#phase = 'closed';
+    if (isRunning) {
+      this.send({ kind: 'close', graceMs });
+      await this.#exited;
+    } else void this.#worker.terminate();
     this.#sender.close();
     this.#relay.close();
   }
 
-  #hear(message: FromThread): void {
+  #run(): void {
+    if (this.#phase === 'closed') return;
+    // An upgrade may have replaced the script between the first check and the thread's read of it.
+    const change = SCRIPT.findChange();
+    if (change !== undefined) return this.#fail(change);
+    this.#phase = 'running';
+    this.#releaseWaiting((socket, point) => this.take(socket, point));
+  }
+
+  #stopWaiting(): void {
+    if (this.#phase !== 'starting') return;
+    this.#phase = 'late';
+    this.#releaseWaiting(this.#ports.giveBack);
+  }
+
+  #releaseWaiting(to: (socket: Socket, point: number) => void): void {
+    for (const [socket, point] of this.#waiting.splice(0)) if (!socket.destroyed) to(socket, point);
+  }
+
+  #receive(message: FromThread): void {
     const { loggers, writeAudit, onCounts, http } = this.#ports;
     switch (message.kind) {
       case 'log':
@@ -142,6 +189,10 @@ export class ConnectionThread {
   }
 
   #fail(cause: unknown): void {
-    if (!this.#isClosing) this.#ports.fatal(new ThreadError(cause));
+    if (this.#phase === 'closed') return;
+    if (this.#phase === 'running') return this.#ports.fatal(new ThreadError(cause));
+    void this.close(0);
+    this.#ports.onStartFailure(cause);
+    this.#releaseWaiting(this.#ports.giveBack);
   }
 }

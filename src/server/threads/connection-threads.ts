@@ -12,15 +12,18 @@ import { threadsFor, usableCores } from './thread-count.ts';
 import { addCounts, type CallMeters } from './thread-counts.ts';
 
 /**
- * Connections that the core serves itself under `auto`. A hop between threads takes longer than a
- * request, so a few clients are served best without it.
+ * Connections that the main thread serves itself under `auto`. A hop between threads takes longer than
+ * a request, so a few clients have lower latency without it.
  */
-export const CORE_CONNECTIONS_MAX = 16;
-/** Time that `/metrics` waits for the counts of a thread; later ones are on the next page. */
+export const MAIN_THREAD_CONNECTIONS_MAX = 16;
+/** Time that `/metrics` waits for the counts of a thread; later counts appear in the next scrape. */
 const COUNTS_MS = 1000;
 
 export interface ConnectionThreadsPorts
-  extends Omit<ConnectionThreadPorts, 'shared' | 'http' | 'onCounts'>,
+  extends Omit<
+      ConnectionThreadPorts,
+      'shared' | 'http' | 'onCounts' | 'onStartFailure' | 'giveBack'
+    >,
     CallMeters {
   readonly member: Pick<Member, 'shared' | 'store'>;
 }
@@ -29,8 +32,10 @@ export class ConnectionThreads implements ClientThreads {
   #config: Config;
   readonly #ports: ConnectionThreadsPorts;
   readonly #count: number;
+  /** The threads that are running or starting. One that fails to start is not started again. */
   #threads: readonly ConnectionThread[] = [];
-  #onCore = 0;
+  #hasStarted = false;
+  #onMainThread = 0;
   #reads = 0;
 
   constructor(config: Config, ports: ConnectionThreadsPorts) {
@@ -46,17 +51,22 @@ export class ConnectionThreads implements ClientThreads {
 
   async open(port: ClientPortFacts): Promise<void> {
     if (this.#config.connectionThreads === 'auto' || this.#count === 0) return;
-    await Promise.all(this.#started(port).map(({ ready }) => ready));
+    await Promise.all(this.#startOnce(port).map(({ started }) => started));
   }
 
   takes(socket: Socket, point: number, port: ClientPortFacts): boolean {
     if (this.#count === 0 || point > 0xff) return false;
-    if (this.#config.connectionThreads === 'auto' && this.#onCore < CORE_CONNECTIONS_MAX) {
-      this.#onCore++;
-      socket.once('close', () => this.#onCore--);
+    if (
+      this.#config.connectionThreads === 'auto' &&
+      this.#onMainThread < MAIN_THREAD_CONNECTIONS_MAX
+    ) {
+      this.#onMainThread++;
+      socket.once('close', () => this.#onMainThread--);
       return false;
     }
-    this.#started(port)
+    const threads = this.#startOnce(port).filter(({ takesConnections }) => takesConnections);
+    if (threads.length === 0) return false;
+    threads
       .reduce((best, thread) => (thread.connections < best.connections ? thread : best))
       .take(socket, point);
     return true;
@@ -64,18 +74,18 @@ export class ConnectionThreads implements ClientThreads {
 
   use(config: Config): void {
     this.#config = config;
-    for (const thread of this.#threads) thread.tell({ kind: 'reload', config });
+    for (const thread of this.#threads) thread.send({ kind: 'reload', config });
   }
 
   stopAccepting(): void {
-    for (const thread of this.#threads) thread.tell({ kind: 'stop-accepting' });
+    for (const thread of this.#threads) thread.send({ kind: 'stop-accepting' });
   }
 
   async close(graceMs: number): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.close(graceMs)));
   }
 
-  /** Adds what the threads have counted to the meters of the core. */
+  /** Adds what the threads have counted to the meters of the main thread. */
   async collect(): Promise<void> {
     if (this.#threads.length === 0) return;
     const counted = Promise.all(this.#threads.map((thread) => thread.count()));
@@ -95,8 +105,8 @@ export class ConnectionThreads implements ClientThreads {
           name: 'etcd_ts_thread_connections',
           help: 'Client connections of each connection thread.',
           read: () =>
-            this.#threads.map(({ connections: value }, at) => ({
-              labels: { thread: String(at + 1) },
+            this.#threads.map(({ connections: value, number }) => ({
+              labels: { thread: String(number) },
               value,
             })),
         },
@@ -109,26 +119,37 @@ export class ConnectionThreads implements ClientThreads {
     };
   }
 
-  #started({ http, held, certificate }: ClientPortFacts): readonly ConnectionThread[] {
-    if (this.#threads.length > 0) return this.#threads;
+  #startOnce({ http, held, certificate, giveBack }: ClientPortFacts): readonly ConnectionThread[] {
+    if (this.#hasStarted) return this.#threads;
+    this.#hasStarted = true;
     const { member, loggers } = this.#ports;
     const threads = this.#count;
     loggers['etcd-ts'].info('starting connection threads', { threads });
     const data = { config: this.#config, member: member.shared.open(), held, certificate, threads };
-    const ports: ConnectionThreadPorts = {
+    const ports: Omit<ConnectionThreadPorts, 'onStartFailure'> = {
       ...this.#ports,
       shared: new SharedMessages(),
       http,
+      giveBack,
       onCounts: (counts, reads) => {
         addCounts(this.#ports, counts);
         member.store.counters.ranges += reads;
         this.#reads += reads;
       },
     };
-    this.#threads = Array.from(
-      { length: threads },
-      (_, at) => new ConnectionThread({ ...data, number: at + 1 }, ports),
-    );
+    for (let number = 1; number <= threads; number++) {
+      const onStartFailure = (error: unknown): void => {
+        this.#threads = this.#threads.filter((thread) => thread.number !== number);
+        const fields = { thread: number, error };
+        loggers['etcd-ts'].warn('failed to start a connection thread; serving without it', fields);
+      };
+      try {
+        const thread = new ConnectionThread({ ...data, number }, { ...ports, onStartFailure });
+        this.#threads = [...this.#threads, thread];
+      } catch (error) {
+        onStartFailure(error);
+      }
+    }
     return this.#threads;
   }
 }

@@ -1,4 +1,4 @@
-/** The program of a connection thread: the client port as the core has it, with a relay behind it. */
+/** The program of a connection thread: the main thread's client port, with a relay for its services. */
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads';
 import { defined, InvariantError } from '../../base/assert.ts';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
@@ -47,7 +47,7 @@ const records = openCallRecords(config, {
   logger: loggerOf('rpc'),
   meters,
   slowLinesMax: Math.ceil(REPEATED_LINES_MAX / data.threads),
-  writeAudit: (lines) => tell({ kind: 'audit', lines }),
+  writeAudit: (lines) => send({ kind: 'audit', lines }),
 });
 const main = new CallForwarder(
   data.plan,
@@ -95,15 +95,15 @@ async function serve(): Promise<void> {
   });
   parent.on('message', (message: ArrayBuffer | ToThread) => {
     if (message instanceof ArrayBuffer) main.receive(new Uint8Array(message));
-    else obey(message);
+    else handle(message);
   });
 }
 
-function obey(message: ToThread): void {
+function handle(message: ToThread): void {
   switch (message.kind) {
     case 'count':
-      // Calls that have ended in this turn are measured at its end.
-      return scheduler.defer(tellCounts);
+      // Calls that completed in this turn are measured at its end.
+      return scheduler.defer(sendCounts);
     case 'reload':
       return records.use(message.config);
     case 'stop-accepting':
@@ -113,8 +113,8 @@ function obey(message: ToThread): void {
   }
 }
 
-function tellCounts(): void {
-  tell({ kind: 'counts', counts: takeCounts({ counters, requests, meters }), reads: reads.served });
+function sendCounts(): void {
+  send({ kind: 'counts', counts: takeCounts({ counters, requests, meters }), reads: reads.served });
   reads.served = 0;
 }
 
@@ -123,18 +123,18 @@ async function close(graceMs: number): Promise<void> {
   await new Promise<void>((resolve) => scheduler.defer(resolve));
   await records.close();
   writeLastLines();
-  tell({ kind: 'closed' });
+  send({ kind: 'closed' });
 }
 
 function crash(error: Error): never {
   throw error;
 }
 
-function tell(message: FromThread): void {
+function send(message: FromThread): void {
   parent.postMessage(message);
 }
 
-/** A logger whose lines the core writes. */
+/** A logger whose lines the main thread writes. */
 function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
   const at =
     (level: keyof Logger) =>
@@ -142,7 +142,7 @@ function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
       const plain = Object.entries(given).map(
         ([name, value]) => [name, value instanceof Error ? messageOf(value) : value] as const,
       );
-      tell({ kind: 'log', caller, level, text, fields: Object.fromEntries(plain) });
+      send({ kind: 'log', caller, level, text, fields: Object.fromEntries(plain) });
     };
   const [debug, info, warn] = [at('debug'), at('info'), at('warn')];
   return { debug, info, warn, error: at('error'), fatal: at('fatal') };

@@ -60,10 +60,10 @@ export interface MeetingPoint {
  */
 const neverClosed: unknown[] = [];
 
-/** The end of the thread that accepts. */
+/** The main thread's side. */
 export class SocketSender {
   readonly point: MeetingPoint = { address: `\0etcd-ts-${randomUUID()}`, secret: randomUUID() };
-  /** Resolves when the other thread is there, and rejects if it cannot be listened for. */
+  /** Resolves when the other thread has connected, and rejects if listening for it fails. */
   readonly met: Promise<unknown>;
   readonly #server = createServer((socket) => this.#examine(socket));
   readonly #strangers = new Set<Socket>();
@@ -107,7 +107,7 @@ export class SocketSender {
 }
 
 /**
- * The end of the other thread: calls `take` for each socket that was sent, with undefined if the process
+ * The connection thread's side: calls `take` for each socket that was sent, with undefined if the process
  * had no descriptor left for it.
  */
 export function receiveSockets(

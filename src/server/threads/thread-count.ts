@@ -5,12 +5,12 @@ import { availableParallelism } from 'node:os';
 /** Most threads that `--connection-threads=auto` starts. */
 export const AUTO_THREADS_MAX = 8;
 
-/** The core has a processor, and log, LevelDB and garbage collection share one; threads get the rest. */
+/** The main thread gets one CPU; the WAL, LevelDB and garbage collection share one; threads get the rest. */
 export function threadsFor(cores: number): number {
   return Math.max(0, Math.min(AUTO_THREADS_MAX, Math.floor(cores) - 2));
 }
 
-/** The processors that this process can keep busy: Node 20 does not look at a container's quota. */
+/** The CPUs that this process can keep busy. Node 20 ignores a container's CPU quota. */
 export function usableCores(read: (path: string) => string = readOrEmpty): number {
   const [quota, period] = (
     read('/sys/fs/cgroup/cpu.max') ||

@@ -1,6 +1,6 @@
 /**
  * HTTP/1 in a connection thread. The thread serves the JSON API itself; all other pages need the
- * member, and come from the core.
+ * member, and come from the main thread.
  */
 import {
   type Server as HttpServer,
@@ -15,16 +15,16 @@ import { type ConnectionOrigin, originOf } from '../net/connection-origin.ts';
 import { readFirst } from '../net/first-bytes.ts';
 import { HTTP_HEADER_BYTES_MAX } from '../net/http-server.ts';
 
-/** Opens a connection to the core's HTTP server, which takes it for one from `origin`. */
-export type DialCore = (origin: ConnectionOrigin) => Duplex;
+/** Opens a connection to the main thread's HTTP server, which treats it as coming from `origin`. */
+export type DialMainThread = (origin: ConnectionOrigin) => Duplex;
 
 /** The start of a connection that is likely to ask for nothing but the JSON API. */
 const API_REQUEST = /^(?:POST|GET) \/v3/;
 
-/** Fields that speak of one connection, or that this thread's server has dealt with. */
+/** Hop-by-hop headers, and those that this thread's server has already handled. */
 const OWN_FIELDS = /^(?:connection|keep-alive|expect)$/i;
 
-export function threadHttpServer(ports: ApiPorts, dial: DialCore): HttpServer {
+export function threadHttpServer(ports: ApiPorts, dial: DialMainThread): HttpServer {
   const server = apiHttpServer(ports, (request, response) => forward(request, response, dial));
   const [parse] = server.listeners('connection');
   return server.removeAllListeners('connection').on('connection', (socket: Socket) =>
@@ -35,28 +35,28 @@ export function threadHttpServer(ports: ApiPorts, dial: DialCore): HttpServer {
   );
 }
 
-/** Leaves a whole connection to the core, byte for byte. */
-function join(client: Duplex, core: Duplex): void {
-  client.once('finish', () => client.destroy()).once('close', () => core.destroy());
-  core.on('error', () => client.destroy());
-  client.pipe(core).pipe(client);
+/** Forwards a whole connection to the main thread, byte for byte. */
+function join(client: Duplex, main: Duplex): void {
+  client.once('finish', () => client.destroy()).once('close', () => main.destroy());
+  main.on('error', () => client.destroy());
+  client.pipe(main).pipe(client);
 }
 
-/** Leaves one request to the core. */
-function forward(request: IncomingMessage, response: ServerResponse, dial: DialCore): void {
-  const core = dial(originOf(request.socket));
+/** Forwards one request to the main thread. */
+function forward(request: IncomingMessage, response: ServerResponse, dial: DialMainThread): void {
+  const main = dial(originOf(request.socket));
   const asked = httpRequest({
     method: request.method,
     path: request.url,
     headers: passedFields(request),
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
-    createConnection: () => core,
+    createConnection: () => main,
   });
-  response.once('close', () => core.destroy());
+  response.once('close', () => main.destroy());
   asked.on('error', () => response.destroy());
   asked.once('response', (answer) => {
     response.writeHead(answer.statusCode ?? 500, passedFields(answer)).flushHeaders();
-    pipeline(answer, response, () => core.destroy());
+    pipeline(answer, response, () => main.destroy());
   });
   request.pipe(asked);
 }

@@ -1,4 +1,4 @@
-/** The messages between the core and a connection thread. Calls travel beside them, as batches. */
+/** The messages between the main thread and a connection thread, other than the relay's batches. */
 import type { MessagePort } from 'node:worker_threads';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
@@ -18,11 +18,11 @@ export interface ConnectionThreadData {
   /** This thread's number from 1 on, and how many there are. */
   readonly number: number;
   readonly threads: number;
-  /** The files that the client port shows, if it has TLS. */
+  /** The files that the client port presents, if it has TLS. */
   readonly certificate: CertificateFiles | undefined;
   /** The memory of the `HeldTotal` of all threads. */
   readonly held: SharedArrayBuffer;
-  /** One shared word: the connections of this thread. The core counts up, the thread down. */
+  /** One shared word: the connections of this thread. The main thread increments it, the thread decrements it. */
   readonly connections: Int32Array;
 }
 

@@ -2,6 +2,7 @@
  * The log: one JSON object a line, with the names, order and time format that etcd's logger has,
  * so that what reads etcd's log reads ours.
  */
+
 import { type Logger as Pino, pino } from 'pino';
 import { BoundedLog } from '../../../base/bounded-log.ts';
 import { messageOf } from '../../../base/error-text.ts';
@@ -11,6 +12,7 @@ import { realClock } from '../real-ports.ts';
 import { openJournal } from './journal-output.ts';
 import { logTimers, writeLastLines } from './last-lines.ts';
 import { openLogOutputs } from './logger-outputs.ts';
+import { zapTime } from './zap-time.ts';
 
 /**
  * Lines of one caller, level and text that are written in a second, whatever repeats them. The
@@ -132,22 +134,6 @@ function line(message: string, fields: LogFields = {}): Record<string, unknown> 
     written[name] = value instanceof Error ? messageOf(value) : value;
   }
   return written;
-}
-
-/** Local time as in etcd's log, `2026-12-19T02:08:56.123000+0100`, to the millisecond. */
-export function zapTime(
-  ms: number,
-  offsetMinutes: number = -new Date(ms).getTimezoneOffset(),
-): string {
-  const local = new Date(ms + offsetMinutes * 60_000).toISOString().slice(0, -1);
-  return `${local}000${zone(offsetMinutes)}`;
-}
-
-function zone(offsetMinutes: number): string {
-  if (offsetMinutes === 0) return 'Z';
-  const size = Math.abs(offsetMinutes);
-  const digits = (value: number): string => String(value).padStart(2, '0');
-  return `${offsetMinutes < 0 ? '-' : '+'}${digits(Math.floor(size / 60))}${digits(size % 60)}`;
 }
 
 /** A line of the JSON format: the fields that every line begins with, and the others as `rest`. */

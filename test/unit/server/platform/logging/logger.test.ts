@@ -6,8 +6,8 @@ import {
   type LogStyle,
   makeLogger,
   SAME_LINES_MAX,
-  zapTime,
 } from '../../../../../src/server/platform/logging/logger.ts';
+import { zapTime } from '../../../../../src/server/platform/logging/zap-time.ts';
 
 const NOON_MS = Date.UTC(2026, 10, 20, 12, 34, 56, 789);
 
