@@ -1,4 +1,4 @@
-/** The counts of a connection thread, which the core adds to its own before it shows them. */
+/** The counts of a connection thread, which the main thread adds to its own before a scrape. */
 import type { CallCounters, CallCounts } from '../../grpc/index.ts';
 import type { ClientRequests } from '../api/client-requests.ts';
 import type { RangeCounts } from '../meters/apply-meters.ts';
