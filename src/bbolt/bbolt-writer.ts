@@ -26,7 +26,10 @@ import {
 import { PageOutput } from './page-output.ts';
 import { TreeWriter } from './tree-writer.ts';
 
-/** Most bytes that may wait to be taken, the last row aside; beyond, `put` is a bug of ours. */
+/**
+ * If a `put` leaves so many bytes waiting, the caller must `take` them before the next one. A single
+ * row may be larger, and its pages are made by the next `put` or `beginBucket`.
+ */
 export const PENDING_BYTES_MAX: number = 16 << 20;
 /** bbolt keeps a bucket that is one leaf of up to this part of a page inside its parent's row. */
 const INLINE_PART = 1 / 4;
@@ -54,6 +57,7 @@ export class BboltWriter {
   #newestName: Uint8Array = EMPTY_BYTES;
   #open: OpenBucket | undefined;
   #hasEnded = false;
+  #mustTake = false;
 
   private constructor(options: { pageBytes: number; keepsPages: boolean; plan?: BboltPlan }) {
     const { pageBytes, plan } = options;
@@ -109,7 +113,7 @@ export class BboltWriter {
   put(key: Uint8Array, value: Uint8Array): void {
     const bucket = this.#open;
     assert(bucket !== undefined, 'a row belongs to a bucket');
-    assert(this.pendingBytes < PENDING_BYTES_MAX, 'pages are taken as they are made');
+    assert(!this.#mustTake, 'pages are taken as they are made');
     checkKeySize(key);
     if (value.length > VALUE_BYTES_MAX) {
       throw new BboltError('BBOLT_ROW_SIZE', `a value of ${value.length} bytes`);
@@ -117,6 +121,7 @@ export class BboltWriter {
     assert(compareBytes(bucket.newestKey, key) < 0, 'keys of a bucket ascend');
     bucket.newestKey = key;
     bucket.rows.put(key, value);
+    this.#mustTake = this.pendingBytes >= PENDING_BYTES_MAX;
   }
 
   /** Ends the file; the last bytes are left to `take`. */
@@ -135,6 +140,7 @@ export class BboltWriter {
 
   /** The next bytes of the file, the caller's own; empty when there are none yet. */
   take(): Uint8Array[] {
+    this.#mustTake = false;
     return this.#output.take();
   }
 

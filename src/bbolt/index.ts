@@ -4,4 +4,5 @@ export { BboltFile } from './bbolt-file.ts';
 export { type BboltPlan, BboltWriter } from './bbolt-writer.ts';
 export { BboltBucket, type BboltCursor, type BboltRow } from './bucket.ts';
 export { encodeMetaPages, type Meta } from './meta-page.ts';
+export { KEY_BYTES_MAX } from './page-format.ts';
 export { bytesSource, type PageSource } from './page-source.ts';

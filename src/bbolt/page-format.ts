@@ -27,11 +27,8 @@ export const PAGE_BYTES_MAX: number = 1 << 20;
 
 /** bbolt's own bound: a longer key has no place in the file. */
 export const KEY_BYTES_MAX = 32_768;
-/**
- * Largest value read or written, the bound on a single allocation: far above etcd's largest
- * request (10 MiB recommended), below bbolt's bound of 2 GiB. A larger one is BBOLT_ROW_SIZE.
- */
-export const VALUE_BYTES_MAX: number = 256 << 20;
+/** bbolt's own bound, which is also that of a request. A larger value is BBOLT_ROW_SIZE. */
+export const VALUE_BYTES_MAX: number = 2 ** 31 - 2;
 
 /** The first two pages are meta pages; page numbers below are no reference to a tree. */
 export const META_PAGES = 2;

@@ -2,6 +2,7 @@
 import type { Identity } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import { KEY_BYTES_MAX } from '../../bbolt/index.ts';
 import { RpcError, type UnaryCall } from '../../grpc/index.ts';
 import {
   AuthDisableRequest,
@@ -59,6 +60,16 @@ export interface AuthServicePorts {
 /** Longest password. bcrypt ignores the bytes behind that, so etcd refuses longer ones. */
 const PASSWORD_BYTES_MAX = 72;
 
+const NAME_TOO_LONG = new RpcError(
+  'InvalidArgument',
+  `etcdserver: user or role name is longer than ${KEY_BYTES_MAX} bytes`,
+);
+
+/** A name is a key in etcd's database file: with a longer one, no snapshot could be made. */
+function isNameTooLong({ name }: { readonly name: string }): boolean {
+  return utf8Bytes(name).length > KEY_BYTES_MAX;
+}
+
 type Kind = keyof AuthRequestOf;
 
 /** One kind of command: its name in the log, its method, and the codecs of request and response. */
@@ -96,7 +107,7 @@ export function authService(member: MemberView, ports: AuthServicePorts): Servic
       AuthUserRevokeRoleRequest,
       AuthUserRevokeRoleResponse,
     ),
-    passed('authRoleAdd', 'RoleAdd', AuthRoleAddRequest, AuthRoleAddResponse),
+    service.roleAdd(),
     passed('authRoleGet', 'RoleGet', AuthRoleGetRequest, AuthRoleGetResponse),
     passed('authRoleList', 'RoleList', AuthRoleListRequest, AuthRoleListResponse),
     passed('authRoleDelete', 'RoleDelete', AuthRoleDeleteRequest, AuthRoleDeleteResponse),
@@ -139,6 +150,16 @@ class AuthService {
     );
   }
 
+  roleAdd(): ServiceEntry {
+    return unary(pathOf('RoleAdd'), AuthRoleAddRequest, (call, request) =>
+      this.#ports.callers.identify(call, (identity) => {
+        if (isNameTooLong(request)) return call.fail(NAME_TOO_LONG);
+        const done = this.#answer<'authRoleAdd'>(call, AuthRoleAddResponse);
+        this.#member.propose('authRoleAdd', request, done, identity);
+      }),
+    );
+  }
+
   /** The methods whose requests have a password; only its hash goes into the log. */
   withPasswords(): ServiceEntry[] {
     const { callers } = this.#ports;
@@ -153,7 +174,9 @@ class AuthService {
           this.#member.propose('authUserAdd', hashed, done, identity);
         };
         callers.admit(call, this.#adminRefusal, (identity) => {
-          if (request.options?.noPassword === true) propose({ ...request, password: '' }, identity);
+          if (isNameTooLong(request)) call.fail(NAME_TOO_LONG);
+          else if (request.options?.noPassword === true)
+            propose({ ...request, password: '' }, identity);
           else this.#hashed(call, request, (hashed) => propose(hashed, identity));
         });
       }),

@@ -145,6 +145,15 @@ describe('bbolt writer', () => {
     put(6);
   });
 
+  it('a row above PENDING_BYTES_MAX that ends its bucket -> the next bucket takes rows', () => {
+    const writer = BboltWriter.forFile();
+    writer.beginBucket(Uint8Array.of(1));
+    writer.put(name, new Uint8Array(PENDING_BYTES_MAX + 1));
+    writer.beginBucket(Uint8Array.of(2));
+    writer.put(name, name);
+    assert.ok(writer.pendingBytes > PENDING_BYTES_MAX);
+  });
+
   it('BUCKETS_MAX: as many are written and read, one more is an assertion', () => {
     const names = Array.from({ length: BUCKETS_MAX }, (_, n) => `b${String(n).padStart(5, '0')}`);
     const content = Object.fromEntries(names.map((bucket) => [bucket, { [bucket]: '' }]));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { KEY_BYTES_MAX } from '../../../../src/bbolt/index.ts';
 import {
   AlarmAction,
   AlarmRequest,
@@ -53,6 +54,28 @@ describe('auth service, without users', () => {
     const { header, enabled, authRevision } = await answered(sim, call, AuthStatusResponse);
     assert.deepEqual([enabled, authRevision, header?.revision], [false, 1, 1]);
     assert.equal(header?.raftTerm, 2);
+  });
+
+  it('a name that is too long for a snapshot -> rejected; the longest one is accepted', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    for (const extra of [0, 1]) {
+      const name = 'ä'.repeat(KEY_BYTES_MAX / 2) + 'x'.repeat(extra);
+      const calls = [
+        sim.unary(`${API}Auth/RoleAdd`, AuthRoleAddRequest, { name }),
+        sim.unary(`${API}Auth/UserAdd`, AuthUserAddRequest, {
+          ...AuthUserAddRequest.create(),
+          name,
+          options: { noPassword: true },
+        }),
+      ];
+      await sim.until(() => calls.every((call) => call.isOver));
+      const code = extra === 0 ? undefined : 'InvalidArgument';
+      assert.deepEqual(
+        calls.map((call) => call.failure?.code),
+        [code, code],
+      );
+    }
   });
 
   it('authenticate -> not enabled', async () => {
