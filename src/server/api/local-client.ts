@@ -100,7 +100,7 @@ export class LocalClient {
 export interface LocalServicePorts {
   /** The services that it calls. */
   readonly table: ServiceTable;
-  readonly member: Pick<MemberView, 'fatal'>;
+  readonly member: Pick<MemberView, 'requestFailed'>;
   /** Takes the calls of these services: they may wait for other clients until the server stops. */
   readonly calls: OpenCalls;
 }

@@ -185,15 +185,15 @@ export function rpcFailure(error: unknown): RpcFailure {
 }
 
 /**
- * The code and text for an error of work that should not fail. An error without a row is a bug of
- * ours or a failing disk, and ends the member.
+ * The code and text for an error of work that should not fail. An error without a row is reported
+ * to the member, which logs it or exits.
  */
 export function unexpectedFailure(
   error: unknown,
-  member: { fatal(error: unknown): void },
+  member: { requestFailed(error: unknown): void },
 ): RpcFailure {
   const failure = rpcFailure(error);
-  if (failure === UNMAPPED) member.fatal(error);
+  if (failure === UNMAPPED) member.requestFailed(error);
   return failure;
 }
 

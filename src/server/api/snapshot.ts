@@ -20,7 +20,7 @@ const NOTHING: SnapshotResponse = SnapshotResponse.create();
 /** The tag of field 3, the blob, with wire type 2. */
 const BLOB_TAG = (3 << 3) | 2;
 
-type SnapshotSource = Pick<MemberView, 'stateSnapshot' | 'meters' | 'fatal'>;
+type SnapshotSource = Pick<MemberView, 'stateSnapshot' | 'meters' | 'requestFailed'>;
 
 export function snapshotService(member: SnapshotSource): ServiceEntry[] {
   let calls = 0;

@@ -1,9 +1,8 @@
 /** Runs the chores that the flags ask for, and answers what those of other members ask. */
-import { InvariantError } from '../../base/assert.ts';
 import { messageOf } from '../../base/error-text.ts';
-import { BackendError } from '../../base/ports/backend.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import type { CareConfig } from '../config/care-config.ts';
+import { isFatal } from '../member/fatal-errors.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { type BackupPorts, Backups } from './backup/backups.ts';
 import type { CareQuestion, Chore } from './chore.ts';
@@ -102,8 +101,7 @@ export class Care {
 
   #failed(chore: Chore, error: unknown): void {
     const { member, logger } = this.#ports;
-    if (error instanceof InvariantError || error instanceof BackendError)
-      return member.fatal(error);
+    if (isFatal(error)) return member.fatal(error);
     const [text, nowMs, former] = [
       messageOf(error),
       member.clock.monotonicMs(),

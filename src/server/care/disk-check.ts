@@ -1,7 +1,7 @@
 /** Measures the disk of the log at the start, and says what the figure means. */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
-import type { FileSystem } from '../../base/ports/file-system.ts';
+import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 
 const SYNCS = 21;
@@ -15,8 +15,17 @@ interface DiskCheckPorts {
   readonly logger: Logger;
 }
 
-/** Throws FileError. */
+/** A failed measurement is logged, and does not prevent the start. */
 export function checkDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts): void {
+  try {
+    measureDisk(folder, thresholdMs, ports);
+  } catch (error) {
+    if (!(error instanceof FileError)) throw error;
+    ports.logger.warn('failed to measure WAL fsync latency', { error });
+  }
+}
+
+function measureDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts): void {
   const times = syncTimes(`${folder}/disk-check.tmp`, ports).sort((a, b) => a - b);
   const ms = Math.max(times[times.length >> 1] ?? 0, 0.001);
   const rate = `one client gets at most ${Math.ceil(1000 / ms)} writes a second`;

@@ -80,6 +80,8 @@ export interface MemberView {
   stateSnapshot(): Promise<StateSnapshot>;
   /** Ends the member, after a bug of ours or a failure of the disk. */
   fatal(error: unknown): void;
+  /** Logs an unexpected error of a request, or ends the member if `isFatal` says so. */
+  requestFailed(error: unknown): void;
 }
 
 /** The header of a response; its revision is the current one unless given. */

@@ -21,6 +21,7 @@ import { assembleMember, type MemberParts } from './assemble-member.ts';
 import type { Concerns } from './concerns.ts';
 import type { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
 import type { MemberDuties } from './duties/member-duties.ts';
+import { isFatal } from './fatal-errors.ts';
 import type { Beginning, MemberOptions, MemberPorts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
 import { guardedScheduler } from './node/guarded.ts';
@@ -71,6 +72,7 @@ export class Member implements MemberView {
   readonly observers: StateObserver[] = [];
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
+  readonly #logger: MemberPorts['logger'];
   readonly #fatal: (error: unknown) => void;
   readonly #slowApplies: BoundedLog;
   #timers: readonly Timer[] = [];
@@ -120,6 +122,7 @@ export class Member implements MemberView {
     this.clock = ports.clock;
     this.meters = beginning.meters;
     this.#fatal = ports.fatal;
+    this.#logger = ports.logger;
     this.#slowApplies = beginning.slowApplies;
     const fatal = (error: unknown): void => this.fatal(error);
     const scheduler = guardedScheduler(ports.scheduler, fatal);
@@ -256,6 +259,11 @@ export class Member implements MemberView {
     this.#hasFailed = true;
     this.#state.machine.abandon();
     this.end(error);
+  }
+
+  requestFailed(error: unknown): void {
+    if (isFatal(error)) this.fatal(error);
+    else this.#logger.error('failed to serve a request', { error });
   }
 
   /** Takes part no more, and tells the owner why. The owner then has to {@link stop} the member. */

@@ -1,4 +1,5 @@
 /** The last step of taking over a data directory: the database of etcd goes. */
+import { FileError } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { FormerFiles } from './former-files.ts';
@@ -46,7 +47,12 @@ export class TakeOverEnd {
 
   #end(former: FormerFiles): void {
     if (this.#isStopped) return;
-    former.remove();
+    try {
+      former.remove();
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      return this.#ports.logger.warn('the database of etcd stays until the next start', { error });
+    }
     this.#ports.onTakenOver();
   }
 }

@@ -1,12 +1,11 @@
 /** Runs the checks for corruption that a leader makes at intervals, and raises their alarms. */
-import { InvariantError } from '../../../base/assert.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { MemberId } from '../../../base/ids.ts';
-import { BackendError } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
+import { isFatal } from '../fatal-errors.ts';
 import type { MemberView } from '../member-view.ts';
 import { CompactionCheck } from './compaction-check.ts';
 import { type AskPeers, askPeersOver, type RemoteHashes } from './peer-hashes.ts';
@@ -100,7 +99,7 @@ export class CorruptionMonitor {
   /** Ends the member after a bug of ours or a failing disk. Any other error only ends the round. */
   #failed(error: unknown): void {
     if (this.#isStopped) return;
-    if (error instanceof InvariantError || error instanceof BackendError) this.#member.fatal(error);
+    if (isFatal(error)) this.#member.fatal(error);
     else this.#ports.logger.warn('failed to check hash KV', { error });
   }
 

@@ -5,6 +5,7 @@ import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { VersionView } from '../../http/answers.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
+import { isFatal } from '../../member/fatal-errors.ts';
 import type { MemberView } from '../../member/member-view.ts';
 
 export interface PeerServices {
@@ -98,7 +99,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
 async function hashAt(member: MemberView, revision: number): Promise<PeerHash> {
   const hashed = await member.store.hashKv(revision).catch((error: unknown) => {
     // The member cannot read its own state, so it must end; the peer is not to blame.
-    member.fatal(error);
+    if (isFatal(error)) member.fatal(error);
     throw error;
   });
   if (hashed instanceof MvccError) throw hashed;

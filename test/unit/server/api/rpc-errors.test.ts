@@ -152,17 +152,17 @@ describe('rpc errors', () => {
     assert.equal(rpcFailure(own), own);
   });
 
-  it('API-I2: a bug or a failing disk -> Internal without its text, and the member ends', () => {
-    const fatals: unknown[] = [];
-    const member = { fatal: (error: unknown) => fatals.push(error) };
+  it('API-I2: a bug or a failing disk -> Internal without its text, and reported to the member', () => {
+    const reported: unknown[] = [];
+    const member = { requestFailed: (error: unknown) => reported.push(error) };
     for (const error of [new InvariantError('x'), new BackendError('BACKEND_IO', 'x'), 'x']) {
       assert.deepEqual(unexpectedFailure(error, member), {
         code: 'Internal',
         message: 'etcdserver: internal error',
       });
     }
-    assert.equal(fatals.length, 3);
+    assert.equal(reported.length, 3);
     unexpectedFailure(new MvccError('MVCC_CLOSED', 'x'), member);
-    assert.equal(fatals.length, 3, 'an error with a row is none of these');
+    assert.equal(reported.length, 3, 'an error with a row is none of these');
   });
 });

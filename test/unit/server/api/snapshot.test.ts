@@ -167,13 +167,23 @@ describe('maintenance: snapshot', () => {
     assert.equal(sim.fatals.length, 1);
   });
 
+  it('it cannot be made, for any other reason -> Internal, and the member keeps serving', async () => {
+    const sim = await started();
+    sim.member.stateSnapshot = () => Promise.reject(new Error('the thread ran out of memory'));
+    const call = snapshot(sim);
+    await sim.until(() => call.isOver);
+    assert.equal(call.failure?.code, 'Internal');
+    await written(sim, 'a', '1');
+    assert.deepEqual(sim.fatals, []);
+  });
+
   it('the state is put away meanwhile -> Unavailable, and the member goes on', async () => {
     const sim = await started();
     const closed = new BackendError('BACKEND_CLOSED', 'the backend was closed meanwhile');
     const member = {
       meters: sim.member.meters,
       stateSnapshot: () => Promise.reject(closed),
-      fatal: (error: unknown) => assert.fail(String(error)),
+      requestFailed: (error: unknown) => assert.fail(String(error)),
     };
     const [[, method] = assert.fail()] = snapshotService(member);
     assert.equal(method.kind, 'server-stream');
