@@ -9,7 +9,7 @@ import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
-import { ThreadSnapshot } from './backend/snapshot-thread.ts';
+import { takeSnapshotInThread } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
 import { checkRecipients } from './care/backup/encryption.ts';
 import { entriesBeforeSnapshot } from './care/backup/stored-entries.ts';
@@ -282,7 +282,7 @@ export class Server {
         ...opened,
         createFile: growingFiles({ unsafeNoFsync: config.unsafeNoFsync }),
       },
-      takeSnapshot: ThreadSnapshot.open,
+      takeSnapshot: takeSnapshotInThread(this.#logger.named('storage')),
       former: opened.former,
       databaseFile: this.#databaseFile(config, opened),
       atLeader: this.#leaderRequests,
@@ -298,7 +298,7 @@ export class Server {
     return new DatabaseFile(snapshotDirectory, {
       files: new NodeFileSystem({ unsafeNoFsync }),
       logger: this.#logger.named('storage'),
-      writeState: writeStateInThread({ unsafeNoFsync }),
+      writeState: writeStateInThread(this.#logger.named('storage'), { unsafeNoFsync }),
     });
   }
 

@@ -12,7 +12,7 @@ import { serviceTable } from './api/service-table.ts';
 import { Care } from './care/care.ts';
 import type { StateRepairPorts } from './care/state-repair.ts';
 import type { Config } from './config/config.ts';
-import type { MemberDesk } from './console/member-desk.ts';
+import { MemberDesk } from './console/member-desk.ts';
 import type { WebConsole } from './console/web-console.ts';
 import { sendText, type VersionView } from './http/answers.ts';
 import { memberHealth } from './http/health.ts';
@@ -80,7 +80,7 @@ export class Serving implements Reloadable {
   readonly #callers: Callers;
   #audit: AuditFile | undefined;
   #v2: OpenedV2 | undefined;
-  #desk: Promise<MemberDesk> | undefined;
+  #desk: MemberDesk | undefined;
   #console: WebConsole | undefined;
 
   /** Throws the system's error when the file of the audit log cannot be opened. */
@@ -95,7 +95,7 @@ export class Serving implements Reloadable {
     this.#parts = parts;
     this.#counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
     this.#records = openCallRecords(config, { logger, meters, writeAudit });
-    this.#passwords = new PasswordThreads({ cost: config.bcryptCost });
+    this.#passwords = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
     this.#known = new KnownPasswords(this.#passwords);
     const options = serviceOptions(config, this.#signedTokens());
     this.#callers = new Callers(options, member);
@@ -183,7 +183,7 @@ export class Serving implements Reloadable {
 
   async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
     const text = await this.care.answer(name, Buffer.from(body).toString());
-    return text === undefined ? (await this.#openDesk()).answer(name, body) : Buffer.from(text);
+    return text === undefined ? this.#openDesk().answer(name, body) : Buffer.from(text);
   }
 
   /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */
@@ -197,18 +197,16 @@ export class Serving implements Reloadable {
       callers: this.#callers,
       calls: this.#calls,
       peers: this.#parts.transport,
-      desk: await this.#openDesk(),
+      desk: this.#openDesk(),
       connections: () => ports.connections + this.#threads.connections,
       collect: () => this.#threads.collect(),
     });
     ports.serveConsole(this.#console.http);
   }
 
-  #openDesk(): Promise<MemberDesk> {
+  #openDesk(): MemberDesk {
     const { member, disk } = this.#parts;
-    this.#desk ??= import('./console/member-desk.ts').then(
-      ({ MemberDesk }) => new MemberDesk(this.#config, member, disk),
-    );
+    this.#desk ??= new MemberDesk(this.#config, member, disk);
     return this.#desk;
   }
 

@@ -2,8 +2,11 @@
  * A thread that reads a store which the main thread has open. LevelDB lets several threads of one
  * process open a folder. The store is lent, so that it can be asked back before it closes.
  */
-import { type ResourceLimits, Worker } from 'node:worker_threads';
+import { createRequire } from 'node:module';
+import type { ResourceLimits, Worker } from 'node:worker_threads';
+import { messageOf } from '../../base/error-text.ts';
 import { BackendError } from '../../base/ports/backend.ts';
+import { WorkerScript } from '../platform/worker-script.ts';
 import type { BorrowerCommand } from './borrowed-store.ts';
 
 /** Stands for another thread of this process that reads a store of this one. */
@@ -23,12 +26,30 @@ export interface Lender {
 }
 
 export interface ThreadOptions {
-  /** The thread's script, which makes a BorrowedStore. */
-  readonly script: URL;
+  /** The thread's script, which makes a BorrowedStore and then sends a first message. */
+  readonly script: WorkerScript;
   readonly name: string;
   /** The thread's `workerData`, to which `folder` is added. */
   readonly data: object;
   readonly limits?: ResourceLimits;
+}
+
+/** A thread has failed before its first message. Its work can be done on the main thread. */
+export class ThreadStartError extends Error {
+  override readonly name = 'ThreadStartError';
+
+  constructor(thread: string, cause: unknown) {
+    super(`failed to start the ${thread} thread: ${messageOf(cause)}`, { cause });
+  }
+}
+
+/**
+ * The script of a thread that opens LevelDB. The addon must stay the same, too: another copy of it
+ * would not know that this process has the store open, and would write to the same files.
+ */
+export function backendScript(url: URL): WorkerScript {
+  const level = createRequire(import.meta.url).resolve('level');
+  return new WorkerScript(url, [createRequire(level).resolve('classic-level/package.json')]);
 }
 
 /** The main thread's end; `Message` is what the thread sends. */
@@ -38,19 +59,34 @@ export class BorrowingThread<Message> implements Borrower {
   /** Messages that nobody has received yet; the thread waits before they become too many. */
   readonly #messages: Message[] = [];
   #failure: Error | undefined;
+  #hasStarted = false;
   #hasExited = false;
   /** Wakes {@link receive}, while that waits for a message. */
   #wake: (() => void) | undefined;
 
+  /** Throws ThreadStartError, or BACKEND_CLOSED. */
   constructor(lender: Lender, { script, name, data, limits = {} }: ThreadOptions) {
     const workerData = { ...data, folder: lender.lend(this) };
-    this.#worker = new Worker(script, { workerData, name, resourceLimits: limits });
+    try {
+      this.#worker = script.start({ workerData, name, resourceLimits: limits });
+    } catch (error) {
+      lender.takeBack(this);
+      throw new ThreadStartError(name, error);
+    }
+    this.#worker.once('message', () => {
+      const change = script.findChange();
+      this.#hasStarted = change === undefined;
+      if (change === undefined) return;
+      this.#failure = new ThreadStartError(name, change);
+      void this.#worker.terminate();
+    });
     this.#worker.on('message', (message: Message) => {
+      if (!this.#hasStarted) return;
       this.#messages.push(message);
       this.#wake?.();
     });
     this.#worker.on('error', (error: Error) => {
-      this.#failure = error;
+      this.#failure ??= this.#hasStarted ? error : new ThreadStartError(name, error);
     });
     this.#exited = new Promise((resolve) => {
       this.#worker.once('exit', () => {

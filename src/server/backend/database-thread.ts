@@ -1,37 +1,58 @@
 /** Writes the state to a database file in a thread of its own, while the member goes on working. */
+import { rm } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import type { WriteState } from '../snapshot/ports.ts';
-import { BorrowingThread } from './borrowing-thread.ts';
+import { BorrowingThread, backendScript, ThreadStartError } from './borrowing-thread.ts';
+import { type DatabaseTarget, writeBackend } from './database-writer.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 import { SNAPSHOT_THREAD_LIMITS, SNAPSHOT_THREAD_NICENESS } from './snapshot-thread-messages.ts';
 
-const SCRIPT = new URL('./database-thread-worker.js', import.meta.url);
+const SCRIPT = backendScript(new URL('./database-thread-worker.js', import.meta.url));
 
 /** Handed to the thread at its start. */
-export interface DatabaseThreadData {
+export interface DatabaseThreadData extends DatabaseTarget {
   /** The folder of the backend, which the main thread has open. */
   readonly folder: string;
-  /** Path of the file to make. */
-  readonly path: string;
+  /** Added to the niceness of the thread. */
   readonly niceness: number;
-  readonly unsafeNoFsync: boolean;
 }
 
-/** Makes database files as {@link WriteState} asks for, of a backend that is a folder. */
-export function writeStateInThread({ unsafeNoFsync = false } = {}): WriteState {
+/** Sent by the thread, in this order. */
+export type DatabaseThreadMessage = 'started' | 'written';
+
+/**
+ * Makes database files as {@link WriteState} asks for, of a backend that is a folder. If the thread
+ * cannot start, the main thread writes the file.
+ */
+export function writeStateInThread(logger: Logger, { unsafeNoFsync = false } = {}): WriteState {
   return async (backend, { path, isUrgent, stop }) => {
     assert(backend instanceof PackedBackend, 'a thread can open what is a folder');
     const niceness = isUrgent ? 0 : SNAPSHOT_THREAD_NICENESS;
-    const data: Omit<DatabaseThreadData, 'folder'> = { path, niceness, unsafeNoFsync };
-    const options = { script: SCRIPT, name: 'database', data, limits: SNAPSHOT_THREAD_LIMITS };
-    const thread = new BorrowingThread<'written'>(backend, options);
-    const giveUp = (): void => void thread.recall();
-    stop.addEventListener('abort', giveUp);
     try {
-      await thread.receive();
-    } finally {
-      stop.removeEventListener('abort', giveUp);
-      await thread.recall();
+      await runThread(backend, { path, niceness, unsafeNoFsync }, stop);
+    } catch (error) {
+      if (!(error instanceof ThreadStartError) || stop.aborted) throw error;
+      logger.warn('writing the database on the main thread', { error });
+      await rm(path, { force: true });
+      await writeBackend(backend, { path, unsafeNoFsync }, stop);
     }
   };
+}
+
+async function runThread(
+  backend: PackedBackend,
+  data: Omit<DatabaseThreadData, 'folder'>,
+  stop: AbortSignal,
+): Promise<void> {
+  const options = { script: SCRIPT, name: 'database', data, limits: SNAPSHOT_THREAD_LIMITS };
+  const thread = new BorrowingThread<DatabaseThreadMessage>(backend, options);
+  const giveUp = (): void => void thread.recall();
+  stop.addEventListener('abort', giveUp);
+  try {
+    while ((await thread.receive()) !== 'written');
+  } finally {
+    stop.removeEventListener('abort', giveUp);
+    await thread.recall();
+  }
 }

@@ -6,7 +6,7 @@ import type { SnapshotErrorCode } from '../snapshot/snapshot-error.ts';
 import type { SnapshotFacts } from '../snapshot/snapshot-facts.ts';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOT_CHUNKS_KEPT } from '../snapshot/state-snapshot.ts';
 
-/** The priority of a thread that nobody waits for, as `nice` has it: the main thread goes first. */
+/** Added to the niceness of a thread that nobody waits for, so that the main thread goes first. */
 export const SNAPSHOT_THREAD_NICENESS = 5;
 /**
  * Size of the thread's heap. Rows and pages lie outside of the heap, but V8 counts them as its
@@ -31,8 +31,9 @@ export const PART_BYTES: number = SNAPSHOT_CHUNKS_KEPT * SNAPSHOT_CHUNK_BYTES;
 /** How many parts the thread sends before it waits for one to be given back. */
 export const PARTS_AHEAD_MAX = 4;
 
-/** Sent by the thread: `opened`, then each `part`, then `ended`. Nothing follows `failed`. */
+/** Sent by the thread: `started`, `opened`, each `part`, `ended`. Nothing follows `failed`. */
 export type SnapshotThreadMessage =
+  | { readonly kind: 'started' }
   | {
       readonly kind: 'opened';
       readonly facts: SnapshotFacts;

@@ -1,7 +1,7 @@
 /** The script of a snapshot thread: reads a backend that the main thread goes on using. */
-import { setPriority } from 'node:os';
 import { workerData } from 'node:worker_threads';
 import { BackendError } from '../../base/ports/backend.ts';
+import { lowerThreadPriority } from '../platform/thread-priority.ts';
 import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
 import { BorrowedStore } from './borrowed-store.ts';
@@ -17,13 +17,13 @@ import {
 type Store = BorrowedStore<SnapshotThreadMessage>;
 
 const { folder } = workerData as SnapshotThreadData;
-// Only Linux has a priority for each thread; elsewhere this would set that of the whole process.
-if (process.platform === 'linux') setPriority(0, SNAPSHOT_THREAD_NICENESS);
+lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
 void run();
 
 async function run(): Promise<void> {
   const backend = await PackedBackend.open(folder, 'shared');
   const store = new BorrowedStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
+  store.send({ kind: 'started' });
   try {
     await give(await BackendSnapshot.open({ backend, yieldTurn: () => Promise.resolve() }), store);
   } catch (error) {
@@ -42,9 +42,12 @@ async function give(snapshot: BackendSnapshot, store: Store): Promise<void> {
   store.send({ kind: 'ended', digest: snapshot.digest() });
 }
 
-/** Tells the main thread why the snapshot failed. Any other error is a bug, and ends the thread. */
+/**
+ * Reports an error that the main thread has to recognize. Any other ends this thread, and fails
+ * only the snapshot: so does BACKEND_IO, as this thread opens files of its own and writes none.
+ */
 function fail(error: unknown, store: Store): void {
-  if (error instanceof BackendError) {
+  if (error instanceof BackendError && error.code !== 'BACKEND_IO') {
     store.send({ kind: 'failed', of: 'backend', code: error.code, text: error.message });
   } else if (error instanceof SnapshotError) {
     store.send({ kind: 'failed', of: 'snapshot', code: error.code, text: error.message });

@@ -1,10 +1,17 @@
+import { setImmediate } from 'node:timers/promises';
 import { assert, defined } from '../../base/assert.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
+import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
 import type { SnapshotFacts } from '../snapshot/snapshot-facts.ts';
-import { SNAPSHOT_CHUNK_BYTES, type StateSnapshot } from '../snapshot/state-snapshot.ts';
-import { BorrowingThread } from './borrowing-thread.ts';
+import {
+  SNAPSHOT_CHUNK_BYTES,
+  type StateSnapshot,
+  type TakeSnapshot,
+} from '../snapshot/state-snapshot.ts';
+import { BorrowingThread, backendScript, ThreadStartError } from './borrowing-thread.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 import {
   PART_BYTES,
@@ -12,10 +19,20 @@ import {
   type SnapshotThreadMessage,
 } from './snapshot-thread-messages.ts';
 
-const SCRIPT = new URL('./snapshot-thread-worker.js', import.meta.url);
+const SCRIPT = backendScript(new URL('./snapshot-thread-worker.js', import.meta.url));
 
 type Thread = BorrowingThread<SnapshotThreadMessage>;
 type Opened = Extract<SnapshotThreadMessage, { kind: 'opened' }>;
+
+/** Makes each snapshot in a thread of its own, or on the main thread if that cannot start. */
+export function takeSnapshotInThread(logger: Logger): TakeSnapshot {
+  return (backend) =>
+    ThreadSnapshot.open(backend).catch((error: unknown) => {
+      if (!(error instanceof ThreadStartError)) throw error;
+      logger.warn('making a snapshot on the main thread', { error });
+      return BackendSnapshot.open({ backend, yieldTurn: () => setImmediate() });
+    });
+}
 
 /** A snapshot that a thread of its own makes. It fails if the backend is closed meanwhile. */
 export class ThreadSnapshot implements StateSnapshot {
@@ -38,6 +55,7 @@ export class ThreadSnapshot implements StateSnapshot {
     const options = { script: SCRIPT, name: 'snapshot', data: {}, limits: SNAPSHOT_THREAD_LIMITS };
     const thread: Thread = new BorrowingThread(backend, options);
     try {
+      assert((await thread.receive()).kind === 'started', 'a thread reports its start first');
       const opened = checked(await thread.receive());
       assert(opened.kind === 'opened', 'a thread opens the snapshot first');
       return new ThreadSnapshot(thread, opened);

@@ -72,7 +72,7 @@ function answer(
   if (!allowMethod(request, response, 'GET')) return;
   if (url.pathname === '/snapshot')
     downloads.send(url.searchParams.get('ticket') ?? '', grpc, response);
-  else void sendPageFile(url.pathname, request, response);
+  else sendPageFile(url.pathname, request, response);
 }
 
 function visitOf({ headers, httpVersion, socket }: IncomingMessage): Visit {

@@ -1,5 +1,5 @@
 /** Serves the files of the page, which the build has written, compressed, beside the program. */
-import { readFile } from 'node:fs/promises';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { sendText } from '../http/answers.ts';
 
@@ -13,18 +13,25 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['txt', 'text/plain'],
 ]);
 
-export async function sendPageFile(
+/** The files by name, read at the start: an upgrade may replace them while this version runs. */
+const FILES: ReadonlyMap<string, Uint8Array> = new Map(
+  (existsSync(FOLDER) ? readdirSync(FOLDER, { withFileTypes: true }) : [])
+    .filter((entry) => !entry.isDirectory())
+    .map(({ name }) => [name, readFileSync(new URL(name, FOLDER))]),
+);
+
+export function sendPageFile(
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
-): Promise<void> {
+): void {
   const [, name = '', ending = ''] =
     /^\/([\w-]+\.(\w+))$/.exec(path === '/' ? '/index.html' : path) ?? [];
   const type = TYPES.get(ending);
   const accepted = String(request.headers['accept-encoding']).split(/\s*,\s*/);
   const encoding = ['br', 'gzip'].find((one) => accepted.includes(one));
-  const file = new URL(encoding === undefined ? name : `${name}.${encoding.slice(0, 2)}`, FOLDER);
-  const bytes = type === undefined ? undefined : await readFile(file).catch(() => undefined);
+  const file = encoding === undefined ? name : `${name}.${encoding.slice(0, 2)}`;
+  const bytes = type === undefined ? undefined : FILES.get(file);
   if (bytes === undefined) return sendText(response, 404, '404 page not found\n');
   if (encoding !== undefined) response.setHeader('Content-Encoding', encoding);
   // These have the hash of their content in their name.

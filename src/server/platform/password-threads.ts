@@ -1,12 +1,17 @@
 /**
  * Hashes and checks passwords in threads of their own: bcrypt is slow on purpose, and neither the
- * event loop nor the other work in Node's thread pool is to wait for it.
+ * event loop nor the other work in Node's thread pool is to wait for it. Once a thread has
+ * failed no more are started, and if none is left the main thread does the work.
  */
 import { availableParallelism } from 'node:os';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import type { Logger } from '../../base/ports/logger.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Passwords } from '../logins/passwords.ts';
-import type { PasswordAnswer, PasswordTask } from './password-worker.ts';
+import { type PasswordAnswer, type PasswordTask, runPasswordTask } from './password-tasks.ts';
+import { WorkerScript } from './worker-script.ts';
+
+const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
 
 /** Passwords that may wait to be hashed or checked; one more ends as SERVER_TOO_MANY_REQUESTS. */
 export const PASSWORDS_WAITING_MAX = 10_000;
@@ -23,6 +28,7 @@ const COST_MAX = 31;
 export interface PasswordOptions {
   /** The cost of new hashes, from 4 to 31: each takes 2^cost rounds. Others mean 10. */
   readonly cost: number;
+  readonly logger: Logger;
 }
 
 interface Job {
@@ -41,9 +47,14 @@ export class PasswordThreads implements Passwords {
   readonly #waiting: Job[] = [];
   readonly #threads = new Set<Thread>();
   readonly #threadsMax = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1));
+  readonly #logger: Logger;
+  #hasThreadFailed = false;
+  /** The job that the main thread is working on. */
+  #localJob: Job | undefined;
   #isClosed = false;
 
-  constructor({ cost }: PasswordOptions) {
+  constructor({ cost, logger }: PasswordOptions) {
+    this.#logger = logger;
     this.#cost = isCost(cost) ? cost : COST_DEFAULT;
   }
 
@@ -74,41 +85,69 @@ export class PasswordThreads implements Passwords {
   }
 
   #next(): void {
-    if (this.#waiting.length === 0) return;
-    const idle = [...this.#threads].find(({ job }) => job === undefined) ?? this.#newThread();
-    const job = idle === undefined ? undefined : this.#waiting.shift();
-    if (idle === undefined || job === undefined) return;
-    idle.job = job;
-    idle.worker.postMessage(job.task);
+    const [job] = this.#waiting;
+    if (job === undefined) return;
+    const idle = [...this.#threads].find((thread) => thread.job === undefined) ?? this.#newThread();
+    if (idle !== undefined) {
+      idle.job = this.#waiting.shift();
+      idle.worker.postMessage(job.task);
+    } else if (this.#threads.size === 0 && this.#localJob === undefined) {
+      this.#localJob = this.#waiting.shift();
+      void runPasswordTask(job.task)
+        .then(job.resolve, job.reject)
+        .then(() => {
+          this.#localJob = undefined;
+          this.#next();
+        });
+    }
   }
 
   #newThread(): Thread | undefined {
-    if (this.#threads.size >= this.#threadsMax) return undefined;
-    const worker = new Worker(new URL('./password-worker.js', import.meta.url), {
-      name: 'passwords',
-    });
+    if (this.#hasThreadFailed || this.#threads.size >= this.#threadsMax) return undefined;
+    let worker: Worker;
+    try {
+      worker = SCRIPT.start({ name: 'passwords' });
+    } catch (error) {
+      this.#noteFailure(error);
+      return undefined;
+    }
     worker.unref();
     const thread: Thread = { worker, job: undefined };
-    const settle = (how: (job: Job) => void): void => {
-      const { job } = thread;
-      thread.job = undefined;
-      if (job !== undefined) how(job);
-      this.#next();
-    };
-    worker.on('message', (answer: PasswordAnswer) => settle((job) => job.resolve(answer)));
-    worker.on('error', (error) => {
-      this.#threads.delete(thread);
-      settle((job) => job.reject(error));
+    worker.once('message', () => {
+      const change = SCRIPT.findChange();
+      if (change !== undefined) this.#drop(thread, change);
     });
+    worker.on('message', (answer: PasswordAnswer) => {
+      thread.job?.resolve(answer);
+      thread.job = undefined;
+      this.#next();
+    });
+    worker.on('error', (error) => this.#drop(thread, error));
     this.#threads.add(thread);
     return thread;
+  }
+
+  /** Ends a thread that has failed. Its job is the next to run. */
+  #drop(thread: Thread, error: unknown): void {
+    if (this.#isClosed) return;
+    this.#noteFailure(error);
+    this.#threads.delete(thread);
+    if (thread.job !== undefined) this.#waiting.unshift(thread.job);
+    thread.job = undefined;
+    void thread.worker.terminate();
+    this.#next();
+  }
+
+  #noteFailure(error: unknown): void {
+    this.#hasThreadFailed = true;
+    this.#logger.warn('a password thread failed; no more are started until a restart', { error });
   }
 
   /** Ends the threads; passwords that wait end as SERVER_STOPPED. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const threads = [...this.#threads];
-    const jobs = [...this.#waiting.splice(0), ...threads.map(({ job }) => job)];
+    const jobs = [...this.#waiting.splice(0), ...threads.map(({ job }) => job), this.#localJob];
     for (const job of jobs) job?.reject(new ServerError('SERVER_STOPPED', 'server stopped'));
     await Promise.all(threads.map(({ worker }) => worker.terminate()));
   }

@@ -35,7 +35,7 @@ export type DatabaseEdits = ReadonlyMap<string, BucketEdit>;
 export async function writeDatabase(
   source: DatabaseSource,
   edits: DatabaseEdits,
-  file: FileHandle,
+  file: Pick<FileHandle, 'write' | 'dataSync'>,
 ): Promise<BboltPlan> {
   const writer = BboltWriter.forFile(PAGE_BYTES);
   // The two meta pages are written last: they refer to all others.

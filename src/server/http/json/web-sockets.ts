@@ -12,6 +12,9 @@ import type { ChannelUser, ClientChannel } from './client-channel.ts';
  */
 const TOKEN_PROTOCOL = 'Bearer';
 
+const NOT_LOADED =
+  'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\nfailed to load the package ws\n';
+
 /**
  * A request to turn its connection into a WebSocket, as the `upgrade` event of `node:http` has it.
  */
@@ -23,15 +26,18 @@ export interface Upgrade {
 }
 
 /**
- * Turns connections into WebSockets. The package `ws` is loaded when the first client wants one.
+ * Turns connections into WebSockets. The package `ws` is loaded in the background: the start does
+ * not wait for it, and it is in memory before an upgrade can replace its files.
  */
 export class WebSocketUpgrades {
   readonly #messageBytesMax: number;
-  #server: WebSocketServer | undefined;
+  /** Undefined in the promise if the package could not be loaded. */
+  readonly #server: Promise<WebSocketServer | undefined>;
 
   /** `messageBytesMax`: a client that sends a longer message is disconnected. */
   constructor({ messageBytesMax }: { readonly messageBytesMax: number }) {
     this.#messageBytesMax = messageBytesMax;
+    this.#server = this.#load().catch(() => undefined);
   }
 
   /** Calls `open` when the WebSocket is there; a malformed request is refused here instead. */
@@ -39,10 +45,10 @@ export class WebSocketUpgrades {
     { request, socket, head }: Upgrade,
     open: (channel: WebSocketChannel) => void,
   ): Promise<void> {
-    this.#server ??= await this.#load();
-    this.#server.handleUpgrade(request, socket, head, (client) =>
-      open(new WebSocketChannel(client)),
-    );
+    const server = await this.#server;
+    if (server === undefined) socket.on('error', () => socket.destroy()).end(NOT_LOADED);
+    else
+      server.handleUpgrade(request, socket, head, (client) => open(new WebSocketChannel(client)));
   }
 
   async #load(): Promise<WebSocketServer> {

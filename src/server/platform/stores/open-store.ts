@@ -14,6 +14,8 @@ export function openStore(place: BackupPlace): BackupStore {
       opening = undefined;
       throw error;
     }));
+  // Loads the S3 client now: a follower may first need it after an upgrade has replaced its files.
+  if (!('folder' in place)) import('./bucket-store.ts').catch(() => undefined);
   const failed = (error: unknown): never => {
     const name = 'folder' in place ? place.folder : `s3://${place.bucket}/${place.prefix}`;
     throw error instanceof CodedError

@@ -10,8 +10,12 @@ import {
 /** Made by golang.org/x/crypto/bcrypt in a real etcd, at cost 4, of the password `secret`. */
 const GO_HASH = '$2a$04$Qpt.09.T36CO3NDD2o/4beaqqWxYFNhflmyG6a74doGypp8RVI6OK';
 
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+const logger = new RecordingLogger();
+
 describe('password threads', () => {
-  const threads = new PasswordThreads({ cost: 4 });
+  const threads = new PasswordThreads({ cost: 4, logger });
   after(() => threads.close());
 
   it('hash -> as Go writes them, salted, of the cost asked for', async () => {
@@ -38,14 +42,14 @@ describe('password threads', () => {
 
   it('a cost that bcrypt does not have -> the default', async () => {
     assert.deepEqual([3, 4, 31, 32].map(isCost), [false, true, true, false]);
-    const others = new PasswordThreads({ cost: 3 });
+    const others = new PasswordThreads({ cost: 3, logger });
     const hash = Buffer.from(await others.hash('a'), 'base64').toString();
     assert.match(hash, /^\$2a\$10\$/);
     await others.close();
   });
 
   it('passwordsWaitingMax wait -> one more is turned away; closed -> what waits ends', async () => {
-    const busy = new PasswordThreads({ cost: 12 });
+    const busy = new PasswordThreads({ cost: 12, logger });
     const jobs: Promise<unknown>[] = [];
     const codes = new Map<string, number>();
     const count = (error: unknown): void => {

@@ -1,0 +1,35 @@
+/** Writes a backend to a database file, in the calling thread. */
+import type { Backend } from '../../base/ports/backend.ts';
+import { checkSpace } from '../platform/disk-space.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { backendSource } from '../snapshot/backend-source.ts';
+import { writeDatabase } from '../snapshot/write-database.ts';
+
+export interface DatabaseTarget {
+  /** Path of the file to create. */
+  readonly path: string;
+  readonly unsafeNoFsync: boolean;
+}
+
+/** Rejects before the disk is full, and when `stop` aborts. The caller then removes the file. */
+export async function writeBackend(
+  backend: Backend,
+  { path, unsafeNoFsync }: DatabaseTarget,
+  stop?: AbortSignal,
+): Promise<void> {
+  const file = new NodeFileSystem({ unsafeNoFsync }).open(path, 'create');
+  const write = (bytes: Uint8Array, position: number): void => {
+    stop?.throwIfAborted();
+    checkSpace(path, bytes.length);
+    file.write(bytes, position);
+  };
+  try {
+    const view = backend.view();
+    const target = { write, dataSync: () => file.dataSync() };
+    await writeDatabase(backendSource(backend, view), new Map(), target).finally(() =>
+      view.close(),
+    );
+  } finally {
+    file.close();
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Keeps optional writes from filling the disk. If they did, even for a moment, a write of the WAL
+ * or of the backend could fail, which ends the member.
+ */
+import { type StatsFs, statfsSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
+import { humanBytes } from '../../base/human-bytes.ts';
+import { FileError } from '../../base/ports/file-system.ts';
+
+/** Free space that optional files leave: a full batch of the backend, or LevelDB's next table. */
+export const SPACE_MARGIN_BYTES: number = 8 * 1024 * 1024;
+
+/** Free bytes of the file system of `path`, as `df` reports them; Infinity if that is unknown. */
+export function freeBytes(path: string): number {
+  try {
+    return freeBytesOf(statfsSync(path));
+  } catch {
+    return Infinity;
+  }
+}
+
+/** Throws FILE_NO_SPACE unless `bytes` more fit at `path` and leave {@link SPACE_MARGIN_BYTES}. */
+export function checkSpace(path: string, bytes: number): void {
+  checkMargin(path, bytes, freeBytes(path));
+}
+
+/** {@link checkSpace} in the thread pool, for a network file system, which may hang. */
+export async function checkSpaceAsync(path: string, bytes: number): Promise<void> {
+  checkMargin(path, bytes, await statfs(path).then(freeBytesOf, () => Infinity));
+}
+
+/** The cause of an error for lack of space, in the words that operators search for. */
+export function noSpaceText(neededBytes: number, free: number): string {
+  return `no space left on device (${humanBytes(neededBytes)} needed, ${humanBytes(free)} free)`;
+}
+
+function checkMargin(path: string, bytes: number, free: number): void {
+  const needed = bytes + SPACE_MARGIN_BYTES;
+  if (needed <= free) return;
+  const message = `write ${path}: ${noSpaceText(needed, free)}`;
+  throw new FileError('FILE_NO_SPACE', { path, message });
+}
+
+function freeBytesOf({ blocks, bavail, bsize }: StatsFs): number {
+  // Some FUSE file systems, and a tmpfs without a limit, report no size at all.
+  return blocks === 0 ? Infinity : bavail * bsize;
+}

@@ -1,0 +1,17 @@
+/** Hashes or checks one password with bcrypt, in the calling thread. */
+import { compare, genSaltSync, hash } from 'bcryptjs';
+
+export type PasswordTask =
+  | { readonly kind: 'hash'; readonly password: string; readonly cost: number }
+  | { readonly kind: 'check'; readonly password: string; readonly hash: string };
+
+/** The hash that was made, or whether the password is the right one. */
+export type PasswordAnswer = string | boolean;
+
+/** Blocks the event loop for up to 100 ms at a time. */
+export function runPasswordTask(task: PasswordTask): Promise<PasswordAnswer> {
+  // No password matches a text that is not a hash.
+  if (task.kind === 'check') return compare(task.password, task.hash).catch(() => false);
+  // Go writes `2a` where bcryptjs writes `2b`; both mean the same.
+  return hash(task.password, genSaltSync(task.cost).replace(/^\$2b/, '$2a'));
+}
