@@ -26,6 +26,8 @@ export class BboltCheck {
   /** Buckets met so far; begins at -1, as the root bucket does not count. */
   #buckets = -1;
   #rows = 0;
+  /** Bytes of the keys and values met so far. */
+  rowBytes = 0;
 
   constructor(file: BboltFile) {
     this.#pages = new PagesOnce(file);
@@ -52,6 +54,7 @@ export class BboltCheck {
 
   #row(rows: BboltCursor): void {
     const row = rows.next(1)[0];
+    if (row?.isBucket === false) this.rowBytes += row.key.length + row.value.length;
     if (row === undefined) this.#open.pop();
     else if (row.isBucket) this.#enter(BboltBucket.ofValue(this.#pages, row.value));
     else if (this.#open.length > 1) this.#rows++;

@@ -5,7 +5,7 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
-import { Bucket } from '../base/ports/backend.ts';
+import { BackendError, Bucket } from '../base/ports/backend.ts';
 import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
@@ -54,6 +54,9 @@ export class Compactor {
   #pass: RemovalPass | undefined;
   #removedBytes = 0;
   #isClosed = false;
+  #isStalled = false;
+  /** Wake the callers of {@link settled} when a compaction begins to wait for disk space. */
+  readonly #onStall = new Set<() => void>();
   /** The run over the jobs; undefined when there is none. */
   #running: Promise<void> | undefined;
 
@@ -103,11 +106,15 @@ export class Compactor {
   /**
    * Resolves when all compactions queued so far are done and on disk. Rejects with MVCC_CLOSED
    * when the store closes or a compaction fails before that, with BackendError when the last
-   * flush does.
+   * flush does, and with BACKEND_NO_SPACE when a compaction has to wait for disk space.
    */
   async settled(): Promise<void> {
-    await this.#jobs.at(-1)?.ended;
+    const job = this.#jobs.at(-1);
+    const isDone = job === undefined || (!this.#isStalled && (await this.#endsWithoutStall(job)));
     if (this.#isClosed) throw new MvccError('MVCC_CLOSED', 'the store is closing');
+    if (!isDone) {
+      throw new BackendError('BACKEND_NO_SPACE', 'compaction is paused: no space left on device');
+    }
     await this.#ports.buffer.flush();
   }
 
@@ -115,6 +122,24 @@ export class Compactor {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
+  }
+
+  #endsWithoutStall({ ended }: Job): Promise<boolean> {
+    return new Promise((resolve) => {
+      const wake = (): void => resolve(false);
+      this.#onStall.add(wake);
+      void ended.then(() => {
+        this.#onStall.delete(wake);
+        resolve(true);
+      });
+    });
+  }
+
+  #setStalled(isStalled: boolean): void {
+    this.#isStalled = isStalled;
+    this.#ports.onCompactionStall?.(isStalled);
+    for (const wake of this.#onStall) wake();
+    this.#onStall.clear();
   }
 
   async #run(): Promise<void> {
@@ -148,6 +173,7 @@ export class Compactor {
         span,
         batchLimit: this.#options.batchLimit,
         goesOn: () => !this.#isClosed,
+        onStall: (isStalled) => this.#setStalled(isStalled),
         removed: (bytes) => {
           removedRows++;
           this.#removedBytes += bytes;

@@ -2,7 +2,13 @@
  * Gives the space of removed rows back to the disk, step by step along the revisions: the
  * backend's own background work waits for a step, and writes may come to wait for that.
  */
-import { type Backend, type BackendPlace, Bucket } from '../base/ports/backend.ts';
+import {
+  type Backend,
+  type BackendError,
+  type BackendPlace,
+  Bucket,
+  isNoSpace,
+} from '../base/ports/backend.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
 import type { RevisionState } from './revision-state.ts';
@@ -69,15 +75,24 @@ export class Defragmenter {
     const place = (step: number): BackendPlace => {
       return { bucket: Bucket.key, key: revisionKey(Math.floor((current * step) / count), 0) };
     };
+    let noSpace: BackendError | undefined;
     for (let step = 0; step < count; step++) {
       this.#assertOpen();
       this.task = { kind: 'defragmentation', done: step, total: count };
       // The rows of other buckets, which are few, go with the first and the last revisions.
-      await backend.compact({
+      const span = {
         from: step > 0 ? place(step) : undefined,
         to: step < count - 1 ? place(step + 1) : undefined,
-      });
+      };
+      try {
+        await backend.compact(span);
+      } catch (error) {
+        if (!isNoSpace(error)) throw error;
+        // Later steps may need less space, and free what the next run needs for this one.
+        noSpace = error;
+      }
     }
+    if (noSpace !== undefined) throw noSpace;
   }
 
   #assertOpen(): void {

@@ -19,6 +19,8 @@ export interface RemovalPassOptions {
   readonly batchLimit: number;
   /** Asked once a turn; the pass ends early when it says no. */
   readonly goesOn: () => boolean;
+  /** Called when the pass begins to wait for disk space, and when it resumes. */
+  readonly onStall: (isStalled: boolean) => void;
   /** Told of each row removed, by the bytes of its key and value. */
   readonly removed: (bytes: number) => void;
 }
@@ -48,12 +50,34 @@ export class RemovalPass {
   async run(): Promise<boolean> {
     const to = revisionKey(this.#options.span.revision + 1, 0);
     for (let from = revisionKey(0, 0); ; ) {
+      if (!this.#hasAmpleSpace()) await this.#waitForSpace();
+      if (!this.#options.goesOn()) return false;
       const last = await this.#batch(from, to);
       if (!this.#options.goesOn()) return false;
       if (last === undefined) return true;
       await this.#ports.compactionPause();
       from = keySuccessor(last);
     }
+  }
+
+  /** Whether a slice fits on the disk beside all removals that may be on their way there. */
+  #hasAmpleSpace(): boolean {
+    const { backend, buffer } = this.#ports;
+    return backend.hasSpaceToRemove(buffer.unflushedOperations + SCAN_ROWS);
+  }
+
+  /**
+   * Resolves when one slice fits on the disk. Removals share their batch with applied entries, so
+   * a write of them that failed would end the member.
+   */
+  async #waitForSpace(): Promise<void> {
+    const { backend, buffer } = this.#ports;
+    const { goesOn, onStall } = this.#options;
+    await buffer.flush();
+    if (backend.hasSpaceToRemove(SCAN_ROWS)) return;
+    onStall(true);
+    while (goesOn() && !backend.hasSpaceToRemove(SCAN_ROWS)) await this.#ports.compactionPause();
+    if (goesOn()) onStall(false);
   }
 
   /** Takes the next batch of rows; returns the key of its last one, undefined at the end. */
@@ -76,6 +100,8 @@ export class RemovalPass {
         // Nothing else flushes between two entries: without this a large compaction on an idle
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();
+        // The wait comes after the cursor is closed, which keeps space from being freed.
+        if (!this.#hasAmpleSpace()) break;
       }
     } finally {
       await cursor.close();

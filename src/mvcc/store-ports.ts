@@ -22,6 +22,8 @@ export interface StorePorts {
   yieldTurn(): Promise<void>;
   /** Resolves after the pause between two batches of a compaction (10 ms by default). */
   compactionPause(): Promise<void>;
+  /** Called when a compaction begins to wait for disk space, and when it resumes. */
+  readonly onCompactionStall?: ((isStalled: boolean) => void) | undefined;
   /** A background job failed on the disk: the member must stop. */
   fatal(error: unknown): void;
   /** Measures compactions, which the store has no clock for. */

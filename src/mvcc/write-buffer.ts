@@ -73,6 +73,7 @@ export interface PinnedState {
 /** A batch, and the log position of its end. */
 interface Generation {
   readonly batch: BackendBatch;
+  readonly operations: number;
   readonly index: LogIndex;
   /** `bytesWritten` at its end. */
   readonly bytesEnd: number;
@@ -211,6 +212,11 @@ export class WriteBuffer implements BucketWriter {
     return this.#batch.operations;
   }
 
+  /** Operations of both generations. */
+  get unflushedOperations(): number {
+    return this.operations + (this.#committing?.operations ?? 0);
+  }
+
   /** Bytes of keys and values in the generation being filled. */
   get bytes(): number {
     return this.#bytesWritten - this.#bytesCut;
@@ -286,7 +292,12 @@ export class WriteBuffer implements BucketWriter {
     }
     this.#seal.seal(this);
     const bytesEnd = this.#bytesWritten;
-    const generation = { batch: this.#batch, index: this.#appliedIndex, bytesEnd };
+    const generation = {
+      batch: this.#batch,
+      operations: this.operations,
+      index: this.#appliedIndex,
+      bytesEnd,
+    };
     this.#committing = generation;
     this.#batch = this.#backend.batch();
     this.#bytesCut = bytesEnd;

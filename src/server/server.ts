@@ -42,6 +42,7 @@ import { HttpRemoteCluster } from './peer/questions/http-remote-cluster.ts';
 import { HttpRemoteHashes } from './peer/questions/http-remote-hashes.ts';
 import { startingMemberHandler } from './peer/serve/starting-member.ts';
 import { DataVolumes } from './platform/data-volumes.ts';
+import { checkSpace } from './platform/disk-space.ts';
 import { dnsResolver } from './platform/dns-resolver.ts';
 import { growingFiles } from './platform/growing-file.ts';
 import { linuxFileLocks } from './platform/linux-file-locks.ts';
@@ -221,7 +222,11 @@ export class Server {
     }
     if (isNew() && config.discovery !== undefined) await this.#plan(config);
     const openLevel: OpenBackend<PackedBackend> = (folder, mode) =>
-      PackedBackend.open(folder, mode, { unsafeNoFsync, meters: this.#disk.backend });
+      PackedBackend.open(folder, mode, {
+        unsafeNoFsync,
+        meters: this.#disk.backend,
+        keepsReserve: true,
+      });
     const storage = await openStorage(
       {
         dataDir: resolve(config.dataDir),
@@ -280,6 +285,7 @@ export class Server {
       others: plan?.others ?? [],
       snapshotStorage: {
         ...opened,
+        checkSpace,
         createFile: growingFiles({ unsafeNoFsync: config.unsafeNoFsync }),
       },
       takeSnapshot: takeSnapshotInThread(this.#logger.named('storage')),

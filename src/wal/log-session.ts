@@ -5,7 +5,7 @@ import type { WalBatch } from './batch.ts';
 import type { LogLimits } from './ports.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
 import type { WalPosition } from './wal-position.ts';
-import { WalWriter } from './wal-writer.ts';
+import { WalWriter, type WalWriterOptions } from './wal-writer.ts';
 
 /** The calls of a LogWriter as plain data, which can go to another thread. */
 export type LogCommand =
@@ -25,6 +25,8 @@ export interface LogSessionOptions {
   /** The existing folder of the .snap files. */
   readonly snapshotDirectory: string;
   readonly segmentBytes?: number;
+  /** See WalWriterOptions. */
+  readonly checkSpace?: WalWriterOptions['checkSpace'];
   /** See WalWriterOptions. */
   readonly tail?: SharedArrayBuffer | undefined;
 }

@@ -26,6 +26,11 @@ export class NextSegment {
     return this.#file?.sizeBytes() === this.#segmentBytes;
   }
 
+  /** Bytes that are left to preallocate. */
+  get missingBytes(): number {
+    return this.#segmentBytes - (this.#file?.sizeBytes() ?? 0);
+  }
+
   /** Does one step of the work, if any is left. */
   prepare(): void {
     if (this.isReady) return;

@@ -8,6 +8,7 @@ import type { Logger } from '../base/ports/logger.ts';
 import { Snapshot, SnapshotFile, WireError } from '../pb/index.ts';
 import type { SnapshotId } from './log-contents.ts';
 import { hex16 } from './segment-name.ts';
+import { tryPurge } from './try-purge.ts';
 import { asWalError, WalError } from './wal-error.ts';
 
 export interface SnapshotFilesOptions {
@@ -71,7 +72,7 @@ export class SnapshotFiles {
    * a start may need those. 0 removes none.
    */
   purge(snapshotsMax: number, startIndex: number): void {
-    this.#run(() => {
+    tryPurge(this.#logger, () => {
       if (snapshotsMax === 0) return;
       const names = this.#names();
       for (const name of names.slice(0, Math.max(0, names.length - snapshotsMax))) {

@@ -10,6 +10,7 @@ import { RecordType } from './record.ts';
 import { RecordFramer } from './record-framer.ts';
 import { addSegmentHeader, SEGMENT_BYTES } from './segment-header.ts';
 import { listSegments, type SegmentName, segmentAt, segmentPath } from './segment-name.ts';
+import { tryPurge } from './try-purge.ts';
 import { asWalError, WalError } from './wal-error.ts';
 import type { WalPosition } from './wal-position.ts';
 import { TAIL_BYTES, WalTail } from './wal-tail.ts';
@@ -23,6 +24,8 @@ import { TAIL_BYTES, WalTail } from './wal-tail.ts';
 const PREPARED_APPEND_PART = 1 / 32;
 
 export interface WalWriterOptions {
+  /** Throws FileError if so many bytes of the next segment should not be preallocated ahead. */
+  readonly checkSpace?: ((directory: string, bytes: number) => void) | undefined;
   readonly files: FileSystem;
   readonly logger: Logger;
   /** Segment size; tests use a small one. */
@@ -44,6 +47,7 @@ export class WalWriter {
   readonly #segmentBytes: number;
   readonly #metadata: Uint8Array;
   readonly #next: NextSegment;
+  readonly #checkSpace: WalWriterOptions['checkSpace'];
   readonly #tail: WalTail;
   readonly #appender: Appender;
   #file: FileHandle;
@@ -55,6 +59,7 @@ export class WalWriter {
   constructor(options: WalWriterOptions, position: WalPosition) {
     this.#files = options.files;
     this.#logger = options.logger;
+    this.#checkSpace = options.checkSpace;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#directory = position.directory;
     this.#metadata = position.metadata;
@@ -102,6 +107,7 @@ export class WalWriter {
     if (this.#state !== 'open' || !this.#preparesAhead || this.#next.isReady) return false;
     if (this.#takesHoles) return false;
     try {
+      this.#checkSpace?.(this.#directory, this.#next.missingBytes);
       this.#next.prepare();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
@@ -121,13 +127,18 @@ export class WalWriter {
   purge(segmentsMax: number): void {
     this.#run(() => {
       if (segmentsMax === 0) return;
-      const segments = listSegments(this.#files, this.#directory);
+      const segments = tryPurge(this.#logger, () => listSegments(this.#files, this.#directory));
+      if (segments === undefined) return;
       const needed = segmentAt(segments, this.startIndex);
       const surplus = Math.max(0, segments.length - segmentsMax);
       const removed = segments.slice(0, Math.min(needed, surplus));
       for (const segment of removed) {
         const path = this.#path(segment);
-        this.#files.remove(path);
+        const isRemoved = tryPurge(this.#logger, () => {
+          this.#files.remove(path);
+          return true;
+        });
+        if (isRemoved === undefined) return;
         // One by one: a removal that outlives an earlier one would leave a hole in the sequence.
         this.#files.syncDirectory(this.#directory);
         this.#logger.info('purged', { path });

@@ -27,6 +27,10 @@ const HARMLESS: readonly { readonly call: RegExp; readonly why: string }[] = [
     call: /^(open|preallocate|sync|remove) \/data\/member\/wal\/[01]\.tmp$/,
     why: 'the next segment is made when it is needed',
   },
+  {
+    call: /^remove \/data\/member\/(wal\/[\da-f-]+\.wal|snap\/[\da-f-]+\.snap)$/,
+    why: 'the next purge removes the file',
+  },
 ];
 
 /** Trouble begins at every so many calls: what follows is much the same for those in between. */

@@ -93,8 +93,13 @@ describe("crash: the leader's state is being put in place", () => {
       const pair = await MemberPair.resume(left);
       const { follower } = pair;
       follower.disks.files.failCall(nth, 'FILE_IO');
+      // A failed cleanup is left to the next start.
+      const hasLeftFiles = (): boolean =>
+        follower.logger.lines.some(({ message }) =>
+          message.startsWith('failed to remove the previous'),
+        );
       await follower.start().then(
-        () => pair.until(() => follower.fatals.length > 0 || isCaughtUp(pair)),
+        () => pair.until(() => follower.fatals.length > 0 || hasLeftFiles() || isCaughtUp(pair)),
         () => undefined,
       );
       fatals += follower.fatals.length;

@@ -176,6 +176,13 @@ export class MemoryBackend implements Backend {
     }
   }
 
+  /** How many removals the disk has space for; tests lower it. */
+  removalsMax = Infinity;
+
+  hasSpaceToRemove(rows: number): boolean {
+    return rows <= this.removalsMax;
+  }
+
   get garbageBytes(): number {
     let total = 0;
     for (const bytes of this.#garbage.values()) total += bytes;

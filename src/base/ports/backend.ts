@@ -44,7 +44,9 @@ export type BackendErrorCode =
   | 'BACKEND_LOCKED'
   | 'BACKEND_CLOSED'
   | 'BACKEND_CORRUPT'
-  | 'BACKEND_IO';
+  | 'BACKEND_IO'
+  /** Space could not be reclaimed for lack of space. The backend is intact and stays usable. */
+  | 'BACKEND_NO_SPACE';
 
 /** Thrown when the store cannot be opened, read or written. */
 export class BackendError extends CodedError<BackendErrorCode> {
@@ -53,6 +55,10 @@ export class BackendError extends CodedError<BackendErrorCode> {
   constructor(code: BackendErrorCode, message: string, cause?: unknown) {
     super(code, message, { cause });
   }
+}
+
+export function isNoSpace(error: unknown): error is BackendError {
+  return error instanceof BackendError && error.code === 'BACKEND_NO_SPACE';
 }
 
 /** One atomic change. Bytes are copied at the call: the caller may reuse its buffers. */
@@ -123,8 +129,11 @@ export interface Backend {
   /**
    * Gives the space of removed rows in the span back to the disk. Resolves when it has ended;
    * everything else goes on meanwhile. What an open view or cursor still shows may stay.
+   * Rejects with BACKEND_NO_SPACE before it would fill the disk.
    */
   compact(span: BackendSpan): Promise<void>;
+  /** Whether the disk has space to record the removal of `rows` rows, beside what must be written. */
+  hasSpaceToRemove(rows: number): boolean;
   /** Bytes on disk, those of removed rows included until their space is given back. */
   sizeBytes(): Promise<number>;
   /** Bytes on disk that removed rows still take, as far as they are known. */

@@ -34,7 +34,7 @@ export type MappedCode =
   | ServerErrorCode
   | MembershipErrorCode
   | ApiErrorCode
-  | Extract<BackendErrorCode, 'BACKEND_CLOSED'>;
+  | Extract<BackendErrorCode, 'BACKEND_CLOSED' | 'BACKEND_NO_SPACE'>;
 
 const TABLE: Record<MappedCode, Row> = {
   MVCC_EMPTY_KEY: ['InvalidArgument', 'etcdserver: key is not provided'],
@@ -55,6 +55,8 @@ const TABLE: Record<MappedCode, Row> = {
   MVCC_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   // The member stops, or a snapshot of another member has replaced this state.
   BACKEND_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
+  // etcd passes the error of the operating system on, so clients get Unknown.
+  BACKEND_NO_SPACE: ['Unknown', 'etcdserver: no space left on device'],
   LEASE_NOT_FOUND: ['NotFound', 'etcdserver: requested lease not found'],
   LEASE_EXISTS: ['FailedPrecondition', 'etcdserver: lease already exists'],
   LEASE_TTL_TOO_LARGE: ['OutOfRange', 'etcdserver: too large lease TTL'],

@@ -26,9 +26,11 @@ export async function writeBackend(
   try {
     const view = backend.view();
     const target = { write, dataSync: () => file.dataSync() };
-    await writeDatabase(backendSource(backend, view), new Map(), target).finally(() =>
-      view.close(),
-    );
+    try {
+      await writeDatabase(backendSource(backend, view), new Map(), target);
+    } finally {
+      await view.close();
+    }
   } finally {
     file.close();
   }

@@ -174,6 +174,11 @@ export class LevelBackend implements Backend, Lender {
     return translatedAsync('compact', () => this.#db.compactRange(start, end));
   }
 
+  /** Always true: `PackedBackend` accounts for the disk space of both. */
+  hasSpaceToRemove(): boolean {
+    return true;
+  }
+
   /** Always 0: LevelDB does not tell how many of its bytes belong to removed rows. */
   get garbageBytes(): number {
     return 0;

@@ -2,6 +2,7 @@
 import { goDurationText } from '../../base/go-duration.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import { isNoSpace } from '../../base/ports/backend.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
@@ -81,7 +82,10 @@ export class SpaceReclaim implements Chore {
       );
       this.actions.compact++;
     }
-    await member.store.compactionsSettled();
+    await member.store.compactionsSettled().catch((error: unknown) => {
+      // A defragmentation frees the space that a paused compaction is waiting for.
+      if (!isNoSpace(error)) throw error;
+    });
     if (member.size.totalBytes - member.size.inUseBytes < WORTH * member.quota.bytes) return;
     logger.warn('defragmenting, since the quota is near', sizeFields(member.size));
     await member.defragment();

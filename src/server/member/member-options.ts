@@ -130,6 +130,8 @@ export interface SnapshotStorage {
   /** Snapshots that have come from other members and are on disk. */
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
+  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly stage: StageState;
 }
 

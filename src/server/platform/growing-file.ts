@@ -1,6 +1,7 @@
-/** Writes files that may grow large, such as received snapshots, in Node's thread pool. */
+/** Writes files that may grow large, such as received snapshots, in Node's thread pool; never fills the disk. */
 import { type FileHandle, open } from 'node:fs/promises';
 import type { CreateFile, GrowingFile } from '../snapshot/ports.ts';
+import { checkSpace } from './disk-space.ts';
 import { asFileError, FILE_MODE } from './node-file-system.ts';
 
 export function growingFiles({ unsafeNoFsync = false } = {}): CreateFile {
@@ -23,6 +24,7 @@ class NodeGrowingFile implements GrowingFile {
 
   append(bytes: Uint8Array): Promise<void> {
     return attempt('write', this.#path, async () => {
+      checkSpace(this.#path, bytes.length);
       for (let at = 0; at < bytes.length; ) {
         at += (await this.#handle.write(bytes, at)).bytesWritten;
       }

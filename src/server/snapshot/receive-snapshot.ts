@@ -10,10 +10,14 @@ import { placeOfReceived } from './snapshot-facts.ts';
 
 /** Rows that are checked in one turn, however large they are. */
 const CHECKED_ROWS = 32;
+/** Disk space of imported rows, as a multiple of their keys and values. */
+const IMPORT_OVERHEAD = 1.125;
 
 export interface ReceiveSnapshotPorts {
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
+  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly yieldTurn: () => Promise<void>;
 }
 
@@ -56,13 +60,15 @@ async function write(
 async function check(
   path: string,
   claimed: SnapshotMetadata,
-  { received, yieldTurn }: ReceiveSnapshotPorts,
+  { received, yieldTurn, checkSpace }: ReceiveSnapshotPorts,
 ): Promise<void> {
   const snapshot = received.openFile(path);
   try {
     placeOfReceived(snapshot.facts, claimed);
     const check = new BboltCheck(snapshot.file);
     while (check.step(CHECKED_ROWS) === undefined) await yieldTurn();
+    // Once raft has accepted the snapshot, the member cannot continue without importing it.
+    checkSpace?.(path, check.rowBytes * IMPORT_OVERHEAD);
   } finally {
     snapshot.close();
   }

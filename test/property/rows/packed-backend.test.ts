@@ -41,6 +41,7 @@ const command = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('large') }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('pin') }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('space') }) },
   {
     weight: 1,
     arbitrary: fc.record({ kind: fc.constant('compact'), places: fc.tuple(place, place) }),
@@ -60,14 +61,26 @@ interface Pinned {
   readonly model: BackendView;
 }
 
+/** With little free space, removals split chunks instead of copying them. */
+class Disk {
+  isTight = true;
+  readonly options = {
+    unsafeNoFsync: true,
+    rowFileBytes: 200_000,
+    freeBytes: () => (this.isTight ? 64 * 2 ** 20 : Infinity),
+  };
+}
+
 class Run {
   readonly #folder: string;
   #packed: PackedBackend;
   readonly #model: MemoryBackend;
   readonly #pins: Pinned[] = [];
+  readonly #disk: Disk;
   #added = 0;
 
-  constructor(folder: string, packed: PackedBackend, model: MemoryBackend) {
+  constructor(folder: string, packed: PackedBackend, model: MemoryBackend, disk: Disk) {
+    this.#disk = disk;
     this.#folder = folder;
     this.#packed = packed;
     this.#model = model;
@@ -98,6 +111,7 @@ class Run {
       const [from, to] = places.map((each) => ({ bucket, key: keyOf(each) }));
       await this.#packed.compact({ from, to });
     }
+    if (kind === 'space') this.#disk.isTight = !this.#disk.isTight;
     if (kind === 'restart') await this.#restart();
   }
 
@@ -133,7 +147,7 @@ class Run {
 
   async #restart(): Promise<void> {
     await this.end();
-    this.#packed = await PackedBackend.open(this.#folder, 'existing');
+    this.#packed = await PackedBackend.open(this.#folder, 'existing', this.#disk.options);
   }
 
   async #unpin(): Promise<void> {
@@ -190,8 +204,9 @@ test('ROWS-I1: the same rows as in memory, whatever is done in whatever order', 
   await fc.assert(
     fc.asyncProperty(commands, async (steps) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-packed-'));
-      const packed = await PackedBackend.open(folder, 'create', { unsafeNoFsync: true });
-      const run = new Run(folder, packed, await MemoryBackend.open());
+      const disk = new Disk();
+      const packed = await PackedBackend.open(folder, 'create', disk.options);
+      const run = new Run(folder, packed, await MemoryBackend.open(), disk);
       try {
         for (const step of steps) await run.step(step);
         await run.check();

@@ -4,6 +4,7 @@ import { Bucket } from '../../../src/base/ports/backend.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { readRevisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { COMPACTIONS_QUEUED_MAX } from '../../../src/mvcc/compactor.ts';
+import { SCAN_ROWS } from '../../../src/mvcc/hash/row-scan.ts';
 import { codeOf, ok, putOp, rangeOf, rowsOf, txnOf } from '../../support/mvcc/requests.ts';
 import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
 
@@ -219,6 +220,35 @@ describe('compaction: interrupted', () => {
       harness.fatal.map((error) => (error as { code?: string }).code),
       ['BACKEND_IO'],
     );
+  });
+});
+
+describe('compaction: on a full disk', () => {
+  it('pauses, and who waits gets BACKEND_NO_SPACE; resumes when there is space for one slice', async () => {
+    const harness = await StoreHarness.open();
+    for (const value of ['1', '2', '3']) harness.put('a', value);
+    harness.now.backend.removalsMax = 0;
+    ok(harness.compact(4));
+    await assert.rejects(harness.store.compactionsSettled(), { code: 'BACKEND_NO_SPACE' });
+    await assert.rejects(harness.store.compactionsSettled(), { code: 'BACKEND_NO_SPACE' });
+    harness.put('b', '');
+    assert.deepEqual(await onDisk(harness), ['2', '3', '4', '5']);
+    harness.now.backend.removalsMax = SCAN_ROWS;
+    while (harness.store.tasks.length > 0) await turn();
+    await harness.store.compactionsSettled();
+    assert.deepEqual([await onDisk(harness), harness.fatal], [['4', '5'], []]);
+    await harness.close();
+  });
+
+  it('the store closes while it is paused -> it is left unfinished', async () => {
+    const harness = await StoreHarness.open();
+    for (const value of ['1', '2']) harness.put('a', value);
+    harness.now.backend.removalsMax = 0;
+    ok(harness.compact(3));
+    await assert.rejects(harness.store.compactionsSettled(), { code: 'BACKEND_NO_SPACE' });
+    await harness.store.close();
+    assert.equal(await finished(harness), undefined);
+    await harness.now.backend.close();
   });
 });
 

@@ -27,6 +27,12 @@ export interface ChunkSpan {
   readonly to?: Uint8Array | undefined;
 }
 
+/** A chunk that is on disk, and the key of its first row. */
+export interface PlacedChunk {
+  readonly key: Uint8Array;
+  readonly address: ChunkAddress;
+}
+
 /** How the directory was at some moment. */
 export interface DirectoryMark {
   /** How many changes there were that did not just add a chunk behind all others. */
@@ -111,22 +117,51 @@ export class ChunkDirectory {
     return former;
   }
 
-  /**
-   * The numbers of chunks that lie in one of `files` and have keys of the span: as many as it takes
-   * to have `bytesMax` bytes together.
-   */
-  chunksIn(files: ReadonlySet<number>, bytesMax: number, { from, to }: ChunkSpan): number[] {
+  /** Adds chunks, by ascending keys, in one pass: {@link set} would shift the columns for each. */
+  insertAll(chunks: readonly PlacedChunk[]): void {
+    const added = chunks.filter(({ key, address }) => {
+      const number = this.#lastUpTo(key);
+      const isKnown = number >= 0 && compareBytes(this.keyAt(number), key) === 0;
+      if (isKnown) assert(this.set(key, address) === undefined, 'a new chunk replaces none');
+      return !isKnown;
+    });
+    if (added.length === 0) return;
+    const starts = added.map(({ key }) => this.#lastUpTo(key) + 1);
+    while (this.#count + added.length > this.#columns.bytes.length) this.#growColumns();
+    const columns = Object.values(this.#columns);
+    for (let at = added.length - 1; at >= 0; at--) {
+      const start = starts[at] as number;
+      const end = starts[at + 1] ?? this.#count;
+      for (const column of columns) column.copyWithin(start + at + 1, start, end);
+      const { key, address } = added[at] as PlacedChunk;
+      this.#fill(start + at, key, address);
+    }
+    this.#count += added.length;
+    this.#replaced++;
+  }
+
+  /** The files that have chunks with keys of the span. */
+  filesIn({ from, to }: ChunkSpan): Set<number> {
     const first = from === undefined ? 0 : Math.max(0, this.floor(from));
     const end = to === undefined ? this.#count : this.floor(to) + 1;
-    const found: number[] = [];
-    const { file, bytes } = this.#columns;
-    let foundBytes = 0;
-    for (let number = first; number < end && foundBytes < bytesMax; number++) {
-      if (this.#isGone(number) || !files.has(file[number] as number)) continue;
-      found.push(number);
-      foundBytes += bytes[number] as number;
-    }
-    return found;
+    const files = new Set(this.#columns.file.subarray(first, end));
+    files.delete(GONE.file);
+    return files;
+  }
+
+  /** The numbers of all chunks in the file, by descending offset. */
+  lastChunksOf(file: number): number[] {
+    const { offset } = this.#columns;
+    return this.#chunksOf(file).sort((a, b) => (offset[b] as number) - (offset[a] as number));
+  }
+
+  /** The offset at which the last chunk in the file ends; 0 if it has none. */
+  endOf(file: number): number {
+    const { offset, bytes } = this.#columns;
+    return this.#chunksOf(file).reduce(
+      (end, number) => Math.max(end, (offset[number] as number) + (bytes[number] as number)),
+      0,
+    );
   }
 
   checkInvariants(): void {
@@ -151,6 +186,13 @@ export class ChunkDirectory {
     return low - 1;
   }
 
+  #chunksOf(file: number): number[] {
+    const files = this.#columns.file.subarray(0, this.#count);
+    const numbers: number[] = [];
+    for (let at = files.indexOf(file); at >= 0; at = files.indexOf(file, at + 1)) numbers.push(at);
+    return numbers;
+  }
+
   #isGone(number: number): boolean {
     return this.#columns.bytes[number] === 0;
   }
@@ -163,12 +205,16 @@ export class ChunkDirectory {
         column.copyWithin(number + 1, number, this.#count);
       }
     }
+    this.#count++;
+    this.#fill(number, key, address);
+  }
+
+  #fill(number: number, key: Uint8Array, address: ChunkAddress): void {
     while (this.#keysFill + key.length > this.#keys.length) this.#growKeys();
     this.#keys.set(key, this.#keysFill);
     this.#columns.keyAt[number] = this.#keysFill;
     this.#columns.keyBytes[number] = key.length;
     this.#keysFill += key.length;
-    this.#count++;
     this.#place(number, address);
   }
 

@@ -1,11 +1,12 @@
-/** Collects what one commit does to the chunks: adds, replaces, moves and removes them. */
+/** Collects what one commit does to the chunks: adds, replaces, splits, moves and removes them. */
+import { crc32 } from 'node:zlib';
 import { assert } from '../../../base/assert.ts';
-import { compareBytes } from '../../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes } from '../../../base/bytes.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
-import { rowsOf } from './chunk.ts';
+import { rowBytes, rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
-import type { ChunkDirectory } from './chunk-directory.ts';
+import { CHUNK_BYTES, ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
+import type { ChunkDirectory, PlacedChunk } from './chunk-directory.ts';
 import { changedRows, type RowChange } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
@@ -17,13 +18,14 @@ const READ_BYTES_MAX = 512 * 1024;
 
 /**
  * Puts `page.bytes[start, end)` in the place of the chunk that begins with `key`, if there is one.
- * Without a page that chunk is removed.
+ * Without a page that chunk shrinks to `address`, or is removed if there is none.
  */
 export interface ChunkUpdate {
   readonly key: Uint8Array;
   readonly page: Page | undefined;
   readonly start: number;
   readonly end: number;
+  readonly address?: ChunkAddress | undefined;
 }
 
 /** A chunk, and the changes of rows that belong into it. */
@@ -35,6 +37,10 @@ interface ChangedChunk {
 
 export class ChunkUpdates {
   readonly updates: ChunkUpdate[] = [];
+  /** Chunks that splits have made of bytes which are on disk already, by ascending keys. */
+  readonly fragments: PlacedChunk[] = [];
+  /** The file whose last chunks move: it can be truncated after the commit. */
+  drainedFile: number | undefined;
   readonly #directory: ChunkDirectory;
   readonly #files: RowFiles;
   readonly #pool: PagePool;
@@ -53,6 +59,11 @@ export class ChunkUpdates {
     return [...this.#moved, ...this.#builders.flatMap((builder) => builder.pages)];
   }
 
+  /** Bytes that go to the row file. */
+  get bytes(): number {
+    return this.pages.reduce((sum, { used }) => sum + used, 0);
+  }
+
   /** Gives the pages back, when they are written or given up. */
   release(): void {
     for (const builder of this.#builders) builder.release();
@@ -62,21 +73,49 @@ export class ChunkUpdates {
   add(builder: ChunkBuilder): void {
     builder.endChunk();
     this.#builders.push(builder);
-    this.updates.push(...builder.chunks);
+    // Not by a spread: a large transaction has more chunks than a call can have arguments.
+    for (const chunk of builder.chunks) this.updates.push(chunk);
   }
 
-  /** Writes a chunk once more, to another place: `bytes` are those that it has. */
-  move(number: number, bytes: Uint8Array): void {
-    const page = { bytes, used: bytes.length };
-    this.#moved.push(page);
-    this.updates.push({ key: this.#directory.keyAt(number), page, start: 0, end: page.used });
+  /** Copies the chunks, whose numbers ascend, to the last file. Joins small neighbours. */
+  async move(numbers: readonly number[]): Promise<void> {
+    const directory = this.#directory;
+    const chunks = await this.#files.readEach(numbers.map((number) => directory.addressAt(number)));
+    const groups: { key: Uint8Array; parts: Uint8Array[]; bytes: number; next: number }[] = [];
+    for (const [at, number] of numbers.entries()) {
+      const [key, chunk] = [directory.keyAt(number), chunks[at] as Uint8Array];
+      let group = groups.at(-1);
+      if (group?.next === number && group.bytes + chunk.length <= CHUNK_BYTES) {
+        this.updates.push({ key, page: undefined, start: 0, end: 0 });
+      } else {
+        group = { key, parts: [], bytes: 0, next: 0 };
+        groups.push(group);
+      }
+      group.parts.push(chunk);
+      group.bytes += chunk.length;
+      group.next = directory.next(number);
+    }
+    for (const { key, parts, bytes } of groups) {
+      const page = {
+        bytes: parts.length > 1 ? concatBytes(parts) : (parts[0] as Uint8Array),
+        used: bytes,
+      };
+      this.#moved.push(page);
+      this.updates.push({ key, page, start: 0, end: bytes });
+    }
   }
 
   /**
    * Changes rows in the chunks that are there, and in those of `added`, which are not yet. The keys
    * of `changes` must ascend. Returns the builder that is to be added then: `added`, or a new one.
+   *
+   * A chunk that only loses rows is split in place unless `mayCopy` allows to write so many bytes.
    */
-  async change(changes: readonly RowChange[], added: ChunkBuilder): Promise<ChunkBuilder> {
+  async change(
+    changes: readonly RowChange[],
+    added: ChunkBuilder,
+    mayCopy: (bytes: number) => boolean,
+  ): Promise<ChunkBuilder> {
     added.endChunk();
     const firstAdded = added.chunks[0]?.key;
     const split =
@@ -86,9 +125,12 @@ export class ChunkUpdates {
     const below = split < 0 ? changes : changes.slice(0, split);
     const targets = this.#targetsOf(below);
     const builder = new ChunkBuilder(this.#pool);
+    const splits = !mayCopy(
+      targets.reduce((sum, one) => sum + (this.#addressOf(one)?.length ?? 0), 0),
+    );
     for (let at = 0; at < targets.length; ) {
       const end = this.#endOfRead(targets, at);
-      await this.#changeSome(targets.slice(at, end), builder);
+      await this.#changeSome(targets.slice(at, end), builder, splits);
       at = end;
     }
     this.#builders.push(builder);
@@ -129,13 +171,44 @@ export class ChunkUpdates {
     return number < this.#directory.size ? this.#directory.addressAt(number) : undefined;
   }
 
-  async #changeSome(targets: readonly ChangedChunk[], builder: ChunkBuilder): Promise<void> {
+  async #changeSome(
+    targets: readonly ChangedChunk[],
+    builder: ChunkBuilder,
+    splits: boolean,
+  ): Promise<void> {
     const chunks = await this.#files.readEach(targets.map((target) => this.#addressOf(target)));
     for (const [at, { number, changes }] of targets.entries()) {
       const chunk = chunks[at];
       const rows = changedRows(chunk === undefined ? [] : rowsOf(chunk), changes);
-      if (rows !== undefined) this.#replace(number, rows, builder);
+      if (rows === undefined) continue;
+      const onlyRemoves = changes.every(({ value }) => value === undefined);
+      if (splits && onlyRemoves && chunk !== undefined) this.#split(number, chunk, rows);
+      else this.#replace(number, rows, builder);
     }
+  }
+
+  /**
+   * Makes a chunk of each extent of `kept`, which are rows of `chunk` as views of it. Nothing is
+   * written to a row file, at the price of more chunks until they move.
+   */
+  #split(number: number, chunk: Uint8Array, kept: readonly BackendRow[]): void {
+    const extents: { key: Uint8Array; start: number; end: number }[] = [];
+    for (const { key, value } of kept) {
+      const end = value.byteOffset + value.length - chunk.byteOffset;
+      const start = end - rowBytes(key, value);
+      const last = extents.at(-1);
+      if (last?.end === start) last.end = end;
+      else extents.push({ key, start, end });
+    }
+    const { file, offset } = this.#directory.addressAt(number);
+    const [first, ...others] = extents.map(({ key, start, end }) => {
+      const crc = crc32(chunk.subarray(start, end));
+      const address = { file, offset: offset + start, length: end - start, crc };
+      return { key: copyBytes(key), address };
+    });
+    const key = this.#directory.keyAt(number);
+    this.updates.push({ key, page: undefined, start: 0, end: 0, address: first?.address });
+    this.fragments.push(...others);
   }
 
   /** Replaces the chunk with that number, if there is one, by one or more with these rows. */

@@ -15,6 +15,7 @@ import {
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
+import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import type { Borrower, Lender } from '../borrowing-thread.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import type { ChunkSpan, DirectoryMark } from './chunk-directory.ts';
@@ -25,8 +26,10 @@ import type { RowChanges } from './row-changes.ts';
 import { RowFiles } from './row-files.ts';
 
 const PACKED = Bucket.key;
+/** The most that LevelDB takes for the removal of a row: one entry, in its log and in a table. */
+const REMOVAL_BYTES = 128;
 
-export interface PackedBackendOptions extends LevelBackendOptions {
+export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceOptions {
   /** Measures commits, too. */
   readonly meters?: BackendMeters;
   /** The size from which a row file gets no more rows; tests use a small one. */
@@ -38,6 +41,7 @@ export class PackedBackend implements Backend, Lender {
   readonly #entries: Backend & Lender;
   readonly #files: RowFiles;
   readonly #rows: PackedRows;
+  readonly #space: BackendSpace;
   /** Whether another thread writes to the store: then packed rows can only be scanned here. */
   readonly #isShared: boolean;
   /** The threads that have borrowed the store. Each counts as a read until it is back. */
@@ -47,11 +51,16 @@ export class PackedBackend implements Backend, Lender {
   private constructor(
     entries: Backend & Lender,
     files: RowFiles,
-    { isShared, meters }: { readonly isShared: boolean; readonly meters: BackendMeters },
+    {
+      isShared,
+      meters,
+      space,
+    }: { readonly isShared: boolean; readonly meters: BackendMeters; readonly space: BackendSpace },
   ) {
     this.#entries = entries;
     this.#files = files;
-    this.#rows = new PackedRows({ bucket: PACKED, entries, files, meters });
+    this.#rows = new PackedRows({ bucket: PACKED, entries, files, meters, space });
+    this.#space = space;
     this.#isShared = isShared;
   }
 
@@ -69,7 +78,12 @@ export class PackedBackend implements Backend, Lender {
     const { unsafeNoFsync = false, rowFileBytes } = options;
     const files = new RowFiles(folder, { unsafeNoFsync, fileBytes: rowFileBytes });
     const { meters = new BackendMeters() } = options;
-    const backend = new PackedBackend(entries, files, { isShared: mode === 'shared', meters });
+    const space = new BackendSpace(folder, options);
+    const backend = new PackedBackend(entries, files, {
+      isShared: mode === 'shared',
+      meters,
+      space,
+    });
     try {
       if (mode !== 'shared') await backend.#rows.load();
       return backend;
@@ -127,7 +141,14 @@ export class PackedBackend implements Backend, Lender {
     this.#assertUsable();
     const packed = packedPart(span);
     if (packed !== undefined) await this.#rows.compact(packed);
+    // LevelDB rejects all later writes if it runs out of space while it merges tables.
+    if (this.#space.availableBytes(0) < 0) throw this.#space.noSpaceError(0);
     await this.#entries.compact(span);
+  }
+
+  hasSpaceToRemove(rows: number): boolean {
+    const bytes = rows * REMOVAL_BYTES;
+    return this.#space.availableBytes(bytes) >= bytes;
   }
 
   sizeBytes(): Promise<number> {
@@ -153,6 +174,7 @@ export class PackedBackend implements Backend, Lender {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#space.close();
     await this.#entries.close();
     await this.#rows.settled();
     await this.#files.close();

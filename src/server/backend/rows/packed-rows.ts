@@ -14,29 +14,27 @@ import {
   type Bucket,
 } from '../../../base/ports/backend.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
+import type { BackendSpace } from '../backend-space.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';
 import { ChunkDirectory, type ChunkSpan, type DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
+import { GarbageCollector } from './garbage-collector.ts';
 import { floorEntry } from './packed-cursor.ts';
+import { isReclaimError } from './reclaim-error.ts';
 import { RowChanges } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** How many of LevelDB's entries are read at once, when the store is opened. */
 const ENTRIES_PER_READ = 1000;
-/** How many bytes of chunks one commit moves out of files that are mostly garbage. */
-const MOVED_BYTES_MAX = 1024 * 1024;
-/** The share of garbage in a file beyond which commits move its chunks, a few each. */
-const GARBAGE_SHARE = 0.5;
-/** The share of garbage in a file beyond which a defragmentation moves its chunks. */
-const GARBAGE_SHARE_ON_DEMAND = 1 / 16;
 
 export interface PackedRowsPorts {
   readonly bucket: Bucket;
   /** LevelDB, which has the entries of chunks in the same bucket. */
   readonly entries: Backend;
   readonly files: RowFiles;
+  readonly space: BackendSpace;
   /** Measures commits. */
   readonly meters: BackendMeters;
 }
@@ -51,6 +49,7 @@ export class PackedRows {
   readonly #ports: PackedRowsPorts;
   readonly #directory = new ChunkDirectory();
   readonly #pool = new PagePool();
+  readonly #collector: GarbageCollector;
   /** The highest key of all rows, with those of batches that are not committed yet. */
   #lastKey: Uint8Array = EMPTY_BYTES;
   #isEmpty = true;
@@ -64,6 +63,16 @@ export class PackedRows {
 
   constructor(ports: PackedRowsPorts) {
     this.#ports = ports;
+    this.#collector = new GarbageCollector({
+      ...ports,
+      directory: this.#directory,
+      inLine: (work) => this.#inLine(work),
+      write: async (fill) => {
+        const updates = new ChunkUpdates(this.#directory, ports.files, this.#pool);
+        await fill(updates);
+        await this.#write(updates, undefined);
+      },
+    });
   }
 
   /** Reads all of LevelDB's entries. Rejects with BACKEND_CORRUPT when a row file is missing. */
@@ -112,15 +121,17 @@ export class PackedRows {
   /** Writes the changes together with `batch`: after a crash both are there, or neither. */
   commit(changes: RowChanges, batch: BackendBatch): Promise<void> {
     return this.#inLine(async () => {
-      const { files, meters } = this.#ports;
+      const { files, meters, space } = this.#ports;
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
       const { added, others } = changes;
       const startMs = performance.now();
-      const rows = others.length > 0 ? await updates.change(others, added) : added;
+      const mayCopy = (bytes: number): boolean => space.hasPlenty(bytes);
+      const rows = others.length > 0 ? await updates.change(others, added, mayCopy) : added;
       const mergedMs = performance.now();
       updates.add(rows);
       const laidOutMs = performance.now();
-      if (others.length === 0) await this.#moveGarbage(updates, GARBAGE_SHARE);
+      if (others.length === 0) await this.#collector.addStep(updates);
+      space.prepareWrite(updates.bytes);
       const movedMs = performance.now();
       await this.#write(updates, batch);
       const endMs = performance.now();
@@ -133,16 +144,8 @@ export class PackedRows {
 
   /** Gives the space of removed rows with keys of the span back to the disk. */
   async compact(span: ChunkSpan): Promise<void> {
-    const { files, entries } = this.#ports;
-    await this.#inLine(() => files.closeLast(GARBAGE_SHARE_ON_DEMAND));
-    for (let isMore = true; isMore; ) {
-      isMore = await this.#inLine(async () => {
-        const updates = new ChunkUpdates(this.#directory, files, this.#pool);
-        if (!(await this.#moveGarbage(updates, GARBAGE_SHARE_ON_DEMAND, span))) return false;
-        await this.#write(updates, entries.batch());
-        return true;
-      });
-    }
+    await this.#inLine(async () => this.#assertSettled());
+    await this.#collector.collect(span);
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -206,20 +209,6 @@ export class PackedRows {
     );
   }
 
-  /**
-   * Moves some chunks out of files of which more than `share` is garbage. Returns false when there
-   * was none to move in the span.
-   */
-  async #moveGarbage(updates: ChunkUpdates, share: number, span: ChunkSpan = {}): Promise<boolean> {
-    const { files } = this.#ports;
-    const emptied = files.mostlyGarbage(share);
-    if (emptied.size === 0) return false;
-    const numbers = this.#directory.chunksIn(emptied, MOVED_BYTES_MAX, span);
-    const chunks = await files.readEach(numbers.map((number) => this.#directory.addressAt(number)));
-    for (const [at, number] of numbers.entries()) updates.move(number, chunks[at] as Uint8Array);
-    return numbers.length > 0;
-  }
-
   async #findLastKey(): Promise<void> {
     const { entries, bucket, files } = this.#ports;
     const cursor = entries.scan({ bucket, reverse: true });
@@ -240,6 +229,11 @@ export class PackedRows {
     this.#isEmpty = false;
   }
 
+  #assertSettled(): void {
+    if (this.#isUnsettled)
+      throw new BackendError('BACKEND_IO', 'backend: an earlier write has failed');
+  }
+
   /** Runs `work` when all that was begun by an earlier call has ended. */
   #inLine<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#line.then(work);
@@ -247,18 +241,26 @@ export class PackedRows {
     return result;
   }
 
-  /** Writes the chunks, then their places: LevelDB never names a chunk that is not on disk. */
-  async #write(updates: ChunkUpdates, batch: BackendBatch): Promise<void> {
-    const { bucket, files } = this.#ports;
-    if (this.#isUnsettled)
-      throw new BackendError('BACKEND_IO', 'backend: an earlier write has failed');
+  /**
+   * Writes the chunks, then their places: LevelDB never names a chunk that is not on disk. Without
+   * `applied` the updates only move chunks, and may be given up.
+   */
+  async #write(updates: ChunkUpdates, applied: BackendBatch | undefined): Promise<void> {
+    const { bucket, files, entries } = this.#ports;
+    this.#assertSettled();
     this.#isUnsettled = true;
-    const addresses = await this.#append(updates);
+    const optional = applied === undefined;
+    const addresses = await this.#append(updates, optional).catch((error: unknown) => {
+      if (optional && isReclaimError(error)) this.#isUnsettled = false;
+      throw error;
+    });
+    const batch = applied ?? entries.batch();
     for (const [at, { key }] of updates.updates.entries()) {
       const address = addresses[at];
       if (address === undefined) batch.remove(bucket, key);
       else batch.put(bucket, key, addressBytes(address));
     }
+    for (const { key, address } of updates.fragments) batch.put(bucket, key, addressBytes(address));
     await batch.commit();
     this.#isUnsettled = false;
     for (const [at, { key }] of updates.updates.entries()) {
@@ -267,15 +269,23 @@ export class PackedRows {
       const former = this.#directory.set(key, address);
       if (former !== undefined) files.discount(former);
     }
+    for (const { address } of updates.fragments) files.count(address);
+    this.#directory.insertAll(updates.fragments);
     updates.release();
     files.retireEmpty();
+    const { drainedFile } = updates;
+    if (drainedFile !== undefined) files.truncate(drainedFile, this.#directory.endOf(drainedFile));
   }
 
   /** Writes the chunks to a row file. Returns their places, undefined for those removed. */
-  async #append({ updates, pages }: ChunkUpdates): Promise<(ChunkAddress | undefined)[]> {
-    if (pages.length === 0) return updates.map(() => undefined);
+  async #append(
+    { updates, pages }: ChunkUpdates,
+    optional: boolean,
+  ): Promise<(ChunkAddress | undefined)[]> {
+    if (pages.length === 0) return updates.map(({ address }) => address);
     const { file, offset } = await this.#ports.files.append(
       pages.map(({ bytes, used }) => bytes.subarray(0, used)),
+      { optional },
     );
     const offsets = new Map<Page, number>();
     let next = offset;
@@ -283,8 +293,8 @@ export class PackedRows {
       offsets.set(page, next);
       next += page.used;
     }
-    return updates.map(({ page, start, end }) => {
-      if (page === undefined) return undefined;
+    return updates.map(({ page, start, end, address }) => {
+      if (page === undefined) return address;
       const pageOffset = offsets.get(page);
       assert(pageOffset !== undefined, 'each chunk lies in a page that is written');
       const crc = crc32(page.bytes.subarray(start, end));

@@ -8,6 +8,7 @@ const openFile = promisify(fs.open);
 const closeFile = promisify(fs.close);
 const readFile = promisify(fs.read);
 const writeFile = promisify(fs.writev);
+const truncateFile = promisify(fs.ftruncate);
 const syncFile = promisify(fs.fdatasync);
 
 export type RowFileMode = 'create' | 'append' | 'read';
@@ -52,6 +53,14 @@ export class RowFile {
         this.#sizeBytes += bytesWritten;
         left = behind(left, bytesWritten);
       }
+    });
+  }
+
+  /** Cuts the file off at `sizeBytes`. Must not overlap with an append. */
+  truncate(sizeBytes: number): Promise<void> {
+    return this.#use('truncate', async () => {
+      await truncateFile(this.#descriptor, sizeBytes);
+      this.#sizeBytes = sizeBytes;
     });
   }
 
@@ -136,6 +145,6 @@ async function attempt<T>(operation: string, path: string, run: () => Promise<T>
 }
 
 function fileError(operation: string, path: string, cause: unknown): BackendError {
-  const { message } = asFileError(operation, path, cause);
-  return new BackendError('BACKEND_IO', `backend: ${message}`, cause);
+  const error = asFileError(operation, path, cause);
+  return new BackendError('BACKEND_IO', `backend: ${error.message}`, error);
 }

@@ -1,7 +1,7 @@
 /**
  * The row files of a store, `1.rows`, `2.rows` and so on, which hold the chunks. New chunks go to
  * the last file until it is full. A chunk counts as long as LevelDB has an entry for it; a file
- * without a chunk that counts is removed.
+ * without a chunk that counts is removed, and one that is being drained is truncated as it empties.
  */
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { assert, defined } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { OpenReads } from './open-reads.ts';
+import { reclaimError } from './reclaim-error.ts';
 import { RowFile, type RowFileMode } from './row-file.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
@@ -33,15 +34,21 @@ interface CountedFile {
   liveBytes: number;
   /** Set when no chunk counts any more: the file goes when no read of an earlier epoch is left. */
   retiredAt: number | undefined;
+  /** Sizes to truncate it to, descending, each when no read of an earlier epoch is left. */
+  readonly cuts: { readonly sizeBytes: number; readonly epoch: number }[];
+  /** Whether it has begun to shrink: then it is drained to the end, so that no stubs pile up. */
+  isDraining: boolean;
 }
 
 export class RowFiles {
-  readonly reads: OpenReads = new OpenReads(() => void this.#removeRetired());
+  readonly reads: OpenReads = new OpenReads(() => this.#free());
   readonly #folder: string;
   readonly #options: RowFilesOptions;
   readonly #files = new Map<number, CountedFile>();
   /** The number of the last file; 0 while there is none, and in a thread that only reads. */
   #last = 0;
+  /** Settles when the removals and truncations that have begun are done. */
+  #freeing: Promise<void> = Promise.resolve();
 
   constructor(folder: string, options: RowFilesOptions) {
     this.#folder = folder;
@@ -75,20 +82,60 @@ export class RowFiles {
   /** Removes files in which no chunk counts, when the reads that are going on have ended. */
   retireEmpty(): void {
     for (const file of this.#files.values()) {
-      const isNeeded = file.liveBytes > 0 || file.number === this.#last;
+      const isNeeded = file.liveBytes > 0 || file.number >= this.#last;
       if (!isNeeded) file.retiredAt ??= this.reads.retire();
     }
-    void this.#removeRetired();
+    this.#free();
+  }
+
+  /**
+   * Truncates a file other than the last, when the reads that are going on have ended. LevelDB must
+   * have no entry for a chunk beyond `sizeBytes`, on disk too.
+   */
+  truncate(number: number, sizeBytes: number): void {
+    const found = this.#files.get(number);
+    if (found === undefined || found.retiredAt !== undefined) return;
+    assert(number !== this.#last && found.liveBytes <= sizeBytes, 'only garbage is cut off');
+    if (sizeBytes >= (found.cuts.at(-1) ?? found.file).sizeBytes) return;
+    found.isDraining = true;
+    found.cuts.push({ sizeBytes, epoch: this.reads.retire() });
+    this.#free();
+  }
+
+  /** Whether a removal or truncation is waiting for reads to end. */
+  get isFreeing(): boolean {
+    return [...this.#files.values()].some(isFreeing);
+  }
+
+  /** Resolves when the removals and truncations that wait for no read are done. */
+  freed(): Promise<void> {
+    return this.#freeing;
+  }
+
+  hasChunks(number: number): boolean {
+    return (this.#files.get(number)?.liveBytes ?? 0) > 0;
   }
 
   /**
    * Writes the pages to the last file and syncs it. Returns the place of their first byte. The
    * caller has to {@link count} the chunks.
+   *
+   * If pages that are `optional` cannot be written, the file is put back as it was and this rejects
+   * with what {@link reclaimError} makes of the cause. A failed sync is always BACKEND_IO.
    */
-  async append(pages: readonly Uint8Array[]): Promise<{ file: number; offset: number }> {
-    const { number, file } = await this.#lastWithRoom();
+  async append(
+    pages: readonly Uint8Array[],
+    { optional = false } = {},
+  ): Promise<{ file: number; offset: number }> {
+    const fail = (error: unknown): never => {
+      throw optional ? reclaimError(error) : error;
+    };
+    const { number, file } = await this.#lastWithRoom().catch(fail);
     const offset = file.sizeBytes;
-    await file.append(pages);
+    await file.append(pages).catch(async (error: unknown) => {
+      if (optional) await file.truncate(offset);
+      fail(error);
+    });
     if (!this.#options.unsafeNoFsync) await file.sync();
     return { file: number, offset };
   }
@@ -100,20 +147,23 @@ export class RowFiles {
     return bytes;
   }
 
-  /** The numbers of files of which more than `share` is garbage, the last file aside. */
-  mostlyGarbage(share: number): ReadonlySet<number> {
-    const found = new Set<number>();
-    for (const file of this.#files.values()) {
-      const isClosed = file.number !== this.#last && file.retiredAt === undefined;
-      if (isClosed && hasGarbage(file, share)) found.add(file.number);
-    }
-    return found;
+  /** The files that are being drained, then those of which more than `share` is garbage; never the last. */
+  toDrain(share: number): number[] {
+    return [...this.#files.values()]
+      .filter((file) => file.number !== this.#last && file.liveBytes > 0)
+      .filter((file) => file.isDraining || hasGarbage(file, share))
+      .sort((a, b) => Number(b.isDraining) - Number(a.isDraining))
+      .map(({ number }) => number);
   }
 
   /** Begins a new file if more than `share` of the last is garbage, so that its chunks can move. */
   async closeLast(share: number): Promise<void> {
     const last = this.#files.get(this.#last);
-    if (last !== undefined && hasGarbage(last, share)) await this.#beginFile();
+    if (last === undefined || !hasGarbage(last, share)) return;
+    await this.#beginFile().catch((error: unknown) => {
+      throw reclaimError(error);
+    });
+    this.retireEmpty();
   }
 
   /**
@@ -160,6 +210,7 @@ export class RowFiles {
   }
 
   async close(): Promise<void> {
+    await this.#freeing;
     await Promise.all([...this.#files.values()].map(({ file }) => file.close()));
   }
 
@@ -171,8 +222,15 @@ export class RowFiles {
 
   /** Makes a new file, which is appended to from now on. */
   async #beginFile(): Promise<void> {
-    await this.#add(this.#last + 1, 'create');
-    if (!this.#options.unsafeNoFsync) await syncFolder(this.#folder);
+    const { number, file } = await this.#add(this.#last + 1, 'create');
+    try {
+      if (!this.#options.unsafeNoFsync) await syncFolder(this.#folder);
+    } catch (error) {
+      // A failed sync is never repeated: the next attempt creates the name again.
+      this.#remove(number, file);
+      await this.#freeing;
+      throw error;
+    }
     this.#last++;
   }
 
@@ -186,19 +244,35 @@ export class RowFiles {
 
   async #add(number: number, mode: RowFileMode): Promise<CountedFile> {
     const file = await RowFile.open(join(this.#folder, `${number}.rows`), mode);
-    const added = { number, file, liveBytes: 0, retiredAt: undefined };
+    const added = { number, file, liveBytes: 0, retiredAt: undefined, cuts: [], isDraining: false };
     this.#files.set(number, added);
     return added;
   }
 
-  async #removeRetired(): Promise<void> {
-    for (const { number, file, retiredAt } of this.#files.values()) {
-      if (retiredAt === undefined || this.reads.hasBefore(retiredAt)) continue;
-      this.#files.delete(number);
-      // Should the file stay, the next start finds that nobody needs it, and removes it.
-      await fs.unlink(file.path).catch(() => undefined);
-      await file.close().catch(() => undefined);
+  /** Begins the removals and truncations that no read is in the way of. */
+  #free(): void {
+    for (const { number, file, retiredAt, cuts } of this.#files.values()) {
+      if (retiredAt !== undefined && !this.reads.hasBefore(retiredAt)) {
+        this.#remove(number, file);
+      } else if (cuts.length > 0) {
+        const due = cuts.findLastIndex(({ epoch }) => !this.reads.hasBefore(epoch));
+        const cut = cuts.splice(0, due + 1).at(-1);
+        if (cut === undefined) continue;
+        // The size may be a stale one, which a truncation that was queued earlier has undercut.
+        this.#queue(() => file.truncate(Math.min(cut.sizeBytes, file.sizeBytes)));
+      }
     }
+  }
+
+  #remove(number: number, file: RowFile): void {
+    this.#files.delete(number);
+    this.#queue(() => fs.unlink(file.path));
+    this.#queue(() => file.close());
+  }
+
+  /** If `free` fails, the bytes stay as garbage, which the next start finds again. */
+  #queue(free: () => Promise<void>): void {
+    this.#freeing = this.#freeing.then(free).catch(() => undefined);
   }
 
   #checked(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
@@ -211,6 +285,10 @@ export class RowFiles {
     const path = join(this.#folder, `${number}.rows`);
     return new BackendError('BACKEND_CORRUPT', `${path} is missing, or cut short`);
   }
+}
+
+function isFreeing({ retiredAt, cuts }: CountedFile): boolean {
+  return retiredAt !== undefined || cuts.length > 0;
 }
 
 function hasGarbage({ file, liveBytes }: CountedFile, share: number): boolean {

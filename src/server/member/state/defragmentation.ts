@@ -1,8 +1,10 @@
 /** Defragmentation of a member, with etcd's lines in the log: sizes before and after. */
 import { humanBytes } from '../../../base/human-bytes.ts';
+import { isNoSpace } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Store } from '../../../mvcc/index.ts';
+import { isFatal } from '../fatal-errors.ts';
 import { type StateSize, sizeFields } from './state-size.ts';
 
 export interface DefragmentationPorts {
@@ -22,7 +24,12 @@ export async function defragmentStarting(
 ): Promise<void> {
   if (thresholdBytes === undefined || thresholdBytes === 0) return;
   const { totalBytes, inUseBytes } = ports.size;
-  if (totalBytes - inUseBytes >= thresholdBytes) return defragmentServing(ports);
+  if (totalBytes - inUseBytes >= thresholdBytes) {
+    // The failure is logged, and the member can serve without the space.
+    return defragmentServing(ports).catch((error: unknown) => {
+      if (isFatal(error)) throw error;
+    });
+  }
   ports.logger.info('Skipping defragmentation', {
     ...sizeFields(ports.size),
     'bootstrap-defrag-threshold-bytes': thresholdBytes,
@@ -36,7 +43,14 @@ export async function defragmentServing(ports: DefragmentationPorts): Promise<vo
   const startMs = clock.monotonicMs();
   const before = size.totalBytes;
   logger.info('defragmenting', sizeFields(size));
-  await store.defragment();
+  try {
+    await store.defragment();
+  } catch (error) {
+    logger.warn('failed to defragment', { error });
+    // What was freed before the failure counts for the quota.
+    if (isNoSpace(error)) await size.measure();
+    throw error;
+  }
   await size.measure();
   logger.info('finished defragmenting', {
     ...sizeFields(size),

@@ -4,6 +4,7 @@
  * crash.
  */
 import type { LogIndex } from '../../../base/ids.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { SnapshotMetadata } from '../../../pb/index.ts';
@@ -75,8 +76,13 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     logger.info('applied snapshot', fields);
     await former.end({ flushes: false });
     await former.state.backend.close();
-    await staged.removeFormer(yieldTurn);
-    received.removeThrough(index);
+    try {
+      await staged.removeFormer(yieldTurn);
+      received.removeThrough(index);
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      logger.warn('failed to remove the previous backend; the next start removes it', { error });
+    }
   }
 
   async #putInPlace(staged: StagedSnapshot, done: () => void): Promise<StateMachine> {

@@ -126,6 +126,10 @@ export async function restoreMemberState(
         slice: (part, work) => ports.compactions.slice(part, work),
         ended: (compaction) => ports.compactions.ended(compaction, size),
       },
+      onCompactionStall: (isStalled) => {
+        if (isStalled) logger.warn('paused compaction: no space left on device');
+        else logger.info('resumed compaction');
+      },
       counters: former?.store.counters,
       fatal: ports.fatal,
     },

@@ -5,11 +5,14 @@ import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:f
 import { dirname, join } from 'node:path';
 import type { BackupStore, Chunks } from '../../care/backup/store.ts';
 import { CareError } from '../../care/chore.ts';
+import { checkSpaceAsync } from '../disk-space.ts';
 
 const SERIES = /^[\da-f]+-\d+-[\dT.]+Z(-[\da-f]+)?$/;
 /** Files that are being written; one that has not changed for a day was left by a crash. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
 const ABANDONED_MS = 86_400_000;
+/** Bytes written between two checks of the free space. */
+const SPACE_CHECK_BYTES = 1024 * 1024;
 
 export class FolderStore implements BackupStore {
   readonly #folder: string;
@@ -46,7 +49,7 @@ export class FolderStore implements BackupStore {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await this.#removeAbandoned();
     try {
-      await writeFile(unfinished, content, { mode: 0o600 });
+      await writeFile(unfinished, whileSpaceLasts(this.#folder, content), { mode: 0o600 });
       await sync(unfinished);
       await rename(unfinished, path);
     } finally {
@@ -96,6 +99,19 @@ export class FolderStore implements BackupStore {
       if (nowMs - sinceMs > ABANDONED_MS) await rm(path, { force: true }).catch(() => undefined);
     }
     this.#unfinished = current;
+  }
+}
+
+/** Fails before the disk is full, since the member's data may be on the same one. */
+async function* whileSpaceLasts(path: string, content: Chunks): AsyncIterable<Uint8Array> {
+  let checkedBytes = 0;
+  for await (const chunk of content) {
+    if (chunk.length > checkedBytes) {
+      checkedBytes = Math.max(chunk.length, SPACE_CHECK_BYTES);
+      await checkSpaceAsync(path, checkedBytes);
+    }
+    checkedBytes -= chunk.length;
+    yield chunk;
   }
 }
 

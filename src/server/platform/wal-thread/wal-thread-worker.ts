@@ -4,6 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
+import { checkSpace } from '../disk-space.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { measuredFiles } from './measured-files.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
@@ -20,7 +21,7 @@ const session = guard(() => {
   const logger = forwardingLogger();
   const ports = { meters: new WalMeters(meters), logger };
   const files = measuredFiles(new NodeFileSystem(data), data.snapshotDirectory, ports);
-  return new LogSession({ ...data, files, logger });
+  return new LogSession({ ...data, files, logger, checkSpace });
 });
 serve();
 

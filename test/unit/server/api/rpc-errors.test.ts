@@ -28,6 +28,8 @@ const ETCD: Record<MappedCode, [string, string]> = {
   MVCC_TOO_MANY_READS: ['Unknown', 'etcdserver: too many requests'],
   MVCC_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   BACKEND_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
+  // etcd passes the error of the operating system on, so clients get Unknown.
+  BACKEND_NO_SPACE: ['Unknown', 'etcdserver: no space left on device'],
   LEASE_NOT_FOUND: ['NotFound', 'etcdserver: requested lease not found'],
   LEASE_EXISTS: ['FailedPrecondition', 'etcdserver: lease already exists'],
   LEASE_TTL_TOO_LARGE: ['OutOfRange', 'etcdserver: too large lease TTL'],

@@ -42,18 +42,32 @@ describe('chunk directory', () => {
     directory.checkInvariants();
   });
 
-  test('chunksIn: those of some files, in a span, up to a number of bytes', () => {
+  test('the files of a span; the chunks of a file from its end', () => {
     const directory = new ChunkDirectory();
     for (const [at, key] of ['a', 'b', 'c', 'd'].entries()) {
-      directory.set(b(key), address(at, 1 + (at % 2)));
+      directory.set(b(key), address(10 * at, 1 + (at % 2)));
     }
-    assert.deepEqual(directory.chunksIn(new Set([1]), 99, {}), [0, 2]);
-    assert.deepEqual(directory.chunksIn(new Set([1, 2]), 11, {}), [0, 1]);
+    assert.deepEqual(directory.filesIn({ from: b('bb'), to: b('bc') }), new Set([2]));
+    assert.deepEqual(directory.lastChunksOf(1), [2, 0]);
     assert.deepEqual(
-      directory.chunksIn(new Set([1, 2]), 99, { from: b('bb'), to: b('c') }),
-      [1, 2],
+      [1, 2, 3].map((file) => directory.endOf(file)),
+      [30, 40, 0],
     );
-    assert.deepEqual(directory.chunksIn(new Set([3]), 99, {}), []);
+    directory.set(b('c'), undefined);
+    assert.deepEqual([directory.filesIn({}), directory.endOf(1)], [new Set([1, 2]), 10]);
+  });
+
+  test('insertAll: between chunks, after all, and in the place of one that is gone', () => {
+    const directory = new ChunkDirectory();
+    for (const key of 'adg') directory.set(b(key), address(key.charCodeAt(0)));
+    directory.set(b('d'), undefined);
+    directory.insertAll(
+      ['b', 'c', 'd', 'f', 'h'].map((key) => ({ key: b(key), address: address(key.charCodeAt(0)) })),
+    );
+    directory.checkInvariants();
+    for (const key of 'abcdfgh') {
+      assert.deepEqual(directory.addressAt(directory.floor(b(key))), address(key.charCodeAt(0)));
+    }
   });
 
   test('hasOnlyGrown: since a mark, unless something changed in front of it', () => {

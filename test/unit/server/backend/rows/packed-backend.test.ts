@@ -2,6 +2,7 @@
  * Tests what packing adds to the backend contract: row files, what a crash leaves in them, garbage.
  */
 import assert from 'node:assert/strict';
+import { cpSync, readdirSync, statSync } from 'node:fs';
 import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import {
   type BackendErrorCode,
   Bucket,
 } from '../../../../../src/base/ports/backend.ts';
+import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 
@@ -245,5 +247,114 @@ describe('packed backend', () => {
     while ((await rowFiles(folder)).length === lent)
       await new Promise((done) => setTimeout(done, 5));
     assert.deepEqual(await numbersIn(backend), [99]);
+  });
+});
+
+describe('packed backend on a nearly full disk', () => {
+  const ROWS = 30_000;
+  const MIB = 2 ** 20;
+  const isKept = (number: number): boolean => number % 40 >= 10;
+
+  function usedBytes(folder: string, ending = ''): number {
+    return readdirSync(folder)
+      .filter((name) => name.endsWith(ending))
+      .reduce(
+        (sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0),
+        0,
+      );
+  }
+
+  /** 9 MB of rows in three files, a quarter of them removed with 1 MiB of free space. */
+  async function compacted(t: TestContext) {
+    const folder = await newFolder(t);
+    const disk = { bytes: Infinity };
+    const freeBytes = (): number => disk.bytes - usedBytes(folder);
+    const backend = await PackedBackend.open(folder, 'create', {
+      freeBytes,
+      rowFileBytes: 3 * MIB,
+    });
+    t.after(() => backend.close());
+    for (let from = 0; from < ROWS; from += 1000) await write(backend, from, from + 1000);
+    disk.bytes = usedBytes(folder) + MIB;
+    const rowBytes = usedBytes(folder, '.rows');
+    await remove(
+      backend,
+      upTo(ROWS, (number) => !isKept(number)),
+    );
+    return { folder, disk, freeBytes, backend, rowBytes };
+  }
+
+  test('ROWS-I7: removals write nothing to row files', async (t) => {
+    const { folder, backend, rowBytes } = await compacted(t);
+    assert.equal(usedBytes(folder, '.rows'), rowBytes);
+    assert.equal(backend.garbageBytes, rowBytes / 4);
+    assert.deepEqual(await numbersIn(backend), upTo(ROWS, isKept));
+  });
+
+  test('ROWS-I7: defragmentation frees all garbage and never fills the disk; killed at any step -> all rows', async (t) => {
+    const { folder, freeBytes, backend, rowBytes } = await compacted(t);
+    const crashes = await newFolder(t);
+    let steps = 0;
+    t.mock.method(RowFile.prototype, 'sync', async () => {
+      assert.ok(freeBytes() > 0);
+      cpSync(folder, join(crashes, String(steps++)), { recursive: true });
+    });
+    await backend.compact({});
+    t.mock.restoreAll();
+    assert.equal(usedBytes(folder, '.rows'), (rowBytes * 3) / 4);
+    assert.ok(steps > 6, `${steps} steps`);
+    for (const name of await readdir(crashes)) {
+      const copy = await PackedBackend.open(join(crashes, name), 'existing');
+      assert.deepEqual(await numbersIn(copy), upTo(ROWS, isKept));
+      await copy.close();
+    }
+  });
+
+  test('too little space -> BACKEND_NO_SPACE, and no removals; writes continue; with space it succeeds', async (t) => {
+    const { folder, disk, backend } = await compacted(t);
+    disk.bytes = usedBytes(folder) + 100_000;
+    assert.equal(backend.hasSpaceToRemove(1), false);
+    await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
+    await write(backend, ROWS, ROWS + 10);
+    disk.bytes += MIB;
+    assert.equal(backend.hasSpaceToRemove(1), true);
+    await backend.compact({});
+    assert.equal(backend.garbageBytes, 0);
+    assert.deepEqual(
+      await numbersIn(backend),
+      upTo(ROWS + 10, (one) => one >= ROWS || isKept(one)),
+    );
+  });
+
+  test('a view pins the old bytes -> BACKEND_NO_SPACE, and the view stays readable', async (t) => {
+    const { backend } = await compacted(t);
+    const view = backend.view();
+    await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
+    const values = await backend.getMany(Bucket.key, upTo(ROWS, isKept).map(keyOf), view);
+    assert.ok(values.every((value) => value?.length === VALUE_BYTES));
+    await view.close();
+    await backend.compact({});
+    assert.equal(backend.garbageBytes, 0);
+  });
+
+  test('the disk fills during a move -> the partial write is cut off, and the backend stays usable', async (t) => {
+    const { folder, backend, rowBytes } = await compacted(t);
+    const full = new FileError('FILE_NO_SPACE', { path: folder, message: 'EDQUOT' });
+    const append = t.mock.method(
+      RowFile.prototype,
+      'append',
+      async function (this: RowFile, pages: Uint8Array[]) {
+        append.mock.restore();
+        await this.append(pages.slice(0, 1));
+        throw new BackendError('BACKEND_IO', 'backend: EDQUOT', full);
+      },
+    );
+    await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
+    assert.ok(usedBytes(folder, '.rows') <= rowBytes);
+    await write(backend, ROWS, ROWS + 10);
+    assert.deepEqual(
+      await numbersIn(backend),
+      upTo(ROWS + 10, (one) => one >= ROWS || isKept(one)),
+    );
   });
 });

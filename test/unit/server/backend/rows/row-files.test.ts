@@ -96,23 +96,40 @@ describe('row files', () => {
     files.reads.end(later);
   });
 
-  test('mostlyGarbage: by its share, without the last one until that is closed', async (t) => {
+  test('toDrain: by its share, without the last one until that is closed', async (t) => {
     const { files } = await opened(t);
     const [a] = [
       await append(files, 1, 60),
       await append(files, 2, 60),
       await append(files, 3, 60),
     ];
-    assert.deepEqual([...files.mostlyGarbage(0.4)], []);
+    assert.deepEqual(files.toDrain(0.4), []);
     files.discount(a);
-    assert.deepEqual([...files.mostlyGarbage(0.4)], [1]);
-    assert.deepEqual([...files.mostlyGarbage(0.5)], []);
+    assert.deepEqual(files.toDrain(0.4), [1]);
+    assert.deepEqual(files.toDrain(0.5), []);
     const c = await append(files, 4, 10);
     files.discount(c);
-    assert.equal(files.mostlyGarbage(0.1).has(2), false);
+    assert.equal(files.toDrain(0.1).includes(2), false);
     await files.closeLast(0.1);
-    assert.equal(files.mostlyGarbage(0.1).has(2), true);
+    assert.equal(files.toDrain(0.1).includes(2), true);
     assert.equal((await append(files, 5, 10)).file, 3);
+  });
+
+  test('ROWS-I4: truncate -> the bytes stay for a read that began before, and go when it ends', async (t) => {
+    const { files } = await opened(t);
+    const [a, b] = [await append(files, 1, 60), await append(files, 2, 60)];
+    await append(files, 3, 60);
+    const read = files.reads.begin();
+    files.discount(b);
+    files.truncate(1, 60);
+    await files.freed();
+    assert.deepEqual(await files.read([b]), [new Uint8Array(60).fill(2)]);
+    files.reads.end(read);
+    await files.freed();
+    assert.equal(files.garbageBytes, 0);
+    assert.deepEqual(await files.read([a]), [new Uint8Array(60).fill(1)]);
+    assert.deepEqual(files.toDrain(0.9), [1], 'it is drained to the end');
+    assert.throws(() => files.truncate(1, 59), { name: 'InvariantError' });
   });
 
   test('a changed byte, a file cut short or missing -> BACKEND_CORRUPT', async (t) => {

@@ -1,0 +1,81 @@
+/** Decides how much a backend may write to reclaim space, without starving the writes it must make. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { BackendError } from '../../base/ports/backend.ts';
+import { freeBytes, noSpaceText } from '../platform/disk-space.ts';
+import { SpaceReserve } from './space-reserve.ts';
+
+const MIB = 1024 * 1024;
+/** With so much free space, rows may be copied although their old file stays for a while. */
+const PLENTY_BYTES = 128 * MIB;
+/** Left for small writes of applied state, in addition to what LevelDB needs. */
+const HEADROOM_BYTES = MIB / 4;
+/** The most that LevelDB writes before it removes the input: a merge of level 0 into level 1. */
+const MERGE_BYTES = 32 * MIB;
+const LEVEL_FILE = /\.(?:ldb|log)$/;
+
+export interface BackendSpaceOptions {
+  /** Holds a {@link SpaceReserve} while the disk has plenty of space. */
+  readonly keepsReserve?: boolean;
+  /** Replaces the file system's count of free bytes; for tests. */
+  readonly freeBytes?: () => number;
+}
+
+export class BackendSpace {
+  readonly #directory: string;
+  readonly #freeBytes: () => number;
+  #reserve: SpaceReserve | undefined;
+
+  constructor(directory: string, options: BackendSpaceOptions) {
+    this.#directory = directory;
+    this.#freeBytes = options.freeBytes ?? (() => freeBytes(directory));
+    this.#reserve = options.keepsReserve === true ? new SpaceReserve(directory) : undefined;
+    this.prepareWrite(0);
+  }
+
+  /** To be called before a write that must not fail: releases or restores the reserve. */
+  prepareWrite(bytes: number): void {
+    if (this.#reserve === undefined) return;
+    if (this.availableBytes(bytes) >= bytes + PLENTY_BYTES) this.#reserve.acquire();
+  }
+
+  hasPlenty(bytes: number): boolean {
+    return this.#freeBytes() >= bytes + PLENTY_BYTES;
+  }
+
+  /** Bytes that optional work may write. Releases the reserve if they are fewer than `wanted`. */
+  availableBytes(wanted: number): number {
+    const free = this.#freeBytes();
+    if (free >= wanted + HEADROOM_BYTES + MERGE_BYTES) return free - HEADROOM_BYTES - MERGE_BYTES;
+    const headroom = this.#headroomBytes();
+    const isReleased = free - headroom < wanted && this.#reserve?.release() === true;
+    return (isReleased ? this.#freeBytes() : free) - headroom;
+  }
+
+  /** The error for work that needs to write `bytes`, which are not available. */
+  noSpaceError(bytes: number): BackendError {
+    const cause = noSpaceText(bytes + this.#headroomBytes(), this.#freeBytes());
+    return new BackendError('BACKEND_NO_SPACE', `write ${this.#directory}: ${cause}`);
+  }
+
+  close(): void {
+    this.#reserve?.release();
+    this.#reserve = undefined;
+  }
+
+  /**
+   * LevelDB may rewrite its log and tables at any time, and so does a start. If that fails it
+   * rejects all later writes.
+   */
+  #headroomBytes(): number {
+    let levelBytes = 0;
+    try {
+      for (const name of readdirSync(this.#directory).filter((one) => LEVEL_FILE.test(one))) {
+        levelBytes += statSync(join(this.#directory, name), { throwIfNoEntry: false })?.size ?? 0;
+      }
+    } catch {
+      levelBytes = MERGE_BYTES;
+    }
+    return HEADROOM_BYTES + Math.min(levelBytes, MERGE_BYTES);
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Reclaims the space of garbage in row files. It drains one file at a time from its end: the last
+ * chunks move to the newest file, and the file is truncated. So the extra space is one step's.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackendSpace } from '../backend-space.ts';
+import type { ChunkDirectory, ChunkSpan } from './chunk-directory.ts';
+import type { ChunkUpdates } from './chunk-updates.ts';
+import type { RowFiles } from './row-files.ts';
+
+/** Bytes of chunks that one step moves, unless a single chunk is larger. */
+const STEP_BYTES = 1024 * 1024;
+/** The share of garbage in a file beyond which commits drain it, a step each. */
+const GARBAGE_SHARE = 0.5;
+/** The share of garbage in a file beyond which a defragmentation drains it. */
+const GARBAGE_SHARE_ON_DEMAND = 1 / 16;
+/** How long a defragmentation without space waits for reads that keep it from being freed. */
+const READS_WAIT_MS = 3000;
+const POLL_MS = 20;
+
+export interface GarbageCollectorPorts {
+  readonly directory: ChunkDirectory;
+  readonly files: RowFiles;
+  readonly space: BackendSpace;
+  /** Runs `work` between two commits. */
+  readonly inLine: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Writes what `fill` adds to the updates as a commit of its own; must be called in line. */
+  readonly write: (fill: (updates: ChunkUpdates) => Promise<void>) => Promise<void>;
+}
+
+export class GarbageCollector {
+  readonly #ports: GarbageCollectorPorts;
+
+  constructor(ports: GarbageCollectorPorts) {
+    this.#ports = ports;
+  }
+
+  /** Adds one step to a commit, if there is garbage and the step cannot make the commit fail. */
+  async addStep(updates: ChunkUpdates): Promise<void> {
+    const { files, space } = this.#ports;
+    const [file] = files.toDrain(GARBAGE_SHARE);
+    if (file === undefined) return;
+    // While a read keeps what earlier steps have freed, each further one would only take space.
+    if (files.isFreeing && !space.hasPlenty(0)) return;
+    const numbers = this.#nextStep(file, updates.bytes);
+    if (numbers.length > 0) await this.#move(file, numbers, updates);
+  }
+
+  /**
+   * Drains the files with garbage that have chunks of the span. Rejects with BACKEND_NO_SPACE if a
+   * chunk does not fit; the other files are drained by then.
+   */
+  async collect(span: ChunkSpan): Promise<void> {
+    const { directory, files, inLine } = this.#ports;
+    let pending = await inLine(async () => {
+      await files.closeLast(GARBAGE_SHARE_ON_DEMAND);
+      const inSpan = directory.filesIn(span);
+      return files.toDrain(GARBAGE_SHARE_ON_DEMAND).filter((file) => inSpan.has(file));
+    });
+    await files.freed();
+    // The space of one file may be what another one was lacking.
+    for (;;) {
+      const stuck: number[] = [];
+      for (const file of pending) if (!(await this.#drain(file))) stuck.push(file);
+      const [first] = stuck;
+      if (first === undefined) return;
+      if (stuck.length === pending.length) throw this.#noSpaceError(first);
+      pending = stuck;
+    }
+  }
+
+  /** Moves all chunks out of the file; false if there is no space for the next one. */
+  async #drain(file: number): Promise<boolean> {
+    const { files, inLine } = this.#ports;
+    for (let waitedMs = 0; files.hasChunks(file); ) {
+      const hasMoved = await inLine(() => this.#step(file));
+      await files.freed();
+      if (hasMoved) waitedMs = 0;
+      else if (files.hasChunks(file)) {
+        if (waitedMs > 0 && !files.isFreeing) return false;
+        // The same reads would be in the way of every other file.
+        if (waitedMs >= READS_WAIT_MS) throw this.#noSpaceError(file);
+        await sleep(POLL_MS);
+        waitedMs += POLL_MS;
+      }
+    }
+    return true;
+  }
+
+  async #step(file: number): Promise<boolean> {
+    const { directory, files, space, write } = this.#ports;
+    // Garbage at the end of the file is freed without a write.
+    if (!space.hasPlenty(0)) files.truncate(file, directory.endOf(file));
+    const numbers = this.#nextStep(file, 0);
+    if (numbers.length > 0) await write((updates) => this.#move(file, numbers, updates));
+    return numbers.length > 0;
+  }
+
+  /** The last chunks of the file, as many as fit on the disk beside `otherBytes`. */
+  #nextStep(file: number, otherBytes: number): number[] {
+    const { directory, space } = this.#ports;
+    const available = space.availableBytes(otherBytes + STEP_BYTES) - otherBytes;
+    const numbers: number[] = [];
+    let bytes = 0;
+    for (const number of directory.lastChunksOf(file)) {
+      if (bytes >= STEP_BYTES) break;
+      bytes += directory.addressAt(number).length;
+      const isFirst = numbers.length === 0;
+      if (bytes > (isFirst ? space.availableBytes(otherBytes + bytes) - otherBytes : available))
+        break;
+      numbers.push(number);
+    }
+    return numbers.sort((a, b) => a - b);
+  }
+
+  #noSpaceError(file: number): Error {
+    const { directory, space } = this.#ports;
+    const [last] = directory.lastChunksOf(file);
+    return space.noSpaceError(last === undefined ? 0 : directory.addressAt(last).length);
+  }
+
+  async #move(file: number, numbers: readonly number[], updates: ChunkUpdates): Promise<void> {
+    await updates.move(numbers);
+    updates.drainedFile = file;
+  }
+}

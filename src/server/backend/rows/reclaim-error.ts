@@ -1,0 +1,18 @@
+/** Errors of a defragmentation that has left the backend intact, and so must not end the member. */
+import { messageOf } from '../../../base/error-text.ts';
+import { BackendError, isNoSpace } from '../../../base/ports/backend.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
+import { asFileError } from '../../platform/node-file-system.ts';
+
+/** BACKEND_NO_SPACE for a full disk or an exceeded disk quota, else the FileError behind `error`. */
+export function reclaimError(error: unknown): BackendError | FileError {
+  const cause = error instanceof BackendError ? error.cause : error;
+  const failed = cause instanceof FileError ? cause : asFileError('write', 'a row file', cause);
+  if (failed.code !== 'FILE_NO_SPACE') return failed;
+  return new BackendError('BACKEND_NO_SPACE', messageOf(failed), failed);
+}
+
+/** Whether {@link reclaimError} has made `error`. */
+export function isReclaimError(error: unknown): boolean {
+  return isNoSpace(error) || error instanceof FileError;
+}
