@@ -38,6 +38,12 @@ export class SmallDisk {
     return bavail * bsize;
   }
 
+  /** Resizes the disk so that no more than `bytes` are free. */
+  leaveFree(bytes: number): void {
+    const { blocks, bfree, bsize } = statfsSync(this.#path);
+    this.#remount(`size=${(blocks - bfree + Math.floor(bytes / bsize)) * bsize}`);
+  }
+
   resize(mebibytes: number): void {
     this.#remount(`size=${mebibytes}m`);
   }

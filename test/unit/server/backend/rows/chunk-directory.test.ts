@@ -62,7 +62,10 @@ describe('chunk directory', () => {
     for (const key of 'adg') directory.set(b(key), address(key.charCodeAt(0)));
     directory.set(b('d'), undefined);
     directory.insertAll(
-      ['b', 'c', 'd', 'f', 'h'].map((key) => ({ key: b(key), address: address(key.charCodeAt(0)) })),
+      ['b', 'c', 'd', 'f', 'h'].map((key) => ({
+        key: b(key),
+        address: address(key.charCodeAt(0)),
+      })),
     );
     directory.checkInvariants();
     for (const key of 'abcdfgh') {
