@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
-import type { ServiceTable } from '../../../../src/grpc/index.ts';
+import { type ServiceTable, SharedMessages } from '../../../../src/grpc/index.ts';
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -20,6 +20,7 @@ import { ROW_PREFIX } from '../../../../src/v2/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { type SimThreadPorts, SimThreads } from '../../../sim/sim-threads.ts';
 import { usersMember } from '../../../support/auth/sim-users.ts';
+import { joinedRelay } from '../../../support/joined-relay.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { simServices } from '../../../support/server/sim-services.ts';
 
@@ -166,6 +167,24 @@ describe('puts in a connection thread', () => {
     await ended(calls);
     assert.ok(calls.every(({ response }) => response !== undefined));
     assert.ok(costlyDone < 500, `${costlyDone} costly calls went first`);
+  });
+
+  it('over a rate limit, with a short deadline -> the rejection arrives before the deadline', async () => {
+    const { sim, limits, main, ended } = await started();
+    const { scheduler: time } = sim;
+    const { table } = joinedRelay(main, {
+      time,
+      shared: new SharedMessages(4096),
+      delay: (arrive) => time.defer(arrive),
+      onHandlerError: assert.ifError,
+    });
+    limits.use(await readLimits(fromLatin1('limits: [{requests-per-second: 0.01}]')));
+    await ended([send(table, putOf('a'))]);
+    const startMs = time.monotonicMs();
+    const call = send(table, putOf('a'), Object.assign(new FakeUnaryCall(), { timeoutMs: 200 }));
+    await ended([call]);
+    assert.equal(call.failure?.code, 'ResourceExhausted');
+    assert.ok(time.monotonicMs() - startMs < 200);
   });
 
   it('no room -> refused, and nothing is written', async () => {
