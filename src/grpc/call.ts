@@ -21,6 +21,8 @@ export interface Call {
   readonly timeoutMs: number | undefined;
   /** `address:port` of the client. */
   readonly peer: string;
+  /** The same object for all calls of an HTTP/2 connection, if the transport has one. */
+  readonly origin?: object | undefined;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
   /** The way by which the call came, if not by a client port. */

@@ -89,6 +89,10 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return this.scope.kind;
   }
 
+  get origin(): object {
+    return this.#request.from;
+  }
+
   get peer(): string {
     return this.#request.from.peer;
   }

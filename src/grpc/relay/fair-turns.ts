@@ -31,10 +31,10 @@ export class FairTurns {
     return this.#queues.size === 0 && !this.#turn.isOver();
   }
 
-  wait(peer: string, task: () => void): void {
-    const queue = this.#queues.get(peer) ?? { tasks: [], next: 0 };
+  wait(connection: string, task: () => void): void {
+    const queue = this.#queues.get(connection) ?? { tasks: [], next: 0 };
     queue.tasks.push(task);
-    this.#queues.set(peer, queue);
+    this.#queues.set(connection, queue);
   }
 
   #begin(): void {
@@ -49,12 +49,12 @@ export class FairTurns {
     this.#begin();
     // Calls are queued because they are costly, so the clock is read after each, not after several.
     const untilMs = this.#clock.monotonicMs() + READ_TURN_MS_MAX;
-    for (const [peer, queue] of this.#queues) {
+    for (const [connection, queue] of this.#queues) {
       queue.tasks[queue.next++]?.();
       if (2 * queue.next >= queue.tasks.length)
         queue.next -= queue.tasks.splice(0, queue.next).length;
-      this.#queues.delete(peer);
-      if (queue.tasks.length > 0) this.#queues.set(peer, queue);
+      this.#queues.delete(connection);
+      if (queue.tasks.length > 0) this.#queues.set(connection, queue);
       if (this.#clock.monotonicMs() >= untilMs) return;
     }
   };

@@ -95,7 +95,7 @@ export class RelayServer {
     this.#deadlineMs = Infinity;
     // The MESSAGE records of a stream follow at once, and need its handler's listeners.
     const isQueued = method.kind !== 'bidi' && !this.#turns.hasTime() && method.isShared !== true;
-    if (isQueued) this.#turns.wait(caller.peer, () => handle(method, call, request));
+    if (isQueued) this.#turns.wait(caller.connection, () => handle(method, call, request));
     else handle(method, call, request);
   }
 }

@@ -16,6 +16,10 @@ export abstract class LocalCall implements Call {
     this.#caller = caller;
   }
 
+  get origin(): object | undefined {
+    return this.#caller.origin;
+  }
+
   get peer(): string {
     return this.#caller.peer;
   }

@@ -186,6 +186,24 @@ describe('a relay between threads', () => {
     assert.ok(order.slice(0, 20).includes('other'));
   });
 
+  it('clients of a unix socket, which share one address -> each connection has its own queue', () => {
+    const order: (string | undefined)[] = [];
+    const relay = relayTo({
+      kind: 'unary',
+      handler: (call) => {
+        assert.equal(call.peer, '@');
+        relay.seen.nowMs = order.push(call.metadata('token'));
+      },
+    });
+    const open = (token: string, origin: object) =>
+      relay.open(Object.assign(new FakeUnaryCall({ token }), { peer: '@', origin }));
+    const noisy = {};
+    for (let at = 0; at < 100; at++) open('noisy', noisy);
+    open('quiet', {});
+    relay.settle();
+    assert.ok(order.slice(0, 20).includes('quiet'));
+  });
+
   it('a handler that throws -> Internal, and it is reported', () => {
     const relay = relayTo({ kind: 'unary', handler: (call) => call.metadata('not relayed') });
     const call = relay.open(new FakeUnaryCall());
