@@ -24,7 +24,7 @@ import { TAIL_BYTES, WalTail } from './wal-tail.ts';
 const PREPARED_APPEND_PART = 1 / 32;
 
 export interface WalWriterOptions {
-  /** Throws FileError if so many bytes of the next segment should not be preallocated ahead. */
+  /** Throws FileError if so many bytes of the next segment should not be preallocated. */
   readonly checkSpace?: ((directory: string, bytes: number) => void) | undefined;
   readonly files: FileSystem;
   readonly logger: Logger;
@@ -179,7 +179,7 @@ export class WalWriter {
     const tail = this.#tail;
     this.#file.truncate(tail.offset);
     this.#appender.sync(this.#file);
-    const file = this.#next.take(this.#takesHoles);
+    const file = this.#next.take(this.#takesHoles || !this.#hasSpaceForNext());
     const header = new RecordFramer(tail.crc);
     addSegmentHeader(header, { metadata: this.#metadata, hardState: tail.hardState });
     file.write(header.frames(), 0);
@@ -197,6 +197,17 @@ export class WalWriter {
     tail.crc = header.crc;
     this.#preparesAhead = true;
     this.#logger.info('created a new WAL segment', { path });
+  }
+
+  /** If not, the segment is a sparse file, and records can still use the space that is left. */
+  #hasSpaceForNext(): boolean {
+    try {
+      this.#checkSpace?.(this.#directory, this.#next.missingBytes);
+      return true;
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      return false;
+    }
   }
 
   get #takesHoles(): boolean {

@@ -4,27 +4,32 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { FILE_MODE } from '../platform/node-file-system.ts';
 
-export const RESERVE_BYTES: number = 8 * 1024 * 1024;
+const RESERVE_BYTES: number = 8 * 1024 * 1024;
 
 /** The reserve is an open file without a name: it is never copied, and is freed when the process exits. */
 export class SpaceReserve {
   readonly #path: string;
   #descriptor: number | undefined;
+  #hasFailed = false;
 
   /** The caller must hold the lock of `directory`. */
   constructor(directory: string) {
     this.#path = join(directory, 'reserve.tmp');
   }
 
-  /** Takes the space, unless it is held already. If that fails there is no reserve. */
+  /**
+   * Takes the space, unless it is held already. After a failure there is no reserve:
+   * under a disk quota, each further attempt would use up the quota for a moment.
+   */
   acquire(): void {
-    if (this.#descriptor !== undefined) return;
+    if (this.#descriptor !== undefined || this.#hasFailed) return;
     try {
       this.#descriptor = fs.openSync(this.#path, 'w', FILE_MODE);
       fs.unlinkSync(this.#path);
       // Zeros would take no space on a file system that compresses.
       fs.writeFileSync(this.#descriptor, randomBytes(RESERVE_BYTES));
     } catch {
+      this.#hasFailed = true;
       this.release();
     }
   }

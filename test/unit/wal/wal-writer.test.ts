@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FileError } from '../../../src/base/ports/file-system.ts';
 import { encodeBatch, type WalBatch } from '../../../src/wal/batch.ts';
 import { validSnapshots } from '../../../src/wal/valid-snapshots.ts';
 import { WalError, type WalErrorCode } from '../../../src/wal/wal-error.ts';
@@ -140,6 +141,24 @@ test('wal writer: no space ahead -> logged, tried again at the cut, where it is 
   assert.throws(() => {
     writer.append([encodeBatch([entry(2, 1, 'x'.repeat(SEGMENT_BYTES))])]);
   }, isCode('WAL_IO'));
+});
+
+test('wal writer: too little space for a whole segment -> none is preallocated, and the cut succeeds', () => {
+  const files = memoryFiles();
+  const checkSpace = (path: string): void => {
+    throw new FileError('FILE_NO_SPACE', { path, message: 'no space' });
+  };
+  const options = { files, logger: new RecordingLogger(), segmentBytes: SEGMENT_BYTES, checkSpace };
+  const writer = new WalWriter(options, create(files));
+  const start = files.trace.length;
+  while (writer.prepareNext());
+  appendEach(writer, 1, 60);
+  assert.ok(files.list(WAL).length > 1);
+  assert.deepEqual(
+    files.trace.slice(start).filter((call) => call.startsWith('preallocate')),
+    [],
+  );
+  assert.deepEqual(open(files).entries, entries(1, 60));
 });
 
 test('wal writer: WAL-I8 any failed call -> WAL_IO, and nothing is written after it', () => {

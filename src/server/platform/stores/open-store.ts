@@ -8,14 +8,13 @@ import { FolderStore } from './folder-store.ts';
 
 /** Never throws. If the store cannot be set up, the call that needs it rejects and the next call tries again. */
 export function openStore(place: BackupPlace): BackupStore {
+  const createStore = storeFactory(place);
   let opening: Promise<BackupStore> | undefined;
   const open = (): Promise<BackupStore> =>
-    (opening ??= createStore(place).catch((error: unknown) => {
+    (opening ??= createStore().catch((error: unknown) => {
       opening = undefined;
       throw error;
     }));
-  // Loads the S3 client now: a follower may first need it after an upgrade has replaced its files.
-  if (!('folder' in place)) import('./bucket-store.ts').catch(() => undefined);
   const failed = (error: unknown): never => {
     const name = 'folder' in place ? place.folder : `s3://${place.bucket}/${place.prefix}`;
     throw error instanceof CodedError
@@ -50,8 +49,11 @@ export function openStore(place: BackupPlace): BackupStore {
   };
 }
 
-async function createStore(place: BackupPlace): Promise<BackupStore> {
-  if ('folder' in place) return new FolderStore(place.folder);
-  const { BucketStore } = await import('./bucket-store.ts');
-  return BucketStore.open(place);
+function storeFactory(place: BackupPlace): () => Promise<BackupStore> {
+  if ('folder' in place) return async () => new FolderStore(place.folder);
+  // Loaded now: a follower may first need the client after an upgrade has replaced its files.
+  const loading = import('./bucket-store.ts');
+  // A failure is reported by the first call that needs the store.
+  loading.catch(() => undefined);
+  return async () => (await loading).BucketStore.open(place);
 }
