@@ -3,6 +3,7 @@
  * process open a folder. The store is lent, so that it can be asked back before it closes.
  */
 import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import type { ResourceLimits, Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
 import { BackendError } from '../../base/ports/backend.ts';
@@ -49,7 +50,8 @@ export class ThreadStartError extends Error {
  */
 export function backendScript(url: URL): WorkerScript {
   const level = createRequire(import.meta.url).resolve('level');
-  return new WorkerScript(url, [createRequire(level).resolve('classic-level/package.json')]);
+  const addon = dirname(createRequire(level).resolve('classic-level'));
+  return new WorkerScript(url, [join(addon, 'package.json')]);
 }
 
 /** The main thread's end; `Message` is what the thread sends. */
