@@ -1,5 +1,5 @@
 /**
- * Optional work never ends a member. Every member here is unprivileged, has niceness 19 and a
+ * Optional work never ends a member. Every member here is unprivileged and niced, has a
  * read-only root, and meets a nearly full disk, its largest value, or an upgrade of its files.
  */
 import assert from 'node:assert/strict';
@@ -25,6 +25,8 @@ import { SmallDisk, smallDiskSkipReason } from '../support/small-disk.ts';
 
 const MIB = 2 ** 20;
 const NOBODY = 65_534;
+/** Above what background threads add, yet low enough not to starve beside other tests. */
+const NICENESS = 6;
 const LARGEST_BYTES = 20 * MIB;
 /** A member that was away for ten entries needs a snapshot. */
 const SHORT_LOG = ['--snapshot-count=5', '--snapshot-catchup-entries=1'];
@@ -38,7 +40,7 @@ const CONFINED: Place = {
     '--mount',
     'sh',
     '-c',
-    `mount -o remount,bind,ro / && exec nice -n 19 setpriv --reuid=${NOBODY} --regid=${NOBODY} \
+    `mount -o remount,bind,ro / && exec nice -n ${NICENESS} setpriv --reuid=${NOBODY} --regid=${NOBODY} \
       --clear-groups --inh-caps=+dac_read_search --ambient-caps=+dac_read_search "$@"`,
     'sh',
   ],
