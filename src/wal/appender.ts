@@ -58,7 +58,7 @@ export class Appender {
   /** Frames a batch; true when it must be synced. */
   #add(file: FileHandle, batch: WalBatch): boolean {
     const tail = this.#tail;
-    let mustSync = batch.lastIndex > 0;
+    let mustSync = batch.lastIndex > 0 || batch.mustSync === true;
     visitBatch(batch, (type, data) => {
       this.#framer.add(type, data);
       if (this.#framer.length >= WRITE_BYTES_MAX) this.#write(file);

@@ -10,6 +10,8 @@ export interface WalBatch {
   readonly bytes: Uint8Array;
   /** Index of the last entry; 0 when there is none. */
   readonly lastIndex: LogIndex;
+  /** Requests a sync even if the batch changes only the commit index. */
+  readonly mustSync?: boolean;
 }
 
 /** Upper bound of the bytes that a record takes beside the data of its entry. */

@@ -19,6 +19,7 @@ import type { ApplyEvents } from '../apply/applier.ts';
 import type { RequestKind } from '../apply/requests.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { withLastRemovalCommitted } from '../storage/last-voter.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
 import { MemberDuties } from './duties/member-duties.ts';
@@ -194,6 +195,7 @@ function memberRaft(
       return index === 0 ? undefined : { index, term, confState };
     },
   };
+  const applied = storage.meta.consistentIndex;
   const raft = new Raft(
     {
       ...RAFT_DEFAULTS,
@@ -203,7 +205,7 @@ function memberRaft(
       electionTicks,
       preVote,
     },
-    { ...storage, applied: storage.meta.consistentIndex },
+    { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
     { random, logger, ...(snapshotStorage === undefined ? {} : { snapshots: source }) },
   );
   return raft;

@@ -22,6 +22,7 @@ import { HeartbeatPace } from '../peers/heartbeat-pace.ts';
 import { CommitNews } from './commit-news.ts';
 import { guarded } from './guarded.ts';
 import { LateMessages } from './late-messages.ts';
+import { MembershipCommit } from './membership-commit.ts';
 import { OwnEntries } from './own-entries.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
 import {
@@ -74,6 +75,7 @@ export class MemberNode {
   readonly #late: LateMessages;
   readonly #heartbeats: HeartbeatPace;
   readonly #commitNews: CommitNews;
+  readonly #membership: MembershipCommit;
   /** Messages that have come since the last turn. The next turn takes all of them. */
   #received: Message[] = [];
   /** Committed entries; those from `#committedAt` on are still to be applied. */
@@ -93,6 +95,7 @@ export class MemberNode {
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
     this.#ports = ports;
     this.#requestTimeoutMs = options.requestTimeoutMs;
+    this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, ports.logger);
     this.renewal = new StateRenewal({ ...ports, wake: () => this.wake() });
     this.#late = new LateMessages(ports.transport);
@@ -341,11 +344,13 @@ export class MemberNode {
    */
   get #hasReady(): boolean {
     const { raft, log } = this.#ports;
+    if (this.#membership.isSyncing) return false;
     return raft.hasReady() && log.pending < LOG_COMMANDS_MAX / 2;
   }
 
-  #handle(ready: Ready): void {
+  #handle(taken: Ready): void {
     const { log, transport } = this.#ports;
+    const ready = this.#membership.guard(taken);
     const { snapshot } = ready;
     if (snapshot !== undefined) this.#beginAnew(snapshot);
     if (ready.softState !== undefined) this.#softState(ready.softState);
@@ -357,7 +362,8 @@ export class MemberNode {
     // A commit index may be lost, as it can be learned again: it waits for entries to go with.
     this.#unwrittenState = ready.hardState ?? this.#unwrittenState;
     if (ready.mustSync) {
-      log.append(this.#batchOf(ready.entries), (error) => {
+      const batch = this.#batchOf(ready.entries);
+      log.append(this.#membership.isSyncing ? { ...batch, mustSync: true } : batch, (error) => {
         this.#persisted(ready.number, error);
         if (snapshot !== undefined) this.#install(snapshot.metadata);
       });
@@ -415,6 +421,7 @@ export class MemberNode {
       return;
     }
     guarded(() => {
+      this.#membership.persisted(number);
       raft.persisted(number);
       this.#late.persisted(number);
       this.#advance();
@@ -443,6 +450,7 @@ export class MemberNode {
 
   get #canApply(): boolean {
     const { entries, raft } = this.#ports;
+    if (this.#membership.isSyncing) return false;
     if (raft.appliedIndex >= this.renewal.lastAllowed) return false;
     return entries().hasRoom && !raft.isInstalling && !this.#isStopped;
   }

@@ -1,7 +1,8 @@
 /** Writes that have to be on disk before anybody hears of them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { LOG_COMMANDS_MAX } from '../../../../../src/wal/index.ts';
+import { MemberAddRequest } from '../../../../../src/pb/index.ts';
+import { LOG_COMMANDS_MAX, readWal } from '../../../../../src/wal/index.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
 import type { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { put, range } from '../../../../support/server/requests.ts';
@@ -47,6 +48,21 @@ describe('member node: durability', () => {
     await sim.until(() => last.isOver);
     await sim.stop();
     assert.deepEqual(appends.slice(4), ['entries', 'commit']);
+  });
+
+  it('NODE-I22: power is lost as a membership change is acknowledged -> its commit is on disk', async () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const sim = new SimMember(seed);
+      await sim.start();
+      const request = { peerURLs: ['http://other:2380'], isLearner: true };
+      const add = sim.unary('/etcdserverpb.Cluster/MemberAdd', MemberAddRequest, request);
+      await sim.until(() => add.isOver);
+      assert.notEqual(add.response, undefined);
+      const index = sim.member.raft.appliedIndex;
+      sim.crash('power');
+      const wal = { files: sim.files, directory: '/data/member/wal', start: { index: 0, term: 0 } };
+      assert.equal(readWal(wal).hardState.commit, index);
+    }
   });
 
   it('NODE-I21: a member that fails -> nothing more is written, no commit index either', async () => {
