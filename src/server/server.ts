@@ -8,6 +8,7 @@ import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
+import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { takeSnapshotInThread } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
@@ -50,6 +51,7 @@ import type { NamedLogger } from './platform/logging/logger.ts';
 import { NodeFileSystem } from './platform/node-file-system.ts';
 import { MainThreadProfiler } from './platform/profiler.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
+import { WalLock } from './platform/wal-lock.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
 import { openLiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
@@ -63,6 +65,7 @@ import {
 import { DatabaseFile } from './storage/database-file.ts';
 import { forceNewCluster } from './storage/force-new-cluster.ts';
 import { type OpenedStorage, openStorage } from './storage/open-storage.ts';
+import { setV2BackupGuard, type V2GuardPorts } from './storage/v2-backup-guard.ts';
 
 /** How long running calls may go on when the server stops. */
 const SHUTDOWN_GRACE_MS = 2000;
@@ -91,6 +94,8 @@ export class Server {
   #rejoin: Rejoin | undefined;
   #provenance: Provenance | undefined;
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
+  #walLock: WalLock | undefined;
+  #removeV2BackupGuard: (() => void) | undefined;
   #databaseStopMsMax = 0;
 
   /** Starts a member; resolves when it serves clients. Rejects with what stands in the way. */
@@ -152,6 +157,9 @@ export class Server {
     await this.#member?.stop({
       databaseMsMax: this.#databaseStopMsMax === 0 ? 0 : Math.max(leftMs, 1),
     });
+    this.#removeV2BackupGuard?.();
+    // Last: an etcd that started earlier would open the database that the stop is replacing.
+    this.#walLock?.release();
   }
 
   async #started(config: Config): Promise<Server> {
@@ -227,6 +235,9 @@ export class Server {
         meters: this.#disk.backend,
         keepsReserve: true,
       });
+    const logFolder = resolve(config.walDir || `${config.dataDir}/member/wal`);
+    this.#walLock = new WalLock(logFolder, logger);
+    this.#walLock.acquire();
     const storage = await openStorage(
       {
         dataDir: resolve(config.dataDir),
@@ -241,10 +252,14 @@ export class Server {
         logger,
         openBackend: (path) => openStateDir(path, files, openLevel),
         stageBackend: (path) => stageState(path, files, openLevel),
+        leftovers: (path) => leftoverLogs(path, files),
         locks: linuxFileLocks,
         yieldTurn: () => new Promise((resume) => realScheduler.defer(resume)),
       },
     );
+    // Again, for a new member, whose WAL did not exist before.
+    this.#walLock.acquire();
+    this.#guardV2Backups(config, storage.snapshotDirectory, { files, logger });
     logger.info('opened storage', {
       'local-member-id': hexId(storage.member),
       'cluster-id': hexId(storage.cluster),
@@ -253,9 +268,19 @@ export class Server {
       'snapshot-index': storage.snapshot.index,
     });
     const { slowDiskMs } = config.care;
-    const logFolder = resolve(config.walDir || `${config.dataDir}/member/wal`);
     if (slowDiskMs > 0) checkDisk(logFolder, slowDiskMs, { files, logger, clock: realClock });
     return storage;
+  }
+
+  #guardV2Backups(config: Config, directory: string, ports: V2GuardPorts): void {
+    if (config.hasV2) {
+      ports.logger.warn(
+        'etcdctl backup does not copy v2 keys of etcd-ts; use etcdctl snapshot save',
+      );
+    }
+    // With a database file beside the WAL, `etcdctl backup --with-v3` works and must keep working.
+    setV2BackupGuard(directory, config.hasV2 && config.databaseIntervalMs === 0, ports);
+    this.#removeV2BackupGuard = () => setV2BackupGuard(directory, false, ports);
   }
 
   async #startMember(config: Config, opened: OpenedStorage): Promise<Member> {
@@ -265,6 +290,7 @@ export class Server {
       logger: this.#logger.named('wal'),
       meters: this.#disk.wal,
       unsafeNoFsync: config.unsafeNoFsync,
+      lock: this.#walLock,
       onFatal: this.#fail,
     });
     const storage = await this.#begun(config, opened, log);

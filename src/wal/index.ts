@@ -16,7 +16,13 @@ export {
 export { LOG_COMMANDS_MAX, type LogDone, type LogLimits, type LogWriter } from './ports.ts';
 export { SEGMENT_BYTES } from './segment-header.ts';
 export { segmentPath, walExists } from './segment-name.ts';
-export { decodeSnapshotFile, SnapshotFiles, type SnapshotFilesOptions } from './snapshot-files.ts';
+export {
+  decodeSnapshotFile,
+  encodeSnapshotFile,
+  SnapshotFiles,
+  type SnapshotFilesOptions,
+} from './snapshot-files.ts';
+export { startSnapshot } from './start-snapshot.ts';
 export { validSnapshots } from './valid-snapshots.ts';
 export { asWalError, WalError, type WalErrorCode, type WalPlace } from './wal-error.ts';
 export type { WalPosition } from './wal-position.ts';

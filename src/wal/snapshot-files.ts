@@ -33,8 +33,7 @@ export class SnapshotFiles {
   /** Writes a snapshot; at return it is on disk, whole and under its name. */
   save(snapshot: Snapshot): void {
     const { term, index } = snapshot.metadata;
-    const data = Snapshot.encode(snapshot);
-    const content = SnapshotFile.encode({ crc: crc32c(data), data });
+    const content = encodeSnapshotFile(snapshot);
     // The name ends differently than a snapshot's, and a start of etcd removes what begins so.
     const temporary = this.#path('tmp-snapshot');
     this.#run(() => {
@@ -118,6 +117,11 @@ const SNAPSHOT_NAME = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/;
 
 function indexOf(name: string): number {
   return Number.parseInt(SNAPSHOT_NAME.exec(name)?.[1] ?? '', 16);
+}
+
+export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
+  const data = Snapshot.encode(snapshot);
+  return SnapshotFile.encode({ crc: crc32c(data), data });
 }
 
 /** Content of a .snap file. Throws SNAP_EMPTY, SNAP_CRC_MISMATCH and SNAP_CORRUPT. */

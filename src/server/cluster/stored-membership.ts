@@ -33,9 +33,19 @@ export async function storedMembership(
   backend: Pick<Backend, 'scan'>,
   view?: BackendView,
 ): Promise<Membership> {
-  const members = await allRows(backend, Bucket.members, view);
-  const removed = await allRows(backend, Bucket.membersRemoved, view);
-  const facts = await allRows(backend, Bucket.cluster, view);
+  return membershipOf({
+    members: await allRows(backend, Bucket.members, view),
+    removed: await allRows(backend, Bucket.membersRemoved, view),
+    facts: await allRows(backend, Bucket.cluster, view),
+  });
+}
+
+/** The membership in the rows of the buckets `members`, `members_removed` and `cluster`. */
+export function membershipOf({
+  members,
+  removed,
+  facts,
+}: Readonly<Record<'members' | 'removed' | 'facts', readonly BackendRow[]>>): Membership {
   const version = factOf(facts, CLUSTER_VERSION_KEY);
   const downgrade = factOf(facts, DOWNGRADE_KEY);
   return {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { utf8Text } from '../../base/utf8.ts';
-import { BboltFile } from '../../bbolt/index.ts';
+import { BboltError, BboltFile } from '../../bbolt/index.ts';
 import { readPointer } from '../backend/state-dir-pointer.ts';
 import { backendSource, type DatabaseSource } from '../snapshot/backend-source.ts';
 import { readAnyFacts } from '../snapshot/snapshot-facts.ts';
@@ -82,11 +82,14 @@ export async function layoutOf(paths: DataDirPaths, ports: StoppedPorts): Promis
   }
   if (!hasDatabase) return 'etcd-ts';
   if (!hasOwn) return 'etcd';
-  const [own, etcd] = [
-    await appliedIndex(await openOwnState(paths, ports)),
-    await appliedIndex(await openEtcdState(paths, ports)),
-  ];
-  return own >= etcd ? 'etcd-ts' : 'etcd';
+  const own = await appliedIndex(await openOwnState(paths, ports));
+  try {
+    return own >= (await appliedIndex(await openEtcdState(paths, ports))) ? 'etcd-ts' : 'etcd';
+  } catch (error) {
+    // As at a start, a damaged copy does not stand in the way of the state.
+    if (own > 0 && error instanceof BboltError) return 'etcd-ts';
+    throw error;
+  }
 }
 
 /** Opens the state that counts by {@link layoutOf}, and rejects as that does. */
@@ -98,7 +101,8 @@ export async function openStoppedState(
   return layout === 'etcd-ts' ? openOwnState(paths, ports) : openEtcdState(paths, ports);
 }
 
-async function openOwnState(
+/** Opens `member/kv` without looking at the WAL. Rejects as {@link layoutOf} does. */
+export async function openOwnState(
   paths: DataDirPaths,
   { files, openBackend }: StoppedPorts,
 ): Promise<OwnState> {

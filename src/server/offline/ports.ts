@@ -2,6 +2,7 @@
 import type { Backend } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import type { OpenBackend } from '../backend/state-dir.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import type { FileLocks } from '../storage/file-locks.ts';
@@ -27,6 +28,8 @@ export interface OfflinePorts extends StoppedPorts {
   readonly pause: (ms: number) => Promise<void>;
   /** Asks the operator a yes-or-no question; undefined without a terminal. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
+  /** Keeps etcd and etcd-ts away from a WAL until the returned function is called. Throws if one runs. */
+  readonly lockWal?: (directory: string, logger: Logger) => () => void;
   readonly names: NameResolver;
   readonly clock: Clock;
 }

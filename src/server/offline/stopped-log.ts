@@ -5,6 +5,7 @@ import type { Snapshot } from '../../pb/index.ts';
 import {
   decodeSnapshotFile,
   readWal,
+  startSnapshot,
   validSnapshots,
   type WalContents,
   WalError,
@@ -12,7 +13,7 @@ import {
 import type { DataDirPaths } from './open-data-dir.ts';
 
 export interface StoppedLog extends WalContents {
-  /** The newest snapshot that the log has a record of, and that `entries` follow, if any. */
+  /** The snapshot that `entries` follow, if any. It has no `data` if its .snap file is missing. */
   readonly snapshot: Snapshot | undefined;
 }
 
@@ -20,9 +21,10 @@ export interface StoppedLog extends WalContents {
 export function readStoppedLog(paths: DataDirPaths, files: FileSystem): StoppedLog {
   const { wal: directory } = paths;
   const recorded = validSnapshots(files, directory);
-  const snapshot = soundSnapshots(paths, files).findLast(({ metadata: { index, term } }) =>
+  const file = soundSnapshots(paths, files).findLast(({ metadata: { index, term } }) =>
     recorded.some((id) => id.index === index && id.term === term),
   );
+  const snapshot = startSnapshot({ files, directory }, recorded, file);
   const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   return { ...readWal({ files, directory, start: { index, term } }), snapshot };
 }

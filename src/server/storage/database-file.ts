@@ -9,6 +9,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import type { WriteBuffer } from '../../mvcc/index.ts';
 import type { StateWriting, WriteState } from '../snapshot/ports.ts';
 import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { isUnreadable } from './database-choice.ts';
 import { DATABASE, FormerFiles } from './former-files.ts';
 import {
   type DatabasePrint,
@@ -50,7 +51,7 @@ export class DatabaseFile {
     const { files, logger } = this.#ports;
     const { backend, buffer } = state;
     await buffer.flush();
-    const former = FormerFiles.find(this.#directory, files, logger)?.print;
+    const former = readablePrint(FormerFiles.find(this.#directory, files, logger));
     const isKnown = former !== undefined && knownDatabases(backend).includes(former.digest);
     if (isKnown && former.index === buffer.durableIndex) return;
     const path = `${this.#directory}/${UNFINISHED}`;
@@ -82,6 +83,16 @@ export class DatabaseFile {
     await buffer.flush();
     files.rename(path, `${this.#directory}/${DATABASE}`);
     files.syncDirectory(this.#directory);
+  }
+}
+
+/** A database that cannot be read is replaced like any other outdated one. */
+function readablePrint(former: FormerFiles | undefined): DatabasePrint | undefined {
+  try {
+    return former?.print;
+  } catch (error) {
+    if (isUnreadable(error)) return undefined;
+    throw error;
   }
 }
 

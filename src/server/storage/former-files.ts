@@ -11,6 +11,8 @@ import { type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts'
 import { type DatabasePrint, printOf } from './known-databases.ts';
 
 export const DATABASE = 'db';
+/** The transaction number in a file that etcd-ts wrote. etcd commits further ones when it starts. */
+const NEW_FILE_TXID = 2;
 /**
  * Names of the database, of snapshots from other members, and of what a defragmentation left
  * unfinished.
@@ -55,6 +57,27 @@ export class FormerFiles {
     } finally {
       snapshot.close();
     }
+  }
+
+  /** Whether etcd-ts wrote the database at a stop, and no etcd has opened it since. */
+  get isUntouchedCopy(): boolean {
+    const snapshot = this.open();
+    if (snapshot === undefined) return false;
+    try {
+      const { meta, sizeBytes, source } = snapshot.file;
+      // A file from `snapshot save` is longer, by its digest.
+      return meta.txid === NEW_FILE_TXID && source.sizeBytes() === sizeBytes;
+    } finally {
+      snapshot.close();
+    }
+  }
+
+  /** Renames the database to `db.broken`, and returns that path. Throws FileError. */
+  setAside(): string {
+    const aside = `${this.database}.broken`;
+    this.#files.rename(this.database, aside);
+    this.#files.syncDirectory(this.#directory);
+    return aside;
   }
 
   /** The database, to be closed; undefined when etcd died before it had written anything into it. */

@@ -4,6 +4,9 @@ import type { BackendMeta } from '../../mvcc/index.ts';
 import { type Entry, WalMetadata, WireError } from '../../pb/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 
+/** The state has entries that the WAL lacks. It is intact, but no member can continue from it. */
+export class StateAheadError extends ServerError {}
+
 /**
  * The member and the cluster that a log belongs to, by the metadata at the head of each segment.
  * Throws SERVER_START_REFUSED when that cannot be decoded. It was written like that, since its
@@ -28,7 +31,8 @@ export function checkTogether(
   log: { readonly begins: LogIndex; readonly last: LogIndex },
 ): void {
   if (applied > log.last) {
-    throw refused(`the backend holds entry ${applied}, but the log ends at entry ${log.last}`);
+    const text = `the backend holds entry ${applied}, but the log ends at entry ${log.last}`;
+    throw new StateAheadError('SERVER_START_REFUSED', text);
   }
   if (applied < log.begins) {
     throw refused(
@@ -49,24 +53,6 @@ export function checkHistory(
   if (entry === undefined || term === 0 || entry.term === term) return;
   const ofLog = `that entry of the log is of term ${entry.term}`;
   throw refused(`the backend ends with entry ${consistentIndex} of term ${term}, but ${ofLog}`);
-}
-
-/**
- * The same refusal with what to do about it, when there is a database of etcd beside our state.
- * Mostly the log came with it, from a restored snapshot, and our state is what was there before.
- */
-export function advised(error: unknown, folders: { member: string; wal: string }): unknown {
-  if (!(error instanceof ServerError)) return error;
-  const { member, wal } = folders;
-  const state = `${member}/kv`;
-  const advice =
-    `If ${member}/snap and ${wal} come from a restored snapshot or a backup, ${state} is the state ` +
-    `from before. Move it away, and start again: mv ${shellWord(state)} ${shellWord(`${state}.before`)}`;
-  return new ServerError(error.code, `${error.message}. ${advice}`, error);
-}
-
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 function refused(message: string): ServerError {

@@ -9,7 +9,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
-import type { MemberId } from '../../base/ids.ts';
+import type { LogIndex, MemberId } from '../../base/ids.ts';
 import type { BucketWriter } from '../../base/ports/bucket-writer.ts';
 import {
   type ConfChange,
@@ -51,6 +51,8 @@ export interface ReplayOptions extends ClusterOptions {
   readonly dropsV2Content?: boolean;
   /** Takes in what clients have in the v2 store, which is no reason to refuse then. */
   readonly tree?: FormerStore | undefined;
+  /** The membership in the database at entry `index`. Needed if the snapshot has no .snap file. */
+  readonly stored?: { readonly index: LogIndex; readonly membership: Membership } | undefined;
 }
 
 export class MembershipReplay {
@@ -61,6 +63,8 @@ export class MembershipReplay {
   readonly promoted: MemberId[] = [];
   readonly #voters: Voters;
   readonly #tree: FormerStore | undefined;
+  /** Entries up to this index are already reflected in the membership that the replay began with. */
+  readonly #membershipIndex: LogIndex;
   #index = 0;
   #term = 0;
 
@@ -70,15 +74,20 @@ export class MembershipReplay {
    * that is wanted.
    */
   constructor(
-    { dropsV2Content = false, tree, ...options }: ReplayOptions,
+    { dropsV2Content = false, tree, stored, ...options }: ReplayOptions,
     start: Snapshot | undefined,
   ) {
     this.cluster = new Cluster(options, NOWHERE);
-    this.#voters = new Voters(start?.metadata.confState);
+    this.#voters = new Voters(stored === undefined ? start?.metadata.confState : votersOf(stored));
+    this.#membershipIndex = stored?.index ?? 0;
     this.#tree = tree;
     if (start === undefined) return;
     this.#index = start.metadata.index;
     this.#term = start.metadata.term;
+    if (stored !== undefined) {
+      this.cluster.assume(stored.membership);
+      return;
+    }
     const { membership, hasUserContent } = readV2Store(start.data ?? new Uint8Array(0));
     this.hasV2Content = hasUserContent;
     tree?.read(documentOf(start.data));
@@ -115,18 +124,23 @@ export class MembershipReplay {
       if (clusterVersionSet !== undefined || clusterMemberAttrSet !== undefined) {
         this.#tree?.skipIndex();
       }
-      changeCluster(loggedRequest(request), this.cluster);
+      this.#change(entry, request);
       return;
     }
     if (isMembershipV2(request)) {
       const change = fromV2(request);
       this.#tree?.skipIndex();
-      if (change !== undefined) changeCluster(loggedRequest(change), this.cluster);
+      if (change !== undefined) this.#change(entry, change);
     } else if (this.#tree !== undefined) this.#tree.apply(request);
     else if (V2_WRITES.has(request.method)) throw refused(`v2 WAL for stage ${V2_STAGE}`);
   }
 
+  #change({ index }: Entry, request: InternalRaftRequest): void {
+    if (index > this.#membershipIndex) changeCluster(loggedRequest(request), this.cluster);
+  }
+
   #confChange(entry: Entry): void {
+    if (entry.index <= this.#membershipIndex) return;
     const found = decodedFrom(entry, confChangeOf);
     const change = memberChangeOf(found);
     this.#tree?.skipIndex();
@@ -138,6 +152,13 @@ export class MembershipReplay {
       if (wasLearner === true && isLearner === false) this.promoted.push(change.nodeId);
     }
   }
+}
+
+/** As etcd 3.7 does, derives the voters from the members in the database. */
+function votersOf({ membership: { members } }: { readonly membership: Membership }): ConfState {
+  const ids = (isLearner: boolean): MemberId[] =>
+    members.filter((member) => member.isLearner === isLearner).map(({ id }) => id);
+  return { ...NO_VOTERS, voters: ids(false), learners: ids(true), autoLeave: false };
 }
 
 function requestOf({ data = EMPTY_BYTES }: Entry): InternalRaftRequest | V2Request {

@@ -5,7 +5,7 @@
  * acknowledged writes: such a state is refused.
  */
 import { dirname } from 'node:path';
-import type { ClusterId, MemberId } from '../../base/ids.ts';
+import type { ClusterId, LogIndex, MemberId } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -22,8 +22,10 @@ import {
   createWal,
   type LogWriter,
   openWal,
+  readWal,
   SnapshotFiles,
   type SnapshotId,
+  startSnapshot,
   validSnapshots,
   type WalPosition,
   walExists,
@@ -32,12 +34,14 @@ import { parseConfState } from '../apply/conf-state-json.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { StagedState, StageState } from '../snapshot/ports.ts';
 import { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
+import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
 import type { FileLocks } from './file-locks.ts';
 import { FormerFiles } from './former-files.ts';
-import { prevails } from './known-databases.ts';
 import { makeLasting } from './lasting-folder.ts';
-import { advised, checkHistory, checkTogether, logIdentity } from './log-checks.ts';
+import { checkHistory, checkTogether, logIdentity } from './log-checks.ts';
+import { type LeftoverFiles, setAsideNewerFiles } from './newer-files.ts';
 import { type OpenState, type RecoverStatePorts, recoverState } from './recover-state.ts';
+import { advised, adviseOnMixedFiles, unfitDatabase } from './start-advice.ts';
 import { type TakeOverOptions, type TakeOverPorts, takeOver } from './take-over.ts';
 import { waitingRows } from './waiting-tree.ts';
 
@@ -72,6 +76,8 @@ export interface StoragePorts {
   openBackend(folder: string): Promise<Backend>;
   /** Begins a state beside the one that is open in that folder. */
   stageBackend(folder: string): Promise<StagedState>;
+  /** Finds files of the backend under a folder that are newer than the rest of it, before it is opened. */
+  readonly leftovers?: (folder: string) => LeftoverFiles | undefined;
   readonly locks: FileLocks;
   readonly yieldTurn: () => Promise<void>;
 }
@@ -107,16 +113,27 @@ export async function openStorage(
   options: StorageOptions,
   ports: StoragePorts,
 ): Promise<OpenedStorage> {
+  try {
+    return await openOrCreate(options, ports);
+  } catch (error) {
+    adviseOnMixedFiles(error, options.dataDir);
+    throw error;
+  }
+}
+
+async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promise<OpenedStorage> {
   const { files, logger } = ports;
   const memberDir = `${options.dataDir}/member`;
   const snapshotDirectory = `${memberDir}/snap`;
   const walDirectory = options.walDir ?? `${memberDir}/wal`;
   const former = FormerFiles.find(snapshotDirectory, files, logger);
-  if (former !== undefined) refuseRunning(former, walDirectory, ports);
+  if (former !== undefined) refuseRunning(former, ports);
   for (const folder of [options.dataDir, memberDir, snapshotDirectory, dirname(walDirectory)]) {
     makeLasting(files, folder);
   }
   const kvDirectory = `${memberDir}/kv`;
+  const paths = { memberDir, walDirectory, snapshotDirectory };
+  setAsideLeftovers(ports.leftovers?.(kvDirectory), paths, ports);
   let backend = await ports.openBackend(kvDirectory);
   let isEtcdsAlone = false;
   try {
@@ -130,15 +147,24 @@ export async function openStorage(
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
     const where = { ...segments, directory: walDirectory };
-    const snapshot = newestSnapshot({ walDirectory, snapshotDirectory }, ports);
+    const snapshot = newestSnapshot(paths, ports);
     const received = new ReceivedSnapshots(snapshotDirectory, files);
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
-    const settling = { ...options, former, walDirectory, snapshot };
     const current = { backend, meta: found };
+    const wal = {
+      begins: snapshot?.metadata.index ?? 0,
+      last: () => walEnd(walDirectory, snapshot, files),
+    };
+    const choice = former === undefined ? undefined : chooseDatabase(current, former, wal);
+    const settling = { ...options, former, choice, walDirectory, snapshot };
     const state = await settledState(current, settling, { ...ports, received, stage });
     const { meta } = state;
     backend = state.backend;
-    const log = readLog(where, { snapshot, meta, former }, ports);
+    const log = readLog(where, { snapshot, meta, former, choice }, ports);
+    const last = log.snapshotId.index + log.opened.entries.length;
+    const kept = keptDatabase({ former, choice }, { memberDir, walEnd: last }, ports);
+    // Snapshots that an etcd has left may still be of use to it, and go with its database.
+    if (kept === undefined) received.removeAll();
     const identity = logIdentity(log.opened.metadata);
     return {
       backend,
@@ -157,7 +183,7 @@ export async function openStorage(
       snapshotDirectory,
       received,
       stage,
-      former,
+      former: kept,
       waitingTree: await waitingRows(backend),
     };
   } catch (error) {
@@ -202,42 +228,69 @@ export async function closeStorage(
   return unwritten;
 }
 
-type Settling = Omit<TakeOverOptions, 'former'> & { readonly former: FormerFiles | undefined };
+interface Database {
+  readonly former: FormerFiles | undefined;
+  readonly choice: DatabaseChoice | undefined;
+}
 
 /**
  * The state to go on with, after a crash in an installation or from the database of an etcd, too.
  */
 async function settledState(
   current: OpenState,
-  { former, ...options }: Settling,
+  { former, choice, ...options }: Omit<TakeOverOptions, 'former'> & Database,
   ports: TakeOverPorts & RecoverStatePorts,
 ): Promise<OpenState> {
-  if (former !== undefined) {
-    const database = former.print;
+  if (former === undefined) return recoverState(current, options.snapshot, ports);
+  if (choice?.kind === 'take-over') return takeOver(current, { ...options, former }, ports);
+  if (choice?.kind === 'unfit') throw unfitDatabase(former.database, choice.index);
+  if (choice?.kind === 'known') {
+    const beside = { database: former.database, 'its-index': choice.index };
     const index = current.meta.consistentIndex;
-    if (!prevails({ ...current, index }, database)) {
-      return takeOver(current, { ...options, former }, ports);
-    }
-    const beside = { database: former.database, 'its-index': database.index };
     ports.logger.info('going on from our own state', { index, ...beside });
   }
-  const state = await recoverState(current, options.snapshot, ports);
-  // Snapshots that an etcd has left may still be of use to it, and go with its database.
-  if (former === undefined) ports.received.removeAll();
-  return state;
+  return recoverState(current, options.snapshot, ports);
 }
 
-/** Refuses the files of an etcd that runs: both would write to the log. */
-function refuseRunning(
-  former: FormerFiles,
-  walDirectory: string,
-  { files, locks }: StoragePorts,
+/**
+ * Sets a database aside that is of no use, and returns any other. To be called once the state has
+ * proved to fit the WAL.
+ */
+function keptDatabase(
+  { former, choice }: Database,
+  where: { readonly memberDir: string; readonly walEnd: LogIndex },
+  ports: StoragePorts,
+): FormerFiles | undefined {
+  if (former === undefined) return undefined;
+  if (choice?.kind === 'newer') {
+    setAsideNewerFiles({ paths: [former.database], index: choice.index }, where, ports);
+  } else if (choice?.kind === 'unreadable') {
+    const fields = { error: choice.error, 'moved-to': former.setAside() };
+    ports.logger.warn('member/snap/db is corrupt; using member/kv and the WAL', fields);
+  } else return former;
+  return undefined;
+}
+
+/** Moves leftover files of the backend away if they hold entries that the WAL does not have. */
+function setAsideLeftovers(
+  leftovers: LeftoverFiles | undefined,
+  paths: Record<'memberDir' | 'walDirectory' | 'snapshotDirectory', string>,
+  ports: StoragePorts,
 ): void {
-  const names = files.stat(walDirectory) === undefined ? [] : files.list(walDirectory);
-  const segments = names.filter((name) => name.endsWith('.wal'));
-  const paths = [former.database, ...segments.map((name) => `${walDirectory}/${name}`)];
-  const [locked] = locks.lockedByOthers(paths);
-  if (locked !== undefined) throw refused(`${locked} is in use by another process: does etcd run?`);
+  if (leftovers === undefined || !walExists(ports.files, paths.walDirectory)) return;
+  const last = walEnd(paths.walDirectory, newestSnapshot(paths, ports), ports.files);
+  if (leftovers.index > last) setAsideNewerFiles(leftovers, { ...paths, walEnd: last }, ports);
+}
+
+function walEnd(directory: string, snapshot: Snapshot | undefined, files: FileSystem): LogIndex {
+  const start = snapshot?.metadata ?? { index: 0, term: 0 };
+  return start.index + readWal({ files, directory, start }).entries.length;
+}
+
+/** Refuses the database of an etcd that runs. The caller locks the WAL (`platform/wal-lock.ts`). */
+function refuseRunning({ database }: FormerFiles, { locks }: StoragePorts): void {
+  if (locks.lockedByOthers([database]).length === 0) return;
+  throw refused(`${database} is in use by another process: does etcd run?`);
 }
 
 /** Refuses state whose log is elsewhere, or lost: a new log would begin before it. */
@@ -262,7 +315,9 @@ function newestSnapshot(
   { files, logger }: StoragePorts,
 ): Snapshot | undefined {
   const snapshotFiles = new SnapshotFiles({ files, logger, directory: where.snapshotDirectory });
-  return snapshotFiles.loadNewest(validSnapshots(files, where.walDirectory));
+  const recorded = validSnapshots(files, where.walDirectory);
+  const wal = { files, directory: where.walDirectory };
+  return startSnapshot(wal, recorded, snapshotFiles.loadNewest(recorded));
 }
 
 interface ReadLog {
@@ -272,11 +327,7 @@ interface ReadLog {
 
 function readLog(
   where: { directory: string; segmentBytes?: number },
-  found: {
-    readonly snapshot: Snapshot | undefined;
-    readonly meta: BackendMeta;
-    readonly former: FormerFiles | undefined;
-  },
+  found: Database & { readonly snapshot: Snapshot | undefined; readonly meta: BackendMeta },
   { files, logger }: StoragePorts,
 ): ReadLog {
   const { consistentIndex } = found.meta;
@@ -293,6 +344,7 @@ function readLog(
     checkHistory(found.meta, opened.entries);
     return { snapshotId, opened };
   } catch (error) {
+    if (found.choice?.kind === 'unreadable') throw found.choice.error;
     if (found.former === undefined) throw error;
     throw advised(error, { member: found.former.memberDirectory, wal: where.directory });
   }

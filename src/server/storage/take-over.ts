@@ -9,6 +9,7 @@ import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import type { BboltRow } from '../../bbolt/index.ts';
 import { loadMeta, WriteBuffer } from '../../mvcc/index.ts';
 import type { Entry, Snapshot } from '../../pb/index.ts';
 import { FormerStore } from '../../v2/index.ts';
@@ -16,7 +17,12 @@ import { readWal } from '../../wal/index.ts';
 import { checkServerVersion, checkStorageVersion, isTooOld } from '../cluster/check-version.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { CLUSTER_VERSION_KEY, rowText } from '../cluster/stored-membership.ts';
+import {
+  CLUSTER_VERSION_KEY,
+  type Membership,
+  membershipOf,
+  rowText,
+} from '../cluster/stored-membership.ts';
 import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot.ts';
 import type { StageState } from '../snapshot/ports.ts';
 import { namingFile, type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
@@ -32,7 +38,7 @@ import { keepWaiting } from './waiting-tree.ts';
 export interface TakeOverOptions {
   readonly former: FormerFiles;
   readonly walDirectory: string;
-  /** The newest .snap file that the log vouches for; undefined without any. */
+  /** The snapshot that the WAL is read from; without `data` if its .snap file is missing. */
   readonly snapshot: Snapshot | undefined;
   /** Learners that the cluster may have. */
   readonly learnersMax?: number;
@@ -141,7 +147,10 @@ function replayedTo(
   checkTogether(index, { begins, last: begins + log.entries.length });
   const { nodeID: local, clusterID: cluster } = logIdentity(log.metadata);
   const tree = wanted.importsV2Content === true ? new FormerStore() : undefined;
-  const options = { cluster, local, dropsV2Content: wanted.dropsV2Content ?? false, tree };
+  const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
+  const stored = hasNoFile ? { index, membership: membershipIn(state) } : undefined;
+  if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');
+  const options = { cluster, local, dropsV2Content: wanted.dropsV2Content ?? false, tree, stored };
   const replay = new MembershipReplay(
     learnersMax === undefined ? options : { ...options, learnersMax },
     snapshot,
@@ -156,6 +165,16 @@ function replayedTo(
   logPromotions(replay, state.file, { began, membership, promoted }, logger);
   const version = membership.version ?? kept(state);
   return { place, membership: { ...membership, version }, tree };
+}
+
+/** Throws SERVER_START_REFUSED if the database names no member, and MembershipError. */
+function membershipIn({ file }: OpenedSnapshot): Membership {
+  const rows = (name: string): BboltRow[] =>
+    file.bucket(utf8Bytes(name))?.rows().next(Number.MAX_SAFE_INTEGER) ?? [];
+  const members = rows('members');
+  if (members.length === 0)
+    throw refused('there is no .snap file, and the database has no members');
+  return membershipOf({ members, removed: rows('members_removed'), facts: rows('cluster') });
 }
 
 /**

@@ -80,10 +80,13 @@ test('golden 3.5.30: whole log -> bootstrap entry, elections, puts', () => {
 test('golden 3.5.30: snapshots -> the newest .snap that the log knows, and entries after it', () => {
   const files = goldenFiles();
   const valid = validSnapshots(files, WAL);
-  assert.deepEqual(valid, [
-    { index: 0, term: 0 },
-    { index: 7, term: 2 },
-  ]);
+  assert.deepEqual(
+    valid.map(({ index, term }) => ({ index, term })),
+    [
+      { index: 0, term: 0 },
+      { index: 7, term: 2 },
+    ],
+  );
   const snapshots = new SnapshotFiles({ files, logger: new RecordingLogger(), directory: SNAP });
   const snapshot = snapshots.loadNewest(valid);
   assert.equal(snapshot?.metadata.index, 7);

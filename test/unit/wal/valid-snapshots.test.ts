@@ -20,8 +20,10 @@ import {
   walSnapshot,
 } from '../../support/wal-fixture.ts';
 
+const EMPTY = { index: 0, term: 0, confState: undefined };
+
 test('validSnapshots: new log -> the empty snapshot', () => {
-  assert.deepEqual(validSnapshots(newLog().files, WAL), [{ index: 0, term: 0 }]);
+  assert.deepEqual(validSnapshots(newLog().files, WAL), [EMPTY]);
 });
 
 test('validSnapshots: records over several segments -> all, oldest first', () => {
@@ -40,12 +42,9 @@ test('validSnapshots: WAL-I7 record beyond the commit index -> left out until it
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 3))]);
   writer.saveSnapshot(walSnapshot(9, 2));
-  assert.deepEqual(validSnapshots(files, WAL), [{ index: 0, term: 0 }]);
+  assert.deepEqual(validSnapshots(files, WAL), [EMPTY]);
   writer.append([encodeBatch([], hardState(2, 9))]);
-  assert.deepEqual(validSnapshots(files, WAL), [
-    { index: 0, term: 0 },
-    { index: 9, term: 2 },
-  ]);
+  assert.deepEqual(validSnapshots(files, WAL), [EMPTY, walSnapshot(9, 2)]);
 });
 
 test('validSnapshots: interrupted last write -> what is before it; other damage -> refused', () => {

@@ -36,7 +36,12 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
   const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : migrateOwn;
-  await migrate(options, { ...ports, logger });
+  const unlock = ports.lockWal?.(paths.wal, logger);
+  try {
+    await migrate(options, { ...ports, logger });
+  } finally {
+    unlock?.();
+  }
 }
 
 /**

@@ -5,12 +5,18 @@ import { dnsResolver } from '../../platform/dns-resolver.ts';
 import { linuxFileLocks } from '../../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../../platform/node-file-system.ts';
 import { realClock } from '../../platform/real-ports.ts';
+import { WalLock } from '../../platform/wal-lock.ts';
 
 /** The disk, backend, clock and name resolution of a real process, for `etcdutl-ts`. */
 export function processPorts(): OfflinePorts {
   return {
     files: new NodeFileSystem(),
     locks: linuxFileLocks,
+    lockWal: (directory, logger) => {
+      const lock = new WalLock(directory, logger);
+      lock.acquire();
+      return () => lock.release();
+    },
     openBackend: async (folder, mode) => {
       // Loaded here: most commands have no use for LevelDB.
       const { PackedBackend } = await import('../../backend/rows/packed-backend.ts');

@@ -17,6 +17,7 @@ import {
   decodeSnapshotFile,
   readWal,
   type SnapshotId,
+  startSnapshot,
   validSnapshots,
   type WalContents,
   type WalReading,
@@ -54,7 +55,11 @@ export async function checkLog(
   const newest = snapshots.findLast(({ metadata: { index, term } }) =>
     recorded.some((id) => id.index === index && id.term === term),
   );
-  const start = newest?.metadata ?? { index: 0, term: 0 };
+  const from = await findings.of(wal, () => ({
+    snapshot: startSnapshot({ files, directory: wal }, recorded, newest),
+  }));
+  if (from === undefined) return undefined;
+  const start = from.snapshot?.metadata ?? { index: 0, term: 0 };
   const log = await findings.of(wal, () => readWal({ files, directory: wal, start }));
   if (log === undefined) return undefined;
   noteTail(log, findings, wal);

@@ -20,7 +20,7 @@ import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
 export function checkV2Store(paths: DataDirPaths, files: FileSystem): void {
   if (!walExists(files, paths.wal)) return;
   const log = opened(paths, files);
-  const inStore = log.snapshot !== undefined && hasContent(log.snapshot.data);
+  const inStore = log.snapshot?.data !== undefined && hasContent(log.snapshot.data);
   const inLog = log.entries.some(isOfClient);
   if (inStore && inLog) throw refused('detected custom v2 content in both v2store and WAL records');
   if (inStore) throw refused('detected custom content in v2store');
@@ -36,9 +36,9 @@ function opened(paths: DataDirPaths, files: FileSystem): StoppedLog {
   }
 }
 
-function hasContent(document: Uint8Array | undefined): boolean {
+function hasContent(document: Uint8Array): boolean {
   try {
-    return readV2Store(document ?? new Uint8Array(0)).hasUserContent;
+    return readV2Store(document).hasUserContent;
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
     throw refused(`failed to recover v2store from snapshot: ${error.message}`, error);

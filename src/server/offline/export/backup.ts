@@ -6,13 +6,7 @@
  */
 
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
-import {
-  ConfState,
-  type Entry,
-  EntryType,
-  type Snapshot,
-  SnapshotMetadata,
-} from '../../../pb/index.ts';
+import { ConfState, type Entry, EntryType, SnapshotMetadata } from '../../../pb/index.ts';
 import { decodeRequest } from '../../apply/entry-data.ts';
 import { type ClusterMember, goJson } from '../../cluster/member.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
@@ -108,7 +102,7 @@ function beginningOf({ snapshot }: StoppedLog, stranger: ClusterMember) {
   const membership = { members: [stranger], removed: [], version: undefined };
   const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const confState = votersOf(stranger);
-  const document = snapshot === undefined ? undefined : translated(snapshot, stranger);
+  const document = snapshot?.data === undefined ? undefined : translated(snapshot.data, stranger);
   return { membership, document, place: SnapshotMetadata.create({ index, term, confState }) };
 }
 
@@ -117,10 +111,10 @@ interface Node {
 }
 
 /** The document of the snapshot with `stranger` as the only member; the rest of it stays. */
-function translated({ data }: Snapshot, stranger: ClusterMember): Uint8Array {
+function translated(data: Uint8Array, stranger: ClusterMember): Uint8Array {
   const membership = { members: [stranger], removed: [], version: undefined };
   const own = childrenOf(parsed(utf8Bytes(v2StoreJson(membership))));
-  const document = parsed(data ?? new Uint8Array(0));
+  const document = parsed(data);
   const cluster = childrenOf(document);
   cluster['members'] = own['members'] as Node;
   const removed = cluster['removed_members'];

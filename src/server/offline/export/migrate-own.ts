@@ -17,6 +17,7 @@ import {
   SnapshotFiles,
   validSnapshots,
 } from '../../../wal/index.ts';
+import { leftoverLogs } from '../../backend/leftover-logs.ts';
 import { openStateDir, stageState } from '../../backend/state-dir.ts';
 import { type Membership, storedMembership } from '../../cluster/stored-membership.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
@@ -24,6 +25,7 @@ import { isLower, parseVersion, type Version, versionText } from '../../cluster/
 import { backendSource } from '../../snapshot/backend-source.ts';
 import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
 import { type OpenedStorage, openStorage } from '../../storage/open-storage.ts';
+import { setV2BackupGuard } from '../../storage/v2-backup-guard.ts';
 import { OfflineError } from '../errors.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import type { StoppedPorts } from '../ports.ts';
@@ -66,6 +68,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
   const { backend } = storage;
   try {
     removeLeftOvers(paths, files);
+    setV2BackupGuard(paths.snapshots, false, ports);
     // A database beside our state is never newer: an earlier run wrote it, or we took it over.
     removeIfThere(paths.database, paths.snapshots, files);
     const caughtUp = await catchUp(storage, ports);
@@ -104,6 +107,7 @@ export function openOwn(
     {
       ...ports,
       openBackend: (folder) => openStateDir(folder, files, openBackend),
+      leftovers: (folder) => leftoverLogs(folder, files),
       stageBackend: (folder) => stageState(folder, files, openBackend),
     },
   );

@@ -6,10 +6,12 @@
 import { createHash } from 'node:crypto';
 import type { Backend } from '../../../base/ports/backend.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
+import { loadMeta } from '../../../mvcc/index.ts';
 import { backendSource } from '../../snapshot/backend-source.ts';
 import { writeDatabase } from '../../snapshot/write-database.ts';
+import { StateAheadError } from '../../storage/log-checks.ts';
 import { OfflineError } from '../errors.ts';
-import { layoutOf } from '../open-data-dir.ts';
+import { layoutOf, openOwnState } from '../open-data-dir.ts';
 import { catchUp } from './catch-up.ts';
 import { type MigrateOptions, type MigratePorts, openOwn } from './migrate-own.ts';
 
@@ -42,20 +44,46 @@ export async function saveSnapshot(
     const text = `${paths.database} is the database already: a copy of it restores with --skip-hash-check`;
     throw new OfflineError('OFFLINE_REFUSED', text);
   }
-  const storage = await openOwn(options, ports);
+  const storage = await openOwn(options, ports).catch((error: unknown) => {
+    if (!(error instanceof StateAheadError)) throw error;
+  });
+  if (storage === undefined) return saveStateAlone(options, ports);
   try {
     const { place, unsure } = await catchUp(storage, ports);
-    const part = `${file}.part`;
-    const { files } = ports;
-    if (files.stat(part) !== undefined) files.remove(part);
-    await writeSnapshotFile(storage.backend, part, files);
-    files.rename(part, file);
-    files.syncDirectory(file.slice(0, file.lastIndexOf('/')) || '/');
-    const sizeBytes = files.stat(file)?.sizeBytes ?? 0;
+    const sizeBytes = await replaceSnapshotFile(storage.backend, file, ports.files);
     return { index: place.index, unsure: unsure.length, sizeBytes };
   } finally {
     await storage.backend.close();
   }
+}
+
+/** Saves a state that is ahead of its WAL, as in a copy that was made while the member ran. */
+async function saveStateAlone(
+  { paths, file }: SaveSnapshotOptions,
+  ports: MigratePorts,
+): Promise<SavedSnapshot> {
+  ports.logger.warn('the WAL ends before the state; saving the state alone');
+  const { backend } = await openOwnState(paths, ports);
+  try {
+    const { consistentIndex: index } = await loadMeta(backend);
+    return { index, unsure: 0, sizeBytes: await replaceSnapshotFile(backend, file, ports.files) };
+  } finally {
+    await backend.close();
+  }
+}
+
+/** Returns the size of the new file. */
+async function replaceSnapshotFile(
+  backend: Backend,
+  file: string,
+  files: FileSystem,
+): Promise<number> {
+  const part = `${file}.part`;
+  if (files.stat(part) !== undefined) files.remove(part);
+  await writeSnapshotFile(backend, part, files);
+  files.rename(part, file);
+  files.syncDirectory(file.slice(0, file.lastIndexOf('/')) || '/');
+  return files.stat(file)?.sizeBytes ?? 0;
 }
 
 /** Writes a new file; nothing of it is left when this rejects. */

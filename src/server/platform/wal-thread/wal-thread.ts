@@ -16,6 +16,7 @@ import {
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { transferList } from '../transfer-list.ts';
+import type { WalLock } from '../wal-lock.ts';
 import { DiskPace, InlineAppends } from './inline-appends.ts';
 import { measuredFiles } from './measured-files.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
@@ -25,6 +26,8 @@ export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent' 
   readonly logger: Logger;
   /** Says when the main thread appends itself; by the disk's last syncs unless given. */
   readonly pace?: DiskPace;
+  /** Moved to the newest segments around each snapshot and purge. The caller releases it. */
+  readonly lock?: WalLock | undefined;
   /** Called once if the log cannot go on, after the callbacks of all pending commands. */
   readonly onFatal: (error: WalError) => void;
 }
@@ -43,12 +46,14 @@ export class WalThread implements LogWriter {
   /** How many commands were sent; shared with the thread, which sleeps until it changes. */
   readonly #sent = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   readonly #inline: InlineAppends;
+  readonly #lock: WalLock | undefined;
   #failure: WalError | undefined;
   #isClosing = false;
   /** Of the batch before: tells roughly how many entries the next one has. */
   #lastIndex = 0;
 
-  constructor(options: WalThreadOptions) {
+  constructor({ lock, ...options }: WalThreadOptions) {
+    this.#lock = lock;
     const { logger, onFatal, meters = new WalMeters(), pace = new DiskPace(), ...rest } = options;
     const tail = new SharedArrayBuffer(TAIL_BYTES);
     new WalTail(tail).begin(options.position);
@@ -104,13 +109,18 @@ export class WalThread implements LogWriter {
     snapshotEncodeSeconds.observe((performance.now() - startMs) / 1000);
     const saved: LogDone = (error) => {
       if (error === undefined) snapshotSaveSeconds.observe((performance.now() - startMs) / 1000);
+      this.#lock?.follow();
       done(error);
     };
+    this.#lock?.follow();
     this.#send({ kind: 'snapshot', bytes }, saved);
   }
 
   purge(limits: LogLimits, done: LogDone): void {
-    this.#send({ kind: 'purge', limits }, done);
+    this.#send({ kind: 'purge', limits }, (error) => {
+      this.#lock?.follow();
+      done(error);
+    });
   }
 
   close(done: LogDone): void {

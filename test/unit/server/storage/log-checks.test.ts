@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Entry } from '../../../../src/pb/index.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { advised, checkHistory } from '../../../../src/server/storage/log-checks.ts';
+import { checkHistory } from '../../../../src/server/storage/log-checks.ts';
+import { advised } from '../../../../src/server/storage/start-advice.ts';
 
 describe('log-checks: the last entry of the state in the log', () => {
   const entries = [4, 5, 6].map((index) => Entry.create({ index, term: 2 }));

@@ -124,7 +124,7 @@ describe('open storage', () => {
     for (let i = 0; i < 2; i++) {
       await assert.rejects(machine.open(), {
         code: 'SERVER_START_REFUSED',
-        message: 'the backend holds entry 3, but the log ends at entry 0',
+        message: /^the backend holds entry 3, but the log ends at entry 0\. If an earlier copy/,
       });
     }
   });
@@ -144,7 +144,7 @@ describe('open storage', () => {
       assert.equal(error.code, 'SERVER_START_REFUSED');
       assert.match(
         error.message ?? '',
-        /^the backend holds entry \d+, but the log ends at entry \d+$/,
+        /^the backend holds entry \d+, but the log ends at entry \d+\. /,
       );
       return true;
     });

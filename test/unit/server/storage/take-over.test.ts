@@ -307,7 +307,7 @@ describe("take over: a real etcd's data directory", () => {
           },
         },
       ),
-      refusal(/\.wal is in use by another process: does etcd run\?$/),
+      refusal(/\/db is in use by another process: does etcd run\?$/),
     );
     assert.equal(asked[0], DATABASE);
     assert.deepEqual(files.list('/data/member'), before);

@@ -1,0 +1,124 @@
+/**
+ * Finds LevelDB log files that do not belong to the store around them.
+ *
+ * An earlier copy that is put back over the directory overwrites `CURRENT`, its manifest and its log,
+ * and leaves newer logs in place. LevelDB would replay those as if they continued the copy. This
+ * has to be checked before LevelDB opens the store, since opening merges all logs.
+ */
+import { concatBytes, equalBytes, latin1, readU64Be } from '../../base/bytes.ts';
+import type { LogIndex } from '../../base/ids.ts';
+import { Bucket } from '../../base/ports/backend.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import { MetaKey } from '../../mvcc/index.ts';
+import { Reader, WireError } from '../../pb/index.ts';
+import type { LeftoverFiles } from '../storage/newer-files.ts';
+import { readPointer } from './state-dir-pointer.ts';
+
+const BLOCK_BYTES = 32 * 1024;
+/** Of a log fragment: checksum (4), length (2), type (1). */
+const FRAGMENT_HEADER_BYTES = 7;
+const Fragment = { full: 1, first: 2, middle: 3, last: 4 } as const;
+/** Of a write batch: first sequence number (8), number of operations (4). */
+const BATCH_HEADER_BYTES = 12;
+const PUT = 1;
+const INDEX_KEY = concatBytes([Uint8Array.of(Bucket.meta), MetaKey.consistentIndex]);
+
+interface Log {
+  readonly path: string;
+  readonly number: number;
+}
+
+/**
+ * The leftover logs of the state in `path` (`member/kv`), and the last raft index that they hold.
+ * Undefined if there are none, or if they cannot be parsed. Changes nothing. Throws FileError.
+ */
+export function leftoverLogs(path: string, files: FileSystem): LeftoverFiles | undefined {
+  const pointed = readPointer(files, path);
+  const directory = `${path}/${pointed}`;
+  if (pointed === undefined || files.stat(`${directory}/CURRENT`) === undefined) return undefined;
+  const names = files.list(directory);
+  const logs = numbered(names, /^(\d+)\.log$/).map(({ name, number }) => ({
+    path: `${directory}/${name}`,
+    number,
+  }));
+  if (logs.length < 2) return undefined;
+  const current = Number(/\d+/.exec(latin1(files.readFile(`${directory}/CURRENT`)))?.[0]);
+  const reopened = numbered(names, /^MANIFEST-(\d+)$/).find(({ number }) => number > current);
+  try {
+    return afterBreak(logs, reopened?.number ?? Infinity, files);
+  } catch (error) {
+    if (error instanceof WireError || error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+function numbered(names: readonly string[], pattern: RegExp): { name: string; number: number }[] {
+  return names
+    .filter((name) => pattern.test(name))
+    .map((name) => ({ name, number: Number(pattern.exec(name)?.[1]) }))
+    .sort((a, b) => a.number - b.number);
+}
+
+/**
+ * The logs from the first one on that skips sequence numbers, or that was written under a newer
+ * manifest than `CURRENT` names. Logs and manifests share one counter.
+ */
+function afterBreak(
+  logs: readonly Log[],
+  newerManifest: number,
+  files: FileSystem,
+): LeftoverFiles | undefined {
+  const paths: string[] = [];
+  let index: LogIndex = 0;
+  let expected: bigint | undefined;
+  for (const log of logs) {
+    const batches = batchesOf(files.readFile(log.path));
+    const [first, last] = [batches[0], batches.at(-1)];
+    const skips = first !== undefined && expected !== undefined && sequenceOf(first) > expected;
+    if (last !== undefined) expected = sequenceOf(last) + BigInt(viewOf(last).getUint32(8, true));
+    if (paths.length === 0 && !skips && log.number < newerManifest) continue;
+    paths.push(log.path);
+    for (const batch of batches) index = Math.max(index, raftIndexOf(batch));
+  }
+  return paths.length === 0 ? undefined : { paths, index };
+}
+
+/** The complete write batches of a log file, up to its first irregular fragment. */
+function batchesOf(log: Uint8Array): Uint8Array[] {
+  const batches: Uint8Array[] = [];
+  const view = viewOf(log);
+  let fragments: Uint8Array[] = [];
+  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= log.length; ) {
+    const type = view.getUint8(at + 6);
+    const start = at + FRAGMENT_HEADER_BYTES;
+    const end = start + view.getUint16(at + 4, true);
+    if (end > log.length || type < Fragment.full || type > Fragment.last) break;
+    if (type === Fragment.full || type === Fragment.first) fragments = [];
+    fragments.push(log.subarray(start, end));
+    if (type === Fragment.full || type === Fragment.last) batches.push(concatBytes(fragments));
+    const restOfBlock = BLOCK_BYTES - (end % BLOCK_BYTES);
+    at = restOfBlock < FRAGMENT_HEADER_BYTES ? end + restOfBlock : end;
+  }
+  return batches;
+}
+
+/** The consistent index that a batch stores; 0 if it stores none. */
+function raftIndexOf(batch: Uint8Array): LogIndex {
+  // Operations are a tag and length-prefixed byte strings, with protobuf's varints.
+  const reader = new Reader(batch.subarray(BATCH_HEADER_BYTES));
+  while (!reader.done) {
+    const isPut = reader.uint32() === PUT;
+    const key = reader.bytes();
+    const value = isPut ? reader.bytes() : undefined;
+    if (value !== undefined && equalBytes(key, INDEX_KEY)) return readU64Be(value, 0);
+  }
+  return 0;
+}
+
+function sequenceOf(batch: Uint8Array): bigint {
+  return viewOf(batch).getBigUint64(0, true);
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}

@@ -1,0 +1,42 @@
+/**
+ * Handles files that are newer than the WAL. They remain when an earlier copy of the data directory
+ * is put back over it without emptying it first, as kubeadm's rollback does.
+ *
+ * A state that is merely ahead of its WAL is still refused: the WAL may have lost acknowledged writes.
+ * Files are moved only if the backend was rolled back too, and nothing is deleted.
+ */
+import { basename } from 'node:path';
+import type { LogIndex } from '../../base/ids.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import { makeLasting } from './lasting-folder.ts';
+
+export interface LeftoverFiles {
+  readonly paths: readonly string[];
+  /** The last raft entry whose effects they hold. */
+  readonly index: LogIndex;
+}
+
+/** Moves the files to a new directory `member/newer-than-wal[.N]`. Throws FileError. */
+export function setAsideNewerFiles(
+  { paths, index }: LeftoverFiles,
+  { memberDir, walEnd }: { readonly memberDir: string; readonly walEnd: LogIndex },
+  { files, logger }: { readonly files: FileSystem; readonly logger: Logger },
+): void {
+  const stem = `${memberDir}/newer-than-wal`;
+  let aside = stem;
+  for (let number = 2; files.stat(aside) !== undefined; number++) aside = `${stem}.${number}`;
+  makeLasting(files, aside);
+  // Newest first: after a crash in between, the first leftover log still marks the break.
+  for (const path of paths.toReversed()) {
+    files.rename(path, `${aside}/${basename(path)}`);
+    files.syncDirectory(aside);
+    files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
+  }
+  logger.warn('an earlier copy was put back over the data directory; starting from that copy', {
+    'newer-files': paths,
+    'moved-to': aside,
+    'newer-index': index,
+    'wal-last-index': walEnd,
+  });
+}

@@ -1,0 +1,53 @@
+/** Adds what the operator can do to the errors of a start whose files do not belong together. */
+import { BackendError } from '../../base/ports/backend.ts';
+import { WalError } from '../../wal/index.ts';
+import { ServerError } from '../cluster/server-error.ts';
+import { StateAheadError } from './log-checks.ts';
+
+/**
+ * For a state that does not fit the WAL while a database of etcd is beside it. Mostly the WAL came
+ * with that database, from a restored snapshot, and the state is what was there before.
+ */
+export function advised(error: unknown, folders: { member: string; wal: string }): unknown {
+  if (!(error instanceof ServerError)) return error;
+  const { member, wal } = folders;
+  const state = `${member}/kv`;
+  const advice =
+    `If ${member}/snap and ${wal} come from a restored snapshot or a backup, ${state} is the state ` +
+    `from before. Move it away, and start again: ${moveCommand(state, 'before')}`;
+  return new ServerError(error.code, `${error.message}. ${advice}`, error);
+}
+
+/** The refusal of a database that ends with entry `index` and does not fit the WAL. */
+export function unfitDatabase(database: string, index: number): ServerError {
+  const text =
+    `${database} ends with entry ${index} and does not fit the WAL, but member/kv does. ` +
+    'If an earlier copy was put back over the data directory, or etcd was started on it by mistake, ' +
+    `move the file away and start again: ${moveCommand(database, 'unfit')}. ` +
+    'To use the data in the file instead, restore it with etcdutl-ts snapshot restore --skip-hash-check';
+  return new ServerError('SERVER_START_REFUSED', text);
+}
+
+/** Extends the message of the errors that a mix of older and newer files causes, in place. */
+export function adviseOnMixedFiles(error: unknown, dataDir: string): void {
+  const isMixed =
+    error instanceof StateAheadError ||
+    (error instanceof BackendError && error.code === 'BACKEND_CORRUPT') ||
+    (error instanceof WalError && error.code === 'WAL_CRC_MISMATCH' && error.place?.offset === 0);
+  if (!isMixed) return;
+  error.message +=
+    '. If an earlier copy was put back over the data directory, newer files are mixed into it: ' +
+    `run ${moveCommand(`${dataDir}/member`, 'mixed')}, and put the copy back again. ` +
+    'Otherwise replace this member, or restore a snapshot';
+  if (!(error instanceof StateAheadError)) return;
+  const save = `etcdutl-ts snapshot save --data-dir ${shellWord(dataDir)} state.db`;
+  error.message += `; ${save} writes one of this state`;
+}
+
+function moveCommand(path: string, suffix: string): string {
+  return `mv ${shellWord(path)} ${shellWord(`${path}.${suffix}`)}`;
+}
+
+function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
