@@ -25,12 +25,13 @@ const RSA_KEY = { modulusLength: 1024, publicExponent: new Uint8Array([1, 0, 1])
 export const RSA = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256', ...RSA_KEY };
 export const RSA_SHA1 = { ...RSA, hash: 'SHA-1' };
 export const PSS = { name: 'RSA-PSS', hash: 'SHA-256', saltLength: 32, ...RSA_KEY };
+export const ED25519 = { name: 'Ed25519' };
 
 /** A certificate, and the key that belongs to it. */
 export interface Made {
   readonly certificate: X509Certificate;
   readonly keys: webcrypto.CryptoKeyPair;
-  readonly algorithm: typeof EC | typeof RSA | typeof PSS;
+  readonly algorithm: typeof EC | typeof RSA | typeof PSS | typeof ED25519;
 }
 
 export interface MakeOptions {
@@ -49,7 +50,11 @@ let serial = 0x1000;
 export async function make(subject: string, options: MakeOptions = {}): Promise<Made> {
   const { algorithm = EC, by, hours = [-1, 1], extensions = [] } = options;
   const keys =
-    options.keys ?? (await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']));
+    options.keys ??
+    ((await webcrypto.subtle.generateKey(algorithm, true, [
+      'sign',
+      'verify',
+    ])) as webcrypto.CryptoKeyPair);
   const signer = by ?? { keys, algorithm, certificate: undefined };
   const certificate = await X509CertificateGenerator.create(
     {

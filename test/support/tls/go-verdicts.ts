@@ -15,6 +15,8 @@ export const goVerdicts: Readonly<Record<string, string | undefined>> = {
   'a renewed authority, the old serial named': undefined,
   'old and new of one name, signed by the old': undefined,
   'old and new of one name, signed by the new': undefined,
+  'the old issuing authority is trusted, the new one shown': undefined,
+  'old and new issuing authority are shown': undefined,
   'one name, another key':
     'x509: certificate signed by unknown authority (possibly because of "x509: ECDSA verification failure" while trying to verify candidate authority certificate "ca")',
   'one name, another key, but its identifier':

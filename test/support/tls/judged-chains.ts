@@ -4,7 +4,6 @@
 import 'reflect-metadata';
 import { Extension, type JsonGeneralName } from '@peculiar/x509';
 import {
-  authority,
   ca,
   constraint,
   der,
@@ -15,7 +14,8 @@ import {
   keyUsage,
   type Made,
   type MakeOptions,
-  make,
+  authority as makeAuthority,
+  make as makeCertificate,
   names,
   P384,
   PSS,
@@ -43,13 +43,20 @@ const IP = 0x87;
 const DIRECTORY = 0xa4;
 const UNKNOWN = new Extension('1.2.3.4', true, der(0x05, Buffer.alloc(0)));
 
+/** The algorithm of the table that is being made, and the CAs that its parts share. */
+let algorithm: Made['algorithm'];
+let root: Made;
+let issuing: Made;
+let other: Made;
+
+const make = (subject: string, options: MakeOptions = {}): Promise<Made> =>
+  makeCertificate(subject, { algorithm, ...options });
+const authority = (subject: string, options: MakeOptions = {}): Promise<Made> =>
+  makeAuthority(subject, { algorithm, ...options });
+
 /** A certificate of a client. */
 const leaf = (by: Made, ...extensions: readonly Extension[]): Promise<Made> =>
   make('leaf', { by, extensions });
-
-const root = await authority('root');
-const issuing = await authority('issuing', { by: root });
-const other = await authority('other');
 
 async function trust(): Promise<Chains> {
   const below = await leaf(issuing);
@@ -84,7 +91,10 @@ async function renewal(): Promise<Chains> {
   const namesSerial = await leaf(old, signerSerial(old));
   const identified = await authority('ca', { extensions: [await keyId(replaced)] });
   const crossed = await authority('root', { by: other, keys: root.keys });
-  const many = await Promise.all(Array.from({ length: 101 }, () => authority('ca', EC_KEYS)));
+  const many = await Promise.all(
+    Array.from({ length: 101 }, () => authority('ca', { keys: other.keys })),
+  );
+  const [oldIssuing, newIssuing] = [await authority('issuing', { by: root }), issuing];
   return {
     'a renewed authority, the old serial named': { shown: [namesSerial], trusted: [renewed] },
     'old and new of one name, signed by the old': {
@@ -94,6 +104,14 @@ async function renewal(): Promise<Chains> {
     'old and new of one name, signed by the new': {
       shown: [await leaf(replaced)],
       trusted: [old, replaced],
+    },
+    'the old issuing authority is trusted, the new one shown': {
+      shown: [await leaf(newIssuing), newIssuing],
+      trusted: [oldIssuing, root],
+    },
+    'old and new issuing authority are shown': {
+      shown: [await leaf(newIssuing), oldIssuing, newIssuing],
+      trusted: [root],
     },
     'one name, another key': { shown: [await leaf(replaced)], trusted: [old] },
     'one name, another key, but its identifier': {
@@ -111,8 +129,6 @@ async function renewal(): Promise<Chains> {
     'too many authorities of one name': { shown: [await leaf(old)], trusted: [...many, old] },
   };
 }
-
-const EC_KEYS: MakeOptions = { keys: other.keys };
 
 async function times(): Promise<Chains> {
   const past: MakeOptions = { hours: [-2, -1] };
@@ -227,9 +243,9 @@ async function nameRules(): Promise<Chains> {
 
 async function algorithms(): Promise<Chains> {
   const chains: [string, JudgedChain][] = [];
-  for (const [name, algorithm] of Object.entries({ RSA, 'RSA with SHA-1': RSA_SHA1, PSS, P384 })) {
-    const signer = await authority('ca', { algorithm });
-    const one = await make('leaf', { by: signer, algorithm: algorithm === P384 ? EC : RSA });
+  for (const [name, signs] of Object.entries({ RSA, 'RSA with SHA-1': RSA_SHA1, PSS, P384 })) {
+    const signer = await authority('ca', { algorithm: signs });
+    const one = await make('leaf', { by: signer, algorithm: signs === P384 ? EC : RSA });
     chains.push([`signed with ${name}`, { shown: [one], trusted: [signer] }]);
   }
   return Object.fromEntries(chains);
@@ -272,13 +288,20 @@ async function servers(): Promise<Chains> {
   };
 }
 
-export const judgedChains: Chains = {
-  ...(await trust()),
-  ...(await renewal()),
-  ...(await times()),
-  ...(await usages()),
-  ...(await authorities()),
-  ...(await nameRules()),
-  ...(await algorithms()),
-  ...(await servers()),
-};
+/** The whole table with keys of one kind. Calls must not overlap. */
+export async function judgedChains(keys: Made['algorithm']): Promise<Chains> {
+  algorithm = keys;
+  root = await authority('root');
+  issuing = await authority('issuing', { by: root });
+  other = await authority('other');
+  return {
+    ...(await trust()),
+    ...(await renewal()),
+    ...(await times()),
+    ...(await usages()),
+    ...(await authorities()),
+    ...(await nameRules()),
+    ...(await algorithms()),
+    ...(await servers()),
+  };
+}

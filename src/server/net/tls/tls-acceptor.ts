@@ -15,6 +15,7 @@ import { HandshakeAlerts } from './handshake-alert.ts';
 import { handshakeFailure, isGivenUp, TIMED_OUT } from './handshake-failure.ts';
 import type { RejectionLog } from './rejection-log.ts';
 import type { ServerTls } from './server-tls.ts';
+import { acceptIgnoringStaleErrors } from './stale-errors.ts';
 import { RefusedCertificate, TlsError } from './tls-error.ts';
 import { UnusableFiles } from './unusable-files.ts';
 
@@ -78,7 +79,8 @@ export class TlsAcceptor {
     }
     // A client that sends no more in the middle of a handshake has given it up.
     socket.allowHalfOpen = false;
-    this.#server.emit('connection', socket);
+    if (this.#tls.config.requiresClientCert) acceptIgnoringStaleErrors(this.#server, socket);
+    else this.#server.emit('connection', socket);
   }
 
   #refresh(): void {

@@ -6,9 +6,18 @@ import { createServer } from 'node:tls';
 import { readAuthorities } from '../../../../../src/server/net/tls/credentials.ts';
 import { dialTls } from '../../../../../src/server/net/tls/dialled-tls.ts';
 import { SIGNATURE_CHECKS_MAX } from '../../../../../src/server/net/tls/trusted-chain.ts';
-import { keyOf, type Made, pemOf } from '../../../../support/tls/chain-maker.ts';
+import {
+  EC,
+  ED25519,
+  keyOf,
+  type Made,
+  PSS,
+  pemOf,
+  RSA,
+} from '../../../../support/tls/chain-maker.ts';
 import { goVerdicts } from '../../../../support/tls/go-verdicts.ts';
 import { type JudgedChain, judgedChains } from '../../../../support/tls/judged-chains.ts';
+import { recordByRecord } from '../../../../support/tls/record-by-record.ts';
 import { H2, speak, withTls } from '../../../../support/tls/secured-listener.ts';
 
 /** Go's verdict without the times in it; undefined for a certificate that is trusted. */
@@ -26,7 +35,7 @@ const own = ([first]: readonly Made[]): string => (first === undefined ? '' : ke
 
 /** Has a server show the chain; resolves with the reason why it is not spoken with. */
 async function dialled({ shown, trusted, host }: JudgedChain): Promise<string | undefined> {
-  const server = createServer({ cert: pemOf(...shown), key: own(shown) });
+  const server = createServer({ ...LENIENT, cert: pemOf(...shown), key: own(shown) });
   const alerts: string[] = [];
   server.on('tlsClientError', ({ message }) => alerts.push(message));
   server.on('secureConnection', (socket) => socket.on('error', () => undefined).end('seen'));
@@ -35,7 +44,7 @@ async function dialled({ shown, trusted, host }: JudgedChain): Promise<string | 
   const socket = dialTls(
     { host: '127.0.0.1', port },
     {
-      context: {},
+      context: LENIENT,
       trusted: readAuthorities(Buffer.from(pemOf(...trusted))).trusted,
       serverName: host ?? '',
       allowed: { allowedCommonNames: [], allowedHostnames: [] },
@@ -53,38 +62,62 @@ async function dialled({ shown, trusted, host }: JudgedChain): Promise<string | 
   return problem;
 }
 
-describe('judging certificates: each chain gets the verdict of Go', () => {
-  it('there is a verdict for each chain', () => {
-    assert.deepEqual(Object.keys(judgedChains), Object.keys(goVerdicts));
-    const { trusted = [] } = judgedChains['too many authorities of one name'] ?? {};
-    assert.ok(trusted.length > SIGNATURE_CHECKS_MAX);
-  });
+const KEY_TYPES = [
+  ['ECDSA', EC, 'x509: ECDSA verification failure'],
+  ['RSA', RSA, 'crypto/rsa: verification error'],
+  ['RSA-PSS', PSS, 'crypto/rsa: verification error'],
+  ['Ed25519', ED25519, 'x509: Ed25519 verification failure'],
+] as const;
 
-  it('TLS-I3: shown by clients', async () => {
-    const found: Record<string, string | undefined> = {};
-    const expected: Record<string, string | undefined> = {};
-    let seconds = 0;
-    const clock = { monotonicMs: () => 1000 * seconds++ };
-    await withTls({ clock, tls: (files) => files.mutual() }, async ({ dial, files, log }) => {
-      for (const [name, { shown, trusted, host }] of Object.entries(judgedChains)) {
-        if (host !== undefined) continue;
-        expected[name] = goVerdicts[name];
-        files.write(files.caFile, pemOf(...trusted));
-        const isServed =
-          (await speak(
-            dial({ ...H2, ...LENIENT, cert: pemOf(...shown), key: own(shown) }),
-            'x',
-          )) === 'h2 x';
-        found[name] = isServed ? undefined : verdict(log.warnings.at(-1) ?? 'silence');
+for (const [type, algorithm, forged] of KEY_TYPES) {
+  const chains = await judgedChains(algorithm);
+  const goVerdict = (name: string) => goVerdicts[name]?.replace(KEY_TYPES[0][2], forged);
+
+  describe(`judging certificates with ${type} keys: each chain gets the verdict of Go`, () => {
+    it('there is a verdict for each chain', () => {
+      assert.deepEqual(Object.keys(chains), Object.keys(goVerdicts));
+      const { trusted = [] } = chains['too many authorities of one name'] ?? {};
+      assert.ok(trusted.length > SIGNATURE_CHECKS_MAX);
+    });
+
+    const versions = type === 'RSA' ? (['TLSv1.2', 'TLSv1.3'] as const) : (['TLSv1.3'] as const);
+    for (const maxVersion of versions) {
+      it(`TLS-I3: shown by clients and dialling peers, ${maxVersion}, record by record`, async () => {
+        const found: Record<string, string | undefined> = {};
+        const expected: Record<string, string | undefined> = {};
+        let seconds = 0;
+        const clock = { monotonicMs: () => 1000 * seconds++ };
+        await withTls(
+          { clock, tls: (files) => files.mutual() },
+          async ({ dial, files, log, port }) => {
+            for (const [name, { shown, trusted, host }] of Object.entries(chains)) {
+              if (host !== undefined) continue;
+              expected[name] = goVerdict(name);
+              files.write(files.caFile, pemOf(...trusted));
+              const identity = { cert: pemOf(...shown), key: own(shown) };
+              const socket = recordByRecord(port);
+              const answer = await speak(
+                dial({ ...H2, ...LENIENT, ...identity, maxVersion, socket }),
+                'x',
+              );
+              found[name] =
+                answer === 'h2 x' ? undefined : verdict(log.warnings.at(-1) ?? 'silence');
+            }
+          },
+        );
+        assert.deepEqual(found, expected);
+      });
+    }
+
+    it('TLS-I5: shown by peers that are dialled', async () => {
+      const found: Record<string, string | undefined> = {};
+      const expected: Record<string, string | undefined> = {};
+      for (const [name, chain] of Object.entries(chains)) {
+        if (chain.host === undefined) continue;
+        expected[name] = goVerdict(name);
+        found[name] = verdict(await dialled(chain));
       }
+      assert.deepEqual(found, expected);
     });
-    assert.deepEqual(found, expected);
   });
-
-  for (const [name, chain] of Object.entries(judgedChains)) {
-    if (chain.host === undefined) continue;
-    it(`TLS-I5: ${name}`, async () => {
-      assert.equal(verdict(await dialled(chain)), goVerdicts[name]);
-    });
-  }
-});
+}

@@ -1,0 +1,51 @@
+/**
+ * Keeps OpenSSL's own check of a client's chain from ending the handshake.
+ *
+ * That check cannot be switched off, although its result is ignored. Of several CAs with one name it
+ * tries the first, from the CA bundle or from the client's chain. The failed signature check stays in
+ * OpenSSL's error queue, and Node takes it for a failure as soon as the handshake has to wait for the
+ * next packet. The handshake itself is intact and continues when that packet arrives.
+ */
+import type { Socket } from 'node:net';
+import { type Server, TLSSocket } from 'node:tls';
+
+/** The undocumented parts of a TLSSocket that are used here. Node 20 to 26 have them. */
+interface Internals extends TLSSocket {
+  _init: (this: Internals, ...parameters: unknown[]) => void;
+  readonly _handle: { onerror: (error: Error) => void };
+}
+
+/** Has `server` begin the handshake on `socket`, with stale errors filtered out until it ends. */
+export function acceptIgnoringStaleErrors(server: Server, socket: Socket): void {
+  // A TLS server hands out its socket only when the handshake ends, which is too late.
+  const prototype = TLSSocket.prototype as Internals;
+  const init = prototype._init;
+  prototype._init = function (...parameters) {
+    init.apply(this, parameters);
+    filterErrors(this);
+  };
+  try {
+    server.emit('connection', socket);
+  } finally {
+    prototype._init = init;
+  }
+}
+
+function filterErrors(connection: Internals): void {
+  const handle = connection._handle;
+  const report = handle.onerror;
+  handle.onerror = (error) => {
+    if (!isStale(error)) report.call(handle, error);
+  };
+  connection.once('secure', () => {
+    handle.onerror = report;
+  });
+}
+
+/**
+ * A failed handshake always adds an error of the TLS library to the queue. Ignoring one by mistake
+ * would admit nobody: OpenSSL does not complete a handshake after a failure.
+ */
+function isStale({ message }: Error): boolean {
+  return message.includes(':error:') && !message.includes(':SSL routines:');
+}
