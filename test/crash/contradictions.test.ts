@@ -49,7 +49,9 @@ describe('the backend without some of its batches', () => {
           const holed = damaged(worn, ({ backend }) => {
             for (let i = 0; i < count; i++) backend.dropBatch(point);
           });
-          const text = new RegExp(`^the state is incomplete: .*, number ${point + 1} is missing$`);
+          const text = new RegExp(
+            `^the state is incomplete: .*, number ${point + 1} is missing\\. `,
+          );
           assertRefused(await opening(holed), 'BACKEND_CORRUPT', text);
         });
         runs++;

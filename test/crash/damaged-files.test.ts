@@ -24,7 +24,7 @@ import {
 
 const POINTER = `${STATE_DIR}/current`;
 const NO_POINTER =
-  /^\/data\/member\/kv(\/current holds no folder number| has no folder \d+, its current one)$/;
+  /^\/data\/member\/kv(\/current holds no folder number| has no folder \d+, its current one)\. /;
 /** The varint of a 32-bit checksum has three more. */
 const UNUSED_BITS = 3;
 /** Checksum, tag and length: every bit of them is flipped. */
@@ -93,7 +93,7 @@ interface Row {
 
 const AHEAD = [
   'SERVER_START_REFUSED',
-  /^the backend holds entry \d+, but the log ends at entry \d+$/,
+  /^the backend holds entry \d+, but the log ends at entry \d+\. /,
 ] as const;
 const EMPTY = new Uint8Array(0);
 const segment = (files: MemoryFileSystem, at: number): string => segmentPaths(files).at(at) ?? '';
@@ -111,7 +111,6 @@ const ROWS: readonly Row[] = [
       files.removeTree(SNAP_DIR);
       files.remove(segment(files, 0));
     },
-    refused: ['WAL_NO_SEGMENT', /^wal: file not found which matches the snapshot index '0'$/],
   },
   {
     damage: 'the folder of the log is gone',
@@ -181,7 +180,7 @@ const ROWS: readonly Row[] = [
       files.remove(POINTER);
       files.makeDirectory(`${STATE_DIR}/2`);
     },
-    refused: ['BACKEND_CORRUPT', /^\/data\/member\/kv has state, but no pointer to it$/],
+    refused: ['BACKEND_CORRUPT', /^\/data\/member\/kv has state, but no pointer to it\. /],
   },
   {
     damage: 'remains of our own: temporary files, an unfinished state folder, a log being made',

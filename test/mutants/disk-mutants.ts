@@ -26,8 +26,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: 'snapshot-record-ignored',
     file: 'src/wal/valid-snapshots.ts',
-    text: '    found.push({ index, term });\n',
-    replacement: '    if (index === 0) found.push({ index, term });\n',
+    text: '    found.push(decodeRecord(WalSnapshot, record));\n',
+    replacement: '    if (found.length === 0) found.push(decodeRecord(WalSnapshot, record));\n',
     breaks: 'a start does not see where the log says that a snapshot is',
   },
   {
