@@ -3,10 +3,11 @@
 import { type Assignment, assignValue } from './assignment.ts';
 import { ConfigError } from './errors.ts';
 import { KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
+import { CARE_FLAGS } from './flags/care.ts';
 import { nearestName } from './nearest-name.ts';
 import { type Notice, warning } from './notice.ts';
 import { isPassword } from './secrets.ts';
-import { readYaml } from './yaml-document.ts';
+import { firstDocument, readYaml, yamlText } from './yaml-document.ts';
 
 const BY_KEY: ReadonlyMap<string, KnownFlag> = new Map(
   [...KNOWN_FLAGS.values()].flatMap((flag) => flag.yamlKeys.map((key) => [key, flag] as const)),
@@ -34,12 +35,30 @@ export interface FileFlags {
  */
 export async function readConfigFile(file: Uint8Array): Promise<FileFlags> {
   const document = await readYaml(file);
+  checkOwnKeys(yamlText(file));
   if (document === null) return { assignments: [], notices: [] };
   if (!isMapping(document)) {
     throw new ConfigError('CONFIG_FILE', 'the configuration file must hold a mapping of flags');
   }
   const notices: Notice[] = [];
   return { assignments: section('', document, notices), notices };
+}
+
+/** etcd's reader drops a repeated key and further documents. For keys that etcd lacks, that is an error. */
+function checkOwnKeys(text: string): void {
+  const firstLines = firstDocument(text).split('\n').length;
+  const seen = new Map<string, { number: number; line: string }>();
+  for (const [at, line] of text.split('\n').entries()) {
+    const key = /^([\w-]+):/.exec(line)?.[1]?.toLowerCase() ?? '';
+    if (!Object.hasOwn(CARE_FLAGS, key)) continue;
+    const number = at + 1;
+    if (number > firstLines)
+      throw invalidKey(key, `line ${number} is in a second document, which is not read`);
+    const first = seen.get(key) ?? { number, line };
+    if (first.line !== line)
+      throw invalidKey(key, `line ${number} contradicts line ${first.number}`);
+    seen.set(key, first);
+  }
 }
 
 type Mapping = Readonly<Record<string, unknown>>;

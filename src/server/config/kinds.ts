@@ -63,6 +63,24 @@ export const duration: Kind<number> = {
   format: shortDurationText,
 };
 
+/**
+ * A duration of a flag that etcd does not have. In YAML a plain number is nanoseconds; one that gives
+ * less than `plainMsMin` was meant in another unit, and is rejected.
+ */
+export function durationWithUnit(plainMsMin = 1): Kind<number> {
+  return {
+    ...duration,
+    fromYaml: (value) => {
+      const ms = duration.fromYaml(value);
+      const plain = typeof value === 'string' ? 0 : Number(value);
+      if (plain <= 0 || plain >= plainMsMin * 1e6) return ms;
+      return fail(
+        `${plain} without a unit means nanoseconds; write the unit, as in ${plain}s or ${plain}h`,
+      );
+    },
+  };
+}
+
 interface IntegerRange {
   readonly min: bigint;
   readonly max: bigint;

@@ -1,6 +1,5 @@
 /** Reads the file of `--limits-file`. */
-import { ConfigError } from './errors.ts';
-import { readYaml } from './yaml-document.ts';
+import { atLine, readStrictYaml, type StrictValue } from './strict-yaml.ts';
 
 /** Each call is held against all rules. */
 export const LIMIT_RULES_MAX = 1000;
@@ -25,34 +24,46 @@ const KEYS = [
   ...MEASURES.map((one) => `${one}-per-second`),
 ];
 
-/** Rejects with CONFIG_FILE. An empty file is refused: it may be one that is being written. */
+/**
+ * Rejects with CONFIG_FILE, which names the line, for anything that could be read in two ways. An empty
+ * file is rejected too: it may be one that is being written.
+ */
 export async function readLimits(file: Uint8Array): Promise<LimitRule[]> {
-  const { limits } = fieldsOf(await readYaml(file), ['limits'], 'the file');
-  const listed = limits === null ? [] : limits;
-  if (!Array.isArray(listed)) throw unusable('limits must be a list; write "limits: []" for none');
-  if (listed.length > LIMIT_RULES_MAX)
-    throw unusable(`there are more than ${LIMIT_RULES_MAX} limits`);
-  const rules = listed.map((given, at) => ruleOf(given, `limit ${at + 1}`));
-  const twice = rules.find(({ name }, at) => rules.findIndex((rule) => rule.name === name) < at);
-  if (twice !== undefined) throw unusable(`two limits are named ${twice.name}`);
-  return rules;
+  const document = await readStrictYaml(file);
+  const limits = fieldsOf(document, ['limits'], 'the file').get('limits');
+  if (limits?.kind === 'null') return [];
+  const { line } = limits ?? document;
+  if (limits?.kind !== 'list') {
+    throw atLine(line, 'limits must be a list with a dash before each rule, or [] for none');
+  }
+  if (limits.items.length > LIMIT_RULES_MAX) {
+    throw atLine(line, `there are more than ${LIMIT_RULES_MAX} limits`);
+  }
+  const names = new Set<string>();
+  return limits.items.map((given, at) => {
+    const rule = ruleOf(given, `limit ${at + 1}`);
+    if (names.has(rule.name)) throw atLine(given.line, `two limits are named ${rule.name}`);
+    names.add(rule.name);
+    return rule;
+  });
 }
 
-function ruleOf(given: unknown, place: string): LimitRule {
+function ruleOf(given: StrictValue, place: string): LimitRule {
   const fields = fieldsOf(given, KEYS, place);
   const text = (key: string): string | undefined => {
-    const value = fields[key];
-    if (value === undefined || typeof value === 'string') return value;
-    throw unusable(`${place}: ${key} must be a text; put it in quotes`);
+    const value = fields.get(key);
+    return value === undefined ? undefined : selectorOf(key, value);
   };
   const rates = MEASURES.flatMap((measure) => {
     const key = `${measure}-per-second`;
-    return key in fields ? { measure, perSecond: amountOf(fields[key], `${place}: ${key}`) } : [];
+    const value = fields.get(key);
+    return value === undefined ? [] : { measure, perSecond: amountOf(key, value) };
   });
-  if (rates.length === 0) throw unusable(`${place} has no rate, such as requests-per-second`);
-  const name = text('name') ?? place;
+  if (rates.length === 0) {
+    throw atLine(given.line, `${place} has no rate, such as requests-per-second`);
+  }
   return {
-    name,
+    name: text('name') ?? place,
     user: text('user'),
     commonName: text('common-name'),
     prefix: text('prefix'),
@@ -60,24 +71,51 @@ function ruleOf(given: unknown, place: string): LimitRule {
   };
 }
 
-function amountOf(given: unknown, place: string): number {
-  const [, digits, unit = ' ', binary] =
-    /^([\d.]+) ?(?:([kmg])(i)?)?b?$/.exec(String(given).toLowerCase()) ?? [];
+/** The values with an asterisk that are no pattern. A wildcard certificate has `*.` in its name. */
+const NO_PATTERN: Readonly<Record<string, RegExp>> = {
+  name: /^/,
+  user: /^\*$/,
+  'common-name': /^\*(?:\.[^*]+)?$/,
+};
+
+function selectorOf(key: string, value: StrictValue): string {
+  if (value.kind !== 'text') throw atLine(value.line, `${key} must be one text`);
+  const { text, source, line } = value;
+  if (!source.includes('*') || NO_PATTERN[key]?.test(text) === true) return text;
+  const instead =
+    key === 'prefix'
+      ? 'a prefix already matches every key that begins with it'
+      : 'give one name per rule, or "*" for all';
+  const literal = String.raw`write a literal * as \x2a in double quotes`;
+  throw atLine(line, `${key}: ${text} is not matched as a pattern; ${instead} (${literal})`);
+}
+
+const AMOUNT = /^\+?(0x[\da-f]+|0o[0-7]+|(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?) ?(?:([kmg])(i)?)?b?$/;
+
+function amountOf(key: string, value: StrictValue): number {
+  const text = value.kind === 'text' ? value.text.replaceAll('_', '') : '';
+  const wrong = (cause: string): Error => atLine(value.line, `${key} ${cause}`);
+  if (/\d ?m$/.test(text))
+    throw wrong(`is ambiguous: ${text} may be milli or mega; write 0.5 or 500M`);
+  if (/^[1-9]\d{0,2}\.\d{3}(?!\d)/.test(text)) {
+    throw wrong(`is ambiguous: the point in ${text} may separate thousands; write 10000 or 10.0`);
+  }
+  const [, digits, unit = ' ', binary] = AMOUNT.exec(text.toLowerCase()) ?? [];
   const amount = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' kmg'.indexOf(unit);
   if (amount > 0 && Number.isFinite(amount)) return amount;
-  throw unusable(`${place} must be a number above 0, such as 500, 20k or 1MiB`);
+  throw wrong('must be a number above 0, such as 500, 20k or 1MiB');
 }
 
-function fieldsOf(given: unknown, keys: readonly string[], place: string): Record<string, unknown> {
+function fieldsOf(
+  given: StrictValue,
+  keys: readonly string[],
+  place: string,
+): ReadonlyMap<string, StrictValue> {
   const known = keys.join(', ');
-  if (typeof given !== 'object' || given === null || Array.isArray(given)) {
-    throw unusable(`${place} must be a mapping with ${known}`);
+  if (given.kind !== 'mapping')
+    throw atLine(given.line, `${place} must be a mapping with ${known}`);
+  for (const [key, { line }] of given.fields) {
+    if (!keys.includes(key)) throw atLine(line, `${place}: ${key} is none of ${known}`);
   }
-  const unknown = Object.keys(given).find((key) => !keys.includes(key));
-  if (unknown === undefined) return { ...given };
-  throw unusable(`${place}: ${unknown} is none of ${known}`);
-}
-
-function unusable(message: string): ConfigError {
-  return new ConfigError('CONFIG_FILE', message);
+  return given.fields;
 }

@@ -2,6 +2,7 @@
  * Reads YAML files that only etcd-ts has. etcd's reader drops repeated keys and further documents and
  * guesses the type of a scalar; here the former are errors, and a scalar is the text that was typed.
  */
+import type * as YamlPackage from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
 import { ConfigError } from './errors.ts';
 import { yamlText } from './yaml-document.ts';
@@ -14,7 +15,7 @@ export type StrictValue = { readonly line: number } & (
   | { readonly kind: 'mapping'; readonly fields: ReadonlyMap<string, StrictValue> }
 );
 
-type Yaml = typeof import('yaml');
+type Yaml = typeof YamlPackage;
 
 /** Throws CONFIG_FILE, with the line and the cause. */
 export async function readStrictYaml(file: Uint8Array): Promise<StrictValue> {
@@ -100,7 +101,10 @@ class Converter {
     const text = String(node.value);
     const isFolded = node.type === 'PLAIN' && source.includes('\n');
     if (isFolded || (node.type !== 'QUOTE_DOUBLE' && text.includes('\n'))) {
-      throw atLine(line, 'the value continues on the next line; check the indentation and the colons');
+      throw atLine(
+        line,
+        'the value continues on the next line; check the indentation and the colons',
+      );
     }
     return { kind: 'text', line, text, source };
   }

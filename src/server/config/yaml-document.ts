@@ -13,7 +13,7 @@ import { readInteger } from './go-values.ts';
  * Throws CONFIG_FILE for what is no YAML.
  */
 export async function readYaml(file: Uint8Array): Promise<unknown> {
-  const text = firstDocument(withLineFeeds(textOf(file)));
+  const text = firstDocument(yamlText(file));
   // Loaded here, since most members have no file and the package takes 9 MB.
   const { LineCounter, parseDocument } = await import('yaml');
   const lineCounter = new LineCounter();
@@ -31,11 +31,16 @@ export async function readYaml(file: Uint8Array): Promise<unknown> {
   throw unreadable(`line ${lineCounter.linePos(error.pos[0]).line}: ${error.message}`, error);
 }
 
+/** The text of a file in any encoding that YAML allows, with line feeds. Throws CONFIG_FILE. */
+export function yamlText(file: Uint8Array): string {
+  return withLineFeeds(textOf(file));
+}
+
 /** Comments, directives and the mark `---` before the first document. */
 const BEFORE_DOCUMENT = /^(?:(?:[ \t]*(?:#.*)?|%.*)\n)*---(?=\s|$)/;
 
 /** Nobody reads what follows the first document, so it may be anything. */
-function firstDocument(text: string): string {
+export function firstDocument(text: string): string {
   const start = BEFORE_DOCUMENT.exec(text)?.[0].length ?? 0;
   const length = text.slice(start).search(/^(?:---|\.\.\.)(?=\s|$)/m);
   return length < 0 ? text : text.slice(0, start + length);

@@ -1,23 +1,12 @@
 /** Flags with which a cluster looks after itself; etcd has none of them. */
 import { flag } from '../flag.ts';
-import { bool, duration, fail, type Kind, strings, text } from '../kinds.ts';
+import { bool, durationWithUnit, fail, type Kind, strings, text } from '../kinds.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** The shortest retention that a number without a unit may give. */
-const PLAIN_RETENTION_MS = 1000;
-
-/** In YAML a number is nanoseconds, and `168`, meant as hours, would delete all earlier backups. */
-const retention: Kind<number> = {
-  ...duration,
-  fromYaml: (value) => {
-    const ms = duration.fromYaml(value);
-    if (typeof value === 'string' || ms <= 0 || ms >= PLAIN_RETENTION_MS) return ms;
-    return fail(
-      `${String(value)} without a unit means nanoseconds, which would delete nearly all backups; write the unit, as in "backup-retention: 168h"`,
-    );
-  },
-};
+/** `168`, meant as hours, would delete all earlier backups. */
+const retention = durationWithUnit(1000);
+const ownDuration = durationWithUnit();
 
 /** A YAML list, or one text with commas or white space between the keys. */
 const keyList: Kind<readonly string[]> = {
@@ -33,8 +22,8 @@ const keyList: Kind<readonly string[]> = {
 
 export const CARE_FLAGS = {
   'backup-url': flag(text, '', 'Where backups go: a folder, or s3://bucket/prefix.'),
-  'backup-interval': flag(duration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
-  'backup-log-interval': flag(duration, 10_000, 'Time within which a write is in the backup.'),
+  'backup-interval': flag(ownDuration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
+  'backup-log-interval': flag(ownDuration, 10_000, 'Time within which a write is in the backup.'),
   'backup-retention': flag(retention, 168 * HOUR_MS, 'How far back a restore can go; 0 keeps all.'),
   'backup-age-recipients': flag(
     keyList,
@@ -46,20 +35,20 @@ export const CARE_FLAGS = {
     false,
     'Compact and defragment near the quota, and clear NOSPACE when there is room.',
   ),
-  'auto-reclaim-retention': flag(duration, 300_000, 'History that --auto-reclaim-space keeps.'),
+  'auto-reclaim-retention': flag(ownDuration, 300_000, 'History that --auto-reclaim-space keeps.'),
   'auto-promote-learners': flag(bool, false, 'Make learners voters when they are in sync.'),
   'absent-member-time': flag(
-    duration,
+    ownDuration,
     0,
     'Name members in health and metrics that are away for so long; 0 never does.',
   ),
   'auto-repair-interval': flag(
-    duration,
+    ownDuration,
     0,
     'Interval between KV hash comparisons with the peers; repairs diverged, corrupt or lost data. 0 disables.',
   ),
   'slow-disk-threshold': flag(
-    duration,
+    ownDuration,
     0,
     'Hand leadership over when syncs take so long, and measure the disk at the start; 0 does neither.',
   ),

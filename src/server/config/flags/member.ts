@@ -1,7 +1,17 @@
 /** Flags of the member itself: identity, storage, limits, listeners. */
 import { gateTexts } from '../feature-gates.ts';
 import { flag } from '../flag.ts';
-import { bool, duration, gates, int, text, uint, uint32, urls } from '../kinds.ts';
+import {
+  bool,
+  duration,
+  durationWithUnit,
+  gates,
+  int,
+  text,
+  uint,
+  uint32,
+  urls,
+} from '../kinds.ts';
 import { parseUrlList } from '../member-url.ts';
 
 const CLIENT = 'http://localhost:2379';
@@ -55,12 +65,12 @@ export const MEMBER_FLAGS = {
   ),
   'backend-batch-limit': flag(int, 0, 'Operations that end a backend batch; 0 means 10000.'),
   'write-db-at-stop-timeout': flag(
-    duration,
+    durationWithUnit(),
     7_000,
     'Longest time from a signal to stop until member/snap/db is written, on which etcd can start; 0 writes none.',
   ),
   'write-db-interval': flag(
-    duration,
+    durationWithUnit(),
     0,
     'Time between two copies of the state in member/snap/db while the member runs; 0 makes none.',
   ),

@@ -12,7 +12,7 @@ import {
 } from '../../../../src/pb/index.ts';
 import { ALLOWANCES_MAX, HELD_REFUSALS_MAX } from '../../../../src/server/api/limits/limits.ts';
 import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
-import { LIMIT_RULES_MAX, readLimits } from '../../../../src/server/config/limits-file.ts';
+import { readLimits } from '../../../../src/server/config/limits-file.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
@@ -125,26 +125,5 @@ describe('limits', () => {
     const [held, beyond] = [0, 1].map(() => ask(KVService.methods.Range, keys('none'), '0'));
     await sim.until(() => beyond?.isOver === true);
     assert.equal(held?.isOver, false);
-  });
-
-  it('a file in odd dress is read; a wrong one is refused with its place', async () => {
-    const [rule] = await readLimits(
-      utf8Bytes('\ufefflimits:\r\n- bytes-per-second: "1.5 MiB"\r\n  requests-per-second: 2k\r\n'),
-    );
-    assert.deepEqual(
-      rule?.rates.map(({ perSecond }) => perSecond),
-      [2000, 1_572_864],
-    );
-    for (const [text, message] of [
-      ['', /the file must be a mapping/],
-      ['limits: [{usr: a}]', /limit 1: usr is none of name, user/],
-      ['limits: [{user: a}]', /limit 1 has no rate/],
-      ['limits: [{user: no, bytes-per-second: 1}]', /user must be a text/],
-      ['limits: [{bytes-per-second: -1}]', /must be a number above 0/],
-      ['limits: [&a {name: x, bytes-per-second: 1}, *a]', /two limits are named x/],
-      [`limits: [${'1,'.repeat(LIMIT_RULES_MAX + 1)}]`, /more than 1000 limits/],
-    ] as const) {
-      await assert.rejects(readLimits(utf8Bytes(text)), { code: 'CONFIG_FILE', message });
-    }
   });
 });

@@ -73,7 +73,16 @@ describe('config-file: values', () => {
     ],
     [
       'backup-retention: 168\n',
-      'backup-retention: 168 without a unit means nanoseconds, which would delete nearly all backups; write the unit, as in "backup-retention: 168h"',
+      'backup-retention: 168 without a unit means nanoseconds; write the unit, as in 168s or 168h',
+    ],
+    [
+      'absent-member-time: 300\n',
+      'absent-member-time: 300 without a unit means nanoseconds; write the unit, as in 300s or 300h',
+    ],
+    ['backup-url: /a\nbackup-url: /b\n', 'backup-url: line 2 contradicts line 1'],
+    [
+      'name: a\n---\nbackup-url: /b\n',
+      'backup-url: line 3 is in a second document, which is not read',
     ],
     ['backup-age-recipients: ","\n', 'backup-age-recipients: has commas, but no key'],
     ['log-outputs: stderr\n', 'log-outputs: must be a list of strings, not the string "stderr"'],
