@@ -29,7 +29,10 @@ export class SendQueue {
   readonly #onSent: (stream: Stream) => void;
   /** Streams that may send now. */
   readonly #ready = new StreamList();
-  /** Streams that wait for the connection's window alone. */
+  /**
+   * Streams that missed their turn because the connection's window was closed. They precede
+   * `#ready`, so that the two lists are one round robin.
+   */
   readonly #starved = new StreamList();
   /** Streams with `isFed`. */
   readonly #fed: Stream[] = [];
@@ -101,8 +104,9 @@ export class SendQueue {
       const stream = this.#next;
       if (stream === undefined) return;
       stream.list?.remove(stream);
+      const list = this.#window === 0 ? this.#starved : this.#ready;
       this.#takeTurn(stream, out);
-      if (!stream.isClosed) this.#requeue(stream);
+      if (!stream.isClosed && this.#canSend(stream)) list.add(stream);
       if (stream.isPaused && stream.body.length < SEND_BUFFER_BYTES) {
         stream.isPaused = false;
         stream.user?.onDrain();
@@ -127,19 +131,13 @@ export class SendQueue {
    * them go on: a window that grows byte by byte costs no more for many streams than for one.
    */
   get #next(): Stream | undefined {
-    return this.#ready.first ?? (this.#window > 0 ? this.#starved.first : undefined);
+    return (this.#window > 0 ? this.#starved.first : undefined) ?? this.#ready.first;
   }
 
   /** Whether there is anything to send that the stream's own window allows. */
   #canSend(stream: Stream): boolean {
     if (stream.headers !== undefined) return true;
     return stream.body.length > 0 ? stream.sendWindow > 0 : stream.isAnswerEnded;
-  }
-
-  #requeue(stream: Stream): void {
-    if (!this.#canSend(stream)) return;
-    if (this.#window === 0) this.#starved.add(stream);
-    else this.#ready.add(stream);
   }
 
   #takeTurn(stream: Stream, out: OutputSlab): void {

@@ -256,6 +256,42 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     ]);
   });
 
+  describe('H2-I11 beside long responses that have used up the connection’s window', () => {
+    const LONG_IDS = [1, 3, 5, 7];
+    const SHORT_ID = 9;
+
+    function starved(): TestPeer {
+      const peer = TestPeer.greeted();
+      peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
+      for (const id of [...LONG_IDS, SHORT_ID]) peer.send(headers(id, GET, 'end'));
+      peer.acceptor.stream(SHORT_ID).sendHeaders(OK);
+      for (const id of LONG_IDS) answer(peer.acceptor.stream(id), 64 * FRAME_PAYLOAD_BYTES_MAX);
+      peer.turns();
+      peer.read();
+      return peer;
+    }
+
+    /** Opens the window for `frames` full frames; returns the streams of the frames that follow. */
+    function sendersOf(peer: TestPeer, frames: number): number[] {
+      peer.send(windowUpdate(0, frames * FRAME_PAYLOAD_BYTES_MAX));
+      peer.turns();
+      return peer.read().map((frame) => Number(frame.split(' ')[1]));
+    }
+
+    it('a short message waits for one frame of each, not for a window of each', () => {
+      const peer = starved();
+      peer.acceptor.stream(SHORT_ID).sendMessage(new Uint8Array(10));
+      peer.turns();
+      assert.deepEqual(sendersOf(peer, 32).slice(0, 5), [...LONG_IDS, SHORT_ID]);
+    });
+
+    it('the round robin continues across window updates', () => {
+      const peer = starved();
+      const senders = [3, 1, 6, 2].flatMap((frames) => sendersOf(peer, frames));
+      assert.deepEqual(senders, [...LONG_IDS, ...LONG_IDS, ...LONG_IDS]);
+    });
+  });
+
   it('a stream that waits for the connection is reset -> forgotten', () => {
     const peer = TestPeer.greeted();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
