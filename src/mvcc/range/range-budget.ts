@@ -16,12 +16,18 @@ export interface RangeTicket {
   bytes: number;
 }
 
+interface Reservation {
+  readonly bytes: number;
+  readonly resume: () => void;
+}
+
 export class RangeBudget {
   readonly #bytesMax: number;
   /** The unfinished ranges, oldest first. */
   readonly #tickets = new Set<RangeTicket>();
   #bytes = 0;
-  #waiting: (() => void)[] = [];
+  /** The reservations that wait, in the order of their arrival. */
+  readonly #waiting = new Map<RangeTicket, Reservation>();
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -41,44 +47,51 @@ export class RangeBudget {
 
   /** Sets the bytes that the range holds or is about to fetch. */
   hold(ticket: RangeTicket, bytes: number): void {
-    assert(this.#tickets.has(ticket), 'the range has not left');
-    this.#bytes += bytes - ticket.bytes;
-    ticket.bytes = bytes;
-    if (this.hasRoom) this.#wake();
+    this.#set(ticket, bytes);
+    // Only as many as fit are resumed: waking all for each slice would take quadratic time.
+    for (const waiting of this.#waiting.keys()) {
+      if (!this.hasRoom) return;
+      this.#grant(waiting);
+    }
   }
 
-  /**
-   * Waits until the range may go on, and then holds `bytes` for it. It holds them when this
-   * resolves, not a microtask later: otherwise all who wait would see the same room.
-   */
+  /** Waits until the range may continue, and then holds `bytes` for it. */
   async reserve(ticket: RangeTicket, bytes: number): Promise<void> {
-    while (!this.hasRoom && !this.#isOldest(ticket)) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
-    this.hold(ticket, bytes);
+    if (this.hasRoom || this.#oldest === ticket) this.hold(ticket, bytes);
+    else await new Promise<void>((resume) => this.#waiting.set(ticket, { bytes, resume }));
   }
 
   leave(ticket: RangeTicket): void {
     this.hold(ticket, 0);
     this.#tickets.delete(ticket);
-    // Even without room: there is a new oldest one.
-    this.#wake();
+    const oldest = this.#oldest;
+    if (oldest !== undefined) this.#grant(oldest);
   }
 
-  #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resume of waiting) resume();
+  #set(ticket: RangeTicket, bytes: number): void {
+    assert(this.#tickets.has(ticket), 'the range has not left');
+    this.#bytes += bytes - ticket.bytes;
+    ticket.bytes = bytes;
   }
 
-  #isOldest(ticket: RangeTicket): boolean {
-    return this.#tickets.values().next().value === ticket;
+  /** Resumes the range if it waits. Its bytes count at once, so that no other sees them as free. */
+  #grant(ticket: RangeTicket): void {
+    const reservation = this.#waiting.get(ticket);
+    if (reservation === undefined) return;
+    this.#waiting.delete(ticket);
+    this.#set(ticket, reservation.bytes);
+    reservation.resume();
+  }
+
+  get #oldest(): RangeTicket | undefined {
+    return this.#tickets.values().next().value;
   }
 
   checkInvariants(): void {
     let bytes = 0;
     for (const ticket of this.#tickets) bytes += ticket.bytes;
     assert(bytes === this.#bytes, 'the bytes held are those of the unfinished ranges');
-    assert(this.#waiting.length < Math.max(this.#tickets.size, 1), 'the oldest never waits');
+    const oldest = this.#oldest;
+    assert(oldest === undefined || !this.#waiting.has(oldest), 'the oldest never waits');
   }
 }

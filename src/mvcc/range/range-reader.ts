@@ -8,6 +8,7 @@ import type { PinnedState } from '../write-buffer.ts';
 import type { RangeAnswer } from './range-answer.ts';
 import { RangeBudget, type RangeTicket } from './range-budget.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
+import { SliceQueue } from './slice-queue.ts';
 
 /** Rows of the first fetch of a range. Later ones grow as long as they stay small in bytes. */
 const FETCH_ROWS_FIRST = 16;
@@ -25,6 +26,7 @@ export class RangeReader {
   readonly #sources: RangeSources;
   readonly #revisions: RevisionState;
   readonly #budget: RangeBudget;
+  readonly #slices: SliceQueue;
   /** Ranges that have yielded their turn and are not answered yet. */
   readonly #open = new Set<RangeQuery>();
 
@@ -38,6 +40,7 @@ export class RangeReader {
     this.#sources = { index: ports.index, values, sliceKeysMax };
     this.#revisions = revisions;
     this.#budget = new RangeBudget(bytesMax);
+    this.#slices = new SliceQueue(ports);
   }
 
   /** Reads the state of this turn. Rejects with BackendError when the disk fails. */
@@ -81,8 +84,8 @@ export class RangeReader {
     try {
       if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
       while (!scan.isDone) {
-        await this.#ports.yieldTurn();
         await this.#budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+        await this.#slices.next();
         scan.collect(pinned, this.#revisions.current === query.current);
         if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
         else this.#budget.hold(ticket, scan.bytesHeld);
@@ -119,12 +122,12 @@ export class RangeReader {
     this.#budget.hold(ticket, scan.bytesHeld);
   }
 
-  /** Runs `steps` to their end, one a turn. */
+  /** Runs `steps` to their end, each as a slice. */
   async #inTurns<T>(steps: Generator<undefined, T>): Promise<T> {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      await this.#ports.yieldTurn();
+      await this.#slices.next();
     }
   }
 

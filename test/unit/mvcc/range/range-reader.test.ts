@@ -6,8 +6,9 @@ import {
   type RangePart,
   SLICE_BYTES_MAX,
 } from '../../../../src/mvcc/range/range-scan.ts';
+import { TURN_SLICES_MAX } from '../../../../src/mvcc/range/slice-queue.ts';
 import { SLICE_KEYS_MAX } from '../../../../src/mvcc/store-ports.ts';
-import { KeyValue, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
+import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
 import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/mvcc/requests.ts';
 import {
   type HarnessOptions,
@@ -207,6 +208,46 @@ describe('the beginning of a range', () => {
     assert.equal(rows.length, fetched);
     assert.ok(fetched >= 20 && fetched <= 20 + PART_FETCH_ROWS, `${fetched} rows`);
     await harness.close();
+  });
+});
+
+describe('MVCC-I10 many unfinished ranges', () => {
+  const RANGES = 3 * TURN_SLICES_MAX;
+
+  /** Counts the ranges that complete in each turn, until none is left. */
+  async function completedByTurn(harness: StoreHarness, request: RangeRequest): Promise<number[]> {
+    const { turns } = harness.now;
+    turns.hold();
+    let completed = 0;
+    for (let i = 0; i < RANGES; i++) {
+      void Promise.resolve(harness.store.range(request)).then(() => completed++);
+    }
+    await turn();
+    const counts: number[] = [];
+    while (turns.waiting > 0) {
+      completed = 0;
+      for (let left = turns.waiting; left > 0; left--) await turns.step();
+      counts.push(completed);
+    }
+    await harness.close();
+    return counts;
+  }
+
+  it('share TURN_SLICES_MAX slices of a turn, round robin', async () => {
+    const store = { sliceKeysMax: 4 };
+    const harness = await StoreHarness.open({ valueBytesMax: 1 << 20, store });
+    // Three slices each, of which the first runs at once.
+    for (let i = 0; i < 12; i++) harness.put(key(i), VALUE);
+    const full = TURN_SLICES_MAX;
+    assert.deepEqual(await completedByTurn(harness, ALL), [0, 0, 0, full, full, full]);
+  });
+
+  it('the steps of a sorted response count as slices', async () => {
+    const harness = await StoreHarness.open({ valueBytesMax: 8 * SLICE_BYTES_MAX });
+    for (let i = 0; i < 2; i++) harness.put(key(i), 'v'.repeat(SLICE_BYTES_MAX));
+    const sorted = { ...ALL, sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD };
+    const full = TURN_SLICES_MAX;
+    assert.deepEqual(await completedByTurn(harness, sorted), [0, 0, 0, full, full, full]);
   });
 });
 
