@@ -29,6 +29,7 @@ import type { Member } from './member/member.ts';
 import { careSeries, limitSeries, type ReloadMeters, reloadSeries } from './metrics/care-series.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { memberMetrics } from './metrics/member-metrics.ts';
+import { v2Series } from './metrics/v2-series.ts';
 import type { MemberListeners, PortHandlers } from './net/member-listeners.ts';
 import type { HttpPeerTransport } from './peer/http-peer-transport.ts';
 import type { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
@@ -246,6 +247,7 @@ export class Serving implements Reloadable {
         features: config.gatedFeatures,
         more: [
           threads.metrics,
+          { series: v2Series(() => this.#v2?.tree.replica) },
           { series: careSeries(this.care) },
           {
             series: readsFilesAgain(config)

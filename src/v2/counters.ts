@@ -1,4 +1,4 @@
-/** How often each kind of request has succeeded and failed, as `/v2/stats/store` tells it. */
+/** How often each kind of request has succeeded and failed, for `/v2/stats/store` and `/metrics`. */
 import type { TreeEvent, WriteAction } from './event.ts';
 
 export class TreeCounters {
@@ -10,6 +10,9 @@ export class TreeCounters {
   swaps = { good: 0, failed: 0 };
   comparedDeletes = { good: 0, failed: 0 };
   expired = 0;
+  /** The recursive reads among `gets`, failed or not. */
+  recursiveGets = 0;
+  watchRequests = 0;
 
   /** An event that the cluster has agreed to, by whichever member. */
   happened({ action }: TreeEvent): void {

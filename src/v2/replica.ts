@@ -85,6 +85,7 @@ export class Replica {
   /** A node, with what it holds. Throws TreeError 100 and 104. */
   list(path: string, listing: Listing): ShownNode {
     const { gets } = this.counters;
+    if (listing.isRecursive) this.counters.recursiveGets++;
     gets.failed++;
     const node = this.#tree.list(path, listing);
     gets.failed--;

@@ -23,6 +23,7 @@ import {
   type SeriesShape,
   SHOWN_LATER,
   SHOWN_WITH_PEERS,
+  SHOWN_WITH_V2,
 } from '../support/metrics/expected-metrics.ts';
 import {
   type Family,
@@ -117,7 +118,7 @@ describe('metrics: ours', () => {
     await withMember('etcd-ts', async (member, client) => {
       await scrape(member);
       const end = await someCalls(client);
-      const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS];
+      const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS, ...SHOWN_WITH_V2];
       const ofThreads = 'ETCD_CONNECTION_THREADS' in process.env && {
         etcd_ts_thread_connections: ['gauge', 'thread'],
         etcd_ts_thread_reads_total: ['counter'],
@@ -180,6 +181,7 @@ const COMPARED: readonly string[] = [
   'etcd_debugging_mvcc_db_compaction_keys_total',
   'etcd_debugging_mvcc_events_total',
   'etcd_debugging_mvcc_keys_total',
+  'etcd_debugging_mvcc_pending_events_total',
   'etcd_debugging_mvcc_slow_watcher_total',
   'etcd_debugging_mvcc_total_put_size_in_bytes',
   'etcd_debugging_mvcc_watch_stream_total',
@@ -222,6 +224,45 @@ describe('metrics: ours and a real etcd', { skip: liveSkipReason('etcd') }, () =
       assert.equal(valueOf(ours, ranges), (valueOf(real, ranges) ?? 0) - 1);
       end();
     });
+  });
+});
+
+describe('metrics: the v2 store', () => {
+  it('with --enable-v2 -> requests by action, failed ones too; expired keys; watchers', async () => {
+    const use = async (member: MemberProcess): Promise<void> => {
+      const send = (method: string, path: string): Promise<Response> =>
+        fetch(`http://${member.endpoint}/v2/keys/${path}`, { method });
+      await send('PUT', 'a?value=1');
+      await send('PUT', 'a?value=2&prevExist=true');
+      await send('PUT', 'a?value=3&prevValue=wrong');
+      await send('GET', 'a');
+      await send('GET', 'none');
+      await send('GET', '?recursive=true');
+      await send('DELETE', 'a?prevValue=2');
+      await send('GET', 'a?wait=true&waitIndex=1');
+      const waiting = await send('GET', 'b?wait=true');
+      await send('PUT', 'c?value=1&ttl=0');
+      const expires = 'etcd_debugging_store_expires_total';
+      await until(async () => valueOf(await scrape(member), expires) === 1);
+      const page = await scrape(member);
+      await waiting.body?.cancel();
+      for (const name of SHOWN_WITH_V2) assert.deepEqual(shapesOf(page)[name], SERVED[name], name);
+      const values = SHOWN_WITH_V2.flatMap((name) => page.get(name)?.samples ?? []).map(
+        ({ name, labels, value }) => [labels['action'] ?? name, value],
+      );
+      assert.deepEqual(Object.fromEntries(values), {
+        get: 2,
+        getRecursive: 1,
+        set: 2,
+        update: 1,
+        compareAndSwap: 1,
+        compareAndDelete: 1,
+        [expires]: 1,
+        etcd_debugging_store_watch_requests_total: 2,
+        etcd_debugging_store_watchers: 1,
+      });
+    };
+    await withMember('etcd-ts', use, ['--enable-v2']);
   });
 });
 
@@ -280,7 +321,7 @@ function assertSameSeries(ours: Page, real: Page, realLine: string): void {
     ...(realLine === '3.5' ? NEW_IN_3_6 : []),
     ...(realLine === '3.7' ? [] : NEW_IN_3_7),
   ];
-  const reals = [...real.keys()].filter((name) => !gone.includes(name));
+  const reals = [...real.keys()].filter((name) => ![...gone, ...SHOWN_WITH_V2].includes(name));
   const lacking = reals.filter((name) => !(name in SERVED));
   assert.deepEqual(
     lacking.filter((name) => !(name in LACKING)),
@@ -295,7 +336,7 @@ function assertSameSeries(ours: Page, real: Page, realLine: string): void {
     assert.deepEqual(boundsOf(mine), boundsOf(theirs), name);
   }
   for (const name of Object.keys(SERVED)) {
-    const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS, ...added];
+    const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS, ...SHOWN_WITH_V2, ...added];
     assert.ok(real.has(name) || later.includes(name), `${name} is etcd's`);
   }
 }

@@ -27,6 +27,8 @@ export interface WatchCounts {
   readonly watchers: number;
   /** Watchers that miss events which have happened. */
   readonly slowWatchers: number;
+  /** The sum of {@link WatchStream.pendingEvents}. */
+  readonly pendingEvents: number;
 }
 
 export class WatchHub implements ChangeSink {
@@ -122,7 +124,9 @@ export class WatchHub implements ChangeSink {
       watchers++;
       if (state === 'queued' || state === 'reading' || state === 'lagging') slowWatchers++;
     }
-    return { streams: this.#streams.size, watchers, slowWatchers };
+    let pendingEvents = 0;
+    for (const stream of this.#streams) pendingEvents += stream.pendingEvents;
+    return { streams: this.#streams.size, watchers, slowWatchers, pendingEvents };
   }
 
   /** Whether watchers wait to be read for and no pass is in flight. */

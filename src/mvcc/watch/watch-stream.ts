@@ -51,6 +51,7 @@ export class WatchStream implements Outlet {
   readonly #onClose: (stream: WatchStream) => void;
   readonly #watchers = new Map<WatchId, Watcher>();
   #isFull = false;
+  #pendingEvents = 0;
   #isClosed = false;
   /** Where the search for a free id starts. */
   #nextId: WatchId = 0n;
@@ -69,6 +70,14 @@ export class WatchStream implements Outlet {
 
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  /**
+   * Events that wait for the client to read: those of the responses that filled the sink. Later
+   * events stay in the store, and are not counted.
+   */
+  get pendingEvents(): number {
+    return this.#pendingEvents;
   }
 
   get takesRuns(): boolean {
@@ -101,6 +110,7 @@ export class WatchStream implements Outlet {
    */
   drained(): void {
     this.#isFull = false;
+    this.#pendingEvents = 0;
     this.#groups.resume(this);
   }
 
@@ -128,23 +138,26 @@ export class WatchStream implements Outlet {
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch): void {
     // The fragments of one response stay together, whatever the sink says in between.
     for (const response of this.#encoder.events(revision, watcher, batch)) this.#send(response);
-    watcher.isIdle = false;
-    this.#groups.eventsSent += batch.events.length;
-    this.#groups.responsesSent++;
+    this.#countDelivery(watcher, batch.events.length, 1);
   }
 
   deliverRun(watcher: Watcher, run: EventRun): void {
     assert(this.#sink.sendRun !== undefined, 'watch stream: a run for a sink that takes none');
     if (!this.#sink.sendRun(run.responses(watcher, this.#encoder))) this.#isFull = true;
-    watcher.isIdle = false;
-    this.#groups.eventsSent += run.events;
-    this.#groups.responsesSent += run.batches.length;
+    this.#countDelivery(watcher, run.events, run.batches.length);
   }
 
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void {
     assert(!this.#isFull, 'watch stream: cancellation for a full sink');
     const canceled = { watchId: watcher.id, canceled: true, compactRevision };
     this.#send(this.#encoder.control(0, canceled));
+  }
+
+  #countDelivery(watcher: Watcher, events: number, responses: number): void {
+    watcher.isIdle = false;
+    this.#groups.eventsSent += events;
+    this.#groups.responsesSent += responses;
+    if (this.#isFull) this.#pendingEvents += events;
   }
 
   #create(request: WatchCreateRequest, refusal: string | undefined): void {

@@ -162,6 +162,11 @@ function watchSeries(hub: StoreFacts['hub'], counts: () => WatchCounts): Series[
       'Total number of unsynced slow watchers.',
       () => counts().slowWatchers,
     ),
+    gauge(
+      'etcd_debugging_mvcc_pending_events_total',
+      'Total number of pending events to be sent.',
+      () => counts().pendingEvents,
+    ),
     counter(
       'etcd_debugging_mvcc_events_total',
       'Total number of events sent by this member.',

@@ -29,6 +29,7 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
   etcd_debugging_mvcc_db_compaction_total_duration_milliseconds: ['histogram'],
   etcd_debugging_mvcc_events_total: ['counter'],
   etcd_debugging_mvcc_keys_total: ['gauge'],
+  etcd_debugging_mvcc_pending_events_total: ['gauge'],
   etcd_debugging_mvcc_slow_watcher_total: ['gauge'],
   etcd_debugging_mvcc_total_put_size_in_bytes: ['gauge'],
   etcd_debugging_mvcc_watch_stream_total: ['gauge'],
@@ -41,6 +42,11 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
   etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds: ['histogram'],
   etcd_debugging_snap_save_marshalling_duration_seconds: ['histogram'],
   etcd_debugging_snap_save_total_duration_seconds: ['histogram'],
+  etcd_debugging_store_expires_total: ['counter'],
+  etcd_debugging_store_reads_total: ['counter', 'action'],
+  etcd_debugging_store_watch_requests_total: ['counter'],
+  etcd_debugging_store_watchers: ['gauge'],
+  etcd_debugging_store_writes_total: ['counter', 'action'],
   etcd_disk_backend_commit_duration_seconds: ['histogram'],
   etcd_disk_backend_defrag_duration_seconds: ['histogram'],
   etcd_disk_backend_snapshot_duration_seconds: ['histogram'],
@@ -200,22 +206,17 @@ export const SHOWN_WITH_PEERS: readonly string[] = [
   'etcd_network_peer_sent_bytes_total',
 ];
 
-const NO_V2 = 'etcd counts its membership there; our counts of the v2 API are at /v2/stats/store';
+/** Shown only with `--enable-v2`. */
+export const SHOWN_WITH_V2: readonly string[] = Object.keys(SERVED).filter((name) =>
+  name.startsWith('etcd_debugging_store_'),
+);
+
 const NO_PROXY = 'belongs to the gRPC proxy, which is a program of its own here';
-const NO_COUNT = 'V8 counts neither objects nor all bytes that were ever allocated';
+const NO_COUNT = 'V8 counts neither objects nor the bytes of all buffers that were ever allocated';
 const NO_SPANS = 'structures of the memory of Go';
 
 /** Of etcd's that we do not serve: why. A series that is always zero would tell a lie. */
 export const LACKING: Readonly<Record<string, string>> = {
-  etcd_debugging_mvcc_pending_events_total:
-    'no event waits: what a slow client misses is read later',
-  etcd_debugging_store_expires_total: NO_V2,
-  etcd_debugging_store_reads_failed_total: NO_V2,
-  etcd_debugging_store_reads_total: NO_V2,
-  etcd_debugging_store_watch_requests_total: NO_V2,
-  etcd_debugging_store_watchers: NO_V2,
-  etcd_debugging_store_writes_failed_total: NO_V2,
-  etcd_debugging_store_writes_total: NO_V2,
   etcd_grpc_proxy_cache_hits_total: NO_PROXY,
   etcd_grpc_proxy_cache_keys_total: NO_PROXY,
   etcd_grpc_proxy_cache_misses_total: NO_PROXY,

@@ -22,6 +22,7 @@ export function answerEvents(
   replica: Replica,
   { since, isStream, begin, ...scope }: WatchOptions & { readonly begin: () => void },
 ): void {
+  replica.counters.watchRequests++;
   let next = since === 0 ? replica.index + 1 : since;
   let past = eventFrom(replica, scope, next);
   begin();

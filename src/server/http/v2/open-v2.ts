@@ -39,6 +39,7 @@ export interface V2Options {
 
 export interface OpenedV2 {
   readonly api: V2Api;
+  readonly tree: Pick<ReplicatedTree, 'replica'>;
   stop(): void;
 }
 
@@ -66,5 +67,5 @@ export function openV2(options: V2Options): OpenedV2 {
     stats.stop();
     tree.stop();
   };
-  return { api, stop };
+  return { api, tree, stop };
 }
