@@ -127,7 +127,10 @@ const ROWS: readonly Row[] = [
   {
     damage: 'a segment in the middle is gone',
     does: (files) => files.remove(segment(files, 1)),
-    refused: ['WAL_SEQUENCE', /^wal: file sequence numbers .* do not increase continuously$/],
+    refused: [
+      'WAL_SEQUENCE',
+      /^wal: file sequence numbers .* do not increase continuously\. If an/,
+    ],
   },
   {
     damage: 'the last segment is gone',

@@ -116,7 +116,7 @@ export async function openStorage(
   try {
     return await openOrCreate(options, ports);
   } catch (error) {
-    adviseOnMixedFiles(error, options.dataDir);
+    adviseOnMixedFiles(error, options);
     throw error;
   }
 }

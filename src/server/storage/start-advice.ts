@@ -29,19 +29,37 @@ export function unfitDatabase(database: string, index: number): ServerError {
 }
 
 /** Extends the message of the errors that a mix of older and newer files causes, in place. */
-export function adviseOnMixedFiles(error: unknown, dataDir: string): void {
+export function adviseOnMixedFiles(
+  error: unknown,
+  { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string | undefined },
+): void {
+  const isWalMixed = isBreakBetweenSegments(error);
   const isMixed =
+    isWalMixed ||
     error instanceof StateAheadError ||
-    (error instanceof BackendError && error.code === 'BACKEND_CORRUPT') ||
-    (error instanceof WalError && error.code === 'WAL_CRC_MISMATCH' && error.place?.offset === 0);
+    (error instanceof BackendError && error.code === 'BACKEND_CORRUPT');
   if (!isMixed) return;
+  const member = `${dataDir}/member`;
+  // A separate WAL is moved only if it is mixed itself: the operator may have no copy of it.
+  const isWalApart = isWalMixed && walDir !== undefined && !walDir.startsWith(`${member}/`);
+  const moves = (isWalApart ? [member, walDir] : [member]).map((path) =>
+    moveCommand(path, 'mixed'),
+  );
   error.message +=
     '. If an earlier copy was put back over the data directory, newer files are mixed into it: ' +
-    `run ${moveCommand(`${dataDir}/member`, 'mixed')}, and put the copy back again. ` +
+    `run ${moves.join(' && ')}, and put the copy back again. ` +
     'Otherwise replace this member, or restore a snapshot';
   if (!(error instanceof StateAheadError)) return;
-  const save = `etcdutl-ts snapshot save --data-dir ${shellWord(dataDir)} state.db`;
+  const walFlag = walDir === undefined ? '' : ` --wal-dir ${shellWord(walDir)}`;
+  const save = `etcdutl-ts snapshot save --data-dir ${shellWord(dataDir)}${walFlag} state.db`;
   error.message += `; ${save} writes one of this state`;
+}
+
+/** A leftover segment does not continue the copy's last one, or those in between were purged. */
+function isBreakBetweenSegments(error: unknown): error is WalError {
+  if (!(error instanceof WalError)) return false;
+  if (error.code === 'WAL_SEQUENCE') return true;
+  return error.code === 'WAL_CRC_MISMATCH' && error.place?.offset === 0;
 }
 
 function moveCommand(path: string, suffix: string): string {
