@@ -45,7 +45,7 @@ const QUOTED_OR_COMMENT = /(?<=^|[ \t[{,:])(?:"(?:[^"\\]|\\.)*"|'[^']*')|(?<=^|[
 /** What word processors and web pages put in place of YAML's syntax, and a wildcard without quotes. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/[\u00a0\u2000-\u200d\u202f\u2060\u3000]/, 'no-break or invisible space; type a plain space'],
-  [/(?:^|[\s[{,:])[‘’‚“”„«]/, 'curly quotes; type straight ones (")'],
+  [/(?:^\s*(?:-\s+)?|[[{,:]\s*)[‘’‚“”„«]/, 'curly quotes; type straight ones (")'],
   [/^\s*[–—•]/, 'a list item must begin with a plain dash (-)'],
   [/:\s+\*(?![\w-])/, 'YAML reads a leading * as an alias; put the value in quotes, as in "*"'],
 ];

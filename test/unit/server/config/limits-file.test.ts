@@ -35,6 +35,7 @@ describe('limits file', () => {
       "'*.example.com'": '*.example.com',
       '"a\\x2a"': 'a*',
       'O’Neill': 'O’Neill',
+      'Team “Blue”': 'Team “Blue”',
       '"a\u00a0b"': 'a\u00a0b',
     };
     for (const [given, name] of Object.entries(names)) {
