@@ -44,7 +44,12 @@ export async function readConfigFile(file: Uint8Array): Promise<FileFlags> {
   return { assignments: section('', document, notices), notices };
 }
 
-/** etcd's reader drops a repeated key and further documents. For keys that etcd lacks, that is an error. */
+const CURLY_QUOTED_VALUE = /^[\w-]+:\s+[‘’‚“”„«]/;
+
+/**
+ * etcd's reader drops a repeated key and further documents, and takes curly quotes for part of a value.
+ * For keys that etcd lacks, these are errors.
+ */
 function checkOwnKeys(text: string): void {
   const firstLines = firstDocument(text).split('\n').length;
   const seen = new Map<string, { number: number; line: string }>();
@@ -54,6 +59,8 @@ function checkOwnKeys(text: string): void {
     const number = at + 1;
     if (number > firstLines)
       throw invalidKey(key, `line ${number} is in a second document, which is not read`);
+    if (CURLY_QUOTED_VALUE.test(line))
+      throw invalidKey(key, `line ${number} has curly quotes; type straight ones (")`);
     const first = seen.get(key) ?? { number, line };
     if (first.line !== line)
       throw invalidKey(key, `line ${number} contradicts line ${first.number}`);

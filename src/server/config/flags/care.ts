@@ -7,6 +7,8 @@ const HOUR_MS = 3_600_000;
 /** `168`, meant as hours, would delete all earlier backups. */
 const retention = durationWithUnit(1000);
 const ownDuration = durationWithUnit();
+/** `3600000`, meant as milliseconds like etcd's `election-timeout`, would be 3.6 ms. */
+const longDuration = durationWithUnit(100);
 
 /** A YAML list, or one text with commas or white space between the keys. */
 const keyList: Kind<readonly string[]> = {
@@ -22,7 +24,7 @@ const keyList: Kind<readonly string[]> = {
 
 export const CARE_FLAGS = {
   'backup-url': flag(text, '', 'Where backups go: a folder, or s3://bucket/prefix.'),
-  'backup-interval': flag(ownDuration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
+  'backup-interval': flag(longDuration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
   'backup-log-interval': flag(ownDuration, 10_000, 'Time within which a write is in the backup.'),
   'backup-retention': flag(retention, 168 * HOUR_MS, 'How far back a restore can go; 0 keeps all.'),
   'backup-age-recipients': flag(
@@ -35,15 +37,15 @@ export const CARE_FLAGS = {
     false,
     'Compact and defragment near the quota, and clear NOSPACE when there is room.',
   ),
-  'auto-reclaim-retention': flag(ownDuration, 300_000, 'History that --auto-reclaim-space keeps.'),
+  'auto-reclaim-retention': flag(longDuration, 300_000, 'History that --auto-reclaim-space keeps.'),
   'auto-promote-learners': flag(bool, false, 'Make learners voters when they are in sync.'),
   'absent-member-time': flag(
-    ownDuration,
+    longDuration,
     0,
     'Name members in health and metrics that are away for so long; 0 never does.',
   ),
   'auto-repair-interval': flag(
-    ownDuration,
+    longDuration,
     0,
     'Interval between KV hash comparisons with the peers; repairs diverged, corrupt or lost data. 0 disables.',
   ),

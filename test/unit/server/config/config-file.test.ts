@@ -79,6 +79,11 @@ describe('config-file: values', () => {
       'absent-member-time: 300\n',
       'absent-member-time: 300 without a unit means nanoseconds; write the unit, as in 300s or 300h',
     ],
+    [
+      'backup-interval: 3600000\n',
+      'backup-interval: 3600000 without a unit means nanoseconds; write the unit, as in 3600000s or 3600000h',
+    ],
+    ['backup-url: “/a”\n', 'backup-url: line 1 has curly quotes; type straight ones (")'],
     ['backup-url: /a\nbackup-url: /b\n', 'backup-url: line 2 contradicts line 1'],
     [
       'name: a\n---\nbackup-url: /b\n',
