@@ -54,8 +54,13 @@ export const duration: Kind<number> = {
     }
   },
   fromYaml: (value) => {
-    if (typeof value === 'string' && /^[-+]?[\d.]+[a-zµμ]/.test(value))
-      return duration.parse(value);
+    if (typeof value === 'string' && /^[-+]?[\d.]+[a-zµμ]/.test(value)) {
+      try {
+        return duration.parse(value);
+      } catch {
+        return mismatch('a duration with the units h, m, s, ms, us or ns', value);
+      }
+    }
     const nanoseconds =
       yamlInteger(value) ?? mismatch('a duration such as 5s, or a number of nanoseconds', value);
     return nanosecondsToMs(withinRange(nanoseconds, INT64, 'value out of range'));

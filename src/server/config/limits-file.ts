@@ -97,7 +97,7 @@ function amountOf(key: string, value: StrictValue): number {
   const wrong = (cause: string): Error => atLine(value.line, `${key} ${cause}`);
   if (/\d ?m$/.test(text))
     throw wrong(`is ambiguous: ${text} may be milli or mega; write 0.5 or 500M`);
-  if (/^[1-9]\d{0,2}\.\d{3}(?!\d)/.test(text)) {
+  if (/^[1-9]\d{0,2}\.\d{3} ?[bB]?$/.test(text)) {
     throw wrong(`is ambiguous: the point in ${text} may separate thousands; write 10000 or 10.0`);
   }
   const [, digits, unit = ' ', binary] = AMOUNT.exec(text.toLowerCase()) ?? [];

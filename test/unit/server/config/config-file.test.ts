@@ -89,6 +89,10 @@ describe('config-file: values', () => {
       'name: a\n---\nbackup-url: /b\n',
       'backup-url: line 3 is in a second document, which is not read',
     ],
+    [
+      'backup-retention: 7d\n',
+      'backup-retention: must be a duration with the units h, m, s, ms, us or ns, not the string "7d"',
+    ],
     ['backup-age-recipients: ","\n', 'backup-age-recipients: has commas, but no key'],
     ['log-outputs: stderr\n', 'log-outputs: must be a list of strings, not the string "stderr"'],
     ['log-outputs: [1]\n', 'log-outputs: must be a string, not the number 1'],
