@@ -52,8 +52,9 @@ export class RangeReader {
     if (ticket === undefined) {
       return new MvccError('MVCC_TOO_MANY_READS', 'too many ranges wait for the disk');
     }
-    if (this.#budget.hasRoom) return this.#readOn(scan, query, ticket);
-    // A range holds nothing while it waits for room, so this one begins anew after that.
+    const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
+    if (this.#budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, ticket);
+    // A range must not hold memory during a long wait, so this one starts from scratch after it.
     return this.#readOn(new RangeScan(this.#sources, query), query, ticket);
   }
 
@@ -81,16 +82,20 @@ export class RangeReader {
   async #readOn(scan: RangeScan, query: RangeQuery, ticket: RangeTicket): Promise<RangeAnswer> {
     this.#open.add(query);
     const pinned = this.#ports.buffer.pin();
+    const nextSlice = this.#slices.join();
     try {
       if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
       while (!scan.isDone) {
         await this.#budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
-        await this.#slices.next();
+        await nextSlice();
         scan.collect(pinned, this.#revisions.current === query.current);
         if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
         else this.#budget.hold(ticket, scan.bytesHeld);
       }
-      return await this.#inTurns(scan.respond());
+      for (const steps = scan.respond(); ; await nextSlice()) {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      }
     } finally {
       this.#budget.leave(ticket);
       this.#open.delete(query);
@@ -120,15 +125,6 @@ export class RangeReader {
     }
     scan.settle(fetched);
     this.#budget.hold(ticket, scan.bytesHeld);
-  }
-
-  /** Runs `steps` to their end, each as a slice. */
-  async #inTurns<T>(steps: Generator<undefined, T>): Promise<T> {
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-      await this.#slices.next();
-    }
   }
 
   checkInvariants(): void {

@@ -6,7 +6,11 @@ import {
   type RangePart,
   SLICE_BYTES_MAX,
 } from '../../../../src/mvcc/range/range-scan.ts';
-import { TURN_SLICES_MAX } from '../../../../src/mvcc/range/slice-queue.ts';
+import {
+  LONG_QUEUE_RANGES,
+  QUANTUM_SLICES,
+  TURN_SLICES_MAX,
+} from '../../../../src/mvcc/range/slice-queue.ts';
 import { SLICE_KEYS_MAX } from '../../../../src/mvcc/store-ports.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
 import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/mvcc/requests.ts';
@@ -215,11 +219,15 @@ describe('MVCC-I10 many unfinished ranges', () => {
   const RANGES = 3 * TURN_SLICES_MAX;
 
   /** Counts the ranges that complete in each turn, until none is left. */
-  async function completedByTurn(harness: StoreHarness, request: RangeRequest): Promise<number[]> {
+  async function completedByTurn(
+    harness: StoreHarness,
+    request: RangeRequest,
+    ranges = RANGES,
+  ): Promise<number[]> {
     const { turns } = harness.now;
     turns.hold();
     let completed = 0;
-    for (let i = 0; i < RANGES; i++) {
+    for (let i = 0; i < ranges; i++) {
       void Promise.resolve(harness.store.range(request)).then(() => completed++);
     }
     await turn();
@@ -233,13 +241,34 @@ describe('MVCC-I10 many unfinished ranges', () => {
     return counts;
   }
 
-  it('share TURN_SLICES_MAX slices of a turn, round robin', async () => {
+  it('share TURN_SLICES_MAX slices of a turn; those that have begun complete first', async () => {
     const store = { sliceKeysMax: 4 };
     const harness = await StoreHarness.open({ valueBytesMax: 1 << 20, store });
     // Three slices each, of which the first runs at once.
     for (let i = 0; i < 12; i++) harness.put(key(i), VALUE);
     const full = TURN_SLICES_MAX;
-    assert.deepEqual(await completedByTurn(harness, ALL), [0, 0, 0, full, full, full]);
+    assert.deepEqual(await completedByTurn(harness, ALL), [0, full, 0, full, 0, full]);
+  });
+
+  it('longer than QUANTUM_SLICES -> each gets a quantum before any gets its second', async () => {
+    const harness = await StoreHarness.open({ valueBytesMax: 1 << 20, store: { sliceKeysMax: 1 } });
+    for (let i = 0; i < 1 + QUANTUM_SLICES + 1; i++) harness.put(key(i), VALUE);
+    const full = TURN_SLICES_MAX;
+    const quanta = Array<number>(3 * QUANTUM_SLICES).fill(0);
+    assert.deepEqual(await completedByTurn(harness, ALL), [...quanta, full, full, full]);
+  });
+
+  it('behind LONG_QUEUE_RANGES others -> a range drops its full first slice, and reads it again', async () => {
+    const harness = await StoreHarness.open({ valueBytesMax: 8 * SLICE_BYTES_MAX });
+    for (let i = 0; i < 2; i++) harness.put(key(i), 'v'.repeat(SLICE_BYTES_MAX));
+    const { turns } = harness.now;
+    turns.hold();
+    const first = Array.from({ length: LONG_QUEUE_RANGES }, async () => harness.store.range(ALL));
+    const full = TURN_SLICES_MAX;
+    await turn();
+    const behind = Array<number>(LONG_QUEUE_RANGES / full).fill(0);
+    assert.deepEqual(await completedByTurn(harness, ALL, full), [...behind, 0, full]);
+    for (const answer of await Promise.all(first)) assert.equal(ok(answer).count, 2);
   });
 
   it('the steps of a sorted response count as slices', async () => {
@@ -247,7 +276,7 @@ describe('MVCC-I10 many unfinished ranges', () => {
     for (let i = 0; i < 2; i++) harness.put(key(i), 'v'.repeat(SLICE_BYTES_MAX));
     const sorted = { ...ALL, sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD };
     const full = TURN_SLICES_MAX;
-    assert.deepEqual(await completedByTurn(harness, sorted), [0, 0, 0, full, full, full]);
+    assert.deepEqual(await completedByTurn(harness, sorted), [0, full, 0, full, 0, full]);
   });
 });
 
