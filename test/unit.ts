@@ -1,6 +1,6 @@
 /**
  * All unit tests, in one process: each file in its own, as `--test` has them, takes twice the time.
- * Some of them: `node --test dist/test/unit/raft`.
+ * Some of them: `node --test dist/test/unit/raft/*.test.js`.
  */
 import { readdirSync } from 'node:fs';
 
