@@ -2,7 +2,10 @@
  * Calls of the JSON gateway over WebSockets: each message is one JSON value, in both directions.
  */
 import type { IncomingMessage } from 'node:http';
+import { createRequire } from 'node:module';
 import type { Duplex } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type * as Ws from 'ws';
 import type { WebSocket, WebSocketServer } from 'ws';
 import type { ChannelUser, ClientChannel } from './client-channel.ts';
 
@@ -52,7 +55,9 @@ export class WebSocketUpgrades {
   }
 
   async #load(): Promise<WebSocketServer> {
-    const { WebSocketServer } = await import('ws');
+    await nextTurn();
+    // `import()` would start the ES module loader, which costs an idle member 6 MB.
+    const { WebSocketServer } = createRequire(import.meta.url)('ws') as typeof Ws;
     return new WebSocketServer({
       noServer: true,
       clientTracking: false,
