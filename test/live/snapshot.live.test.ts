@@ -305,9 +305,13 @@ describe('the snapshot stream', { skip: SKIP }, () => {
       cancelled.cancel();
     });
     await assert.rejects(reading, ({ code }: ServiceError) => code === status.CANCELLED);
-    const late = snapshotStream(client, { deadline: Date.now() + 300 });
+    const deadline = Date.now() + 300;
+    const late = snapshotStream(client, { deadline });
     const stalled = received(late, () => new Promise((resolve) => setTimeout(resolve, 100)));
-    await assert.rejects(stalled, ({ code }: ServiceError) => code === status.DEADLINE_EXCEEDED);
+    // Both sides have a timer. If the server's fires first, its reset reaches the client as CANCELLED.
+    const codes = [status.DEADLINE_EXCEEDED, status.CANCELLED];
+    await assert.rejects(stalled, ({ code }: ServiceError) => codes.includes(code));
+    assert.ok(Date.now() >= deadline - 5, 'not before the deadline');
     for (let tries = 0; (await openTransactions(member)) > 0; tries++) {
       assert.ok(tries < 200, 'the state is let go');
       await new Promise((resolve) => setTimeout(resolve, 25));

@@ -212,7 +212,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
     const ports = await newHome();
     const ours = await MemberProcess.launch({ kind: 'etcd-ts', ...ports, folder: real.folder });
     assert.equal(await ours.exited, 1);
-    assert.match(ours.log, /member\/snap\/db is in use by another process: does etcd run\?/);
+    assert.match(ours.log, /\.wal is in use by another process: is etcd or etcd-ts running/);
     assert.deepEqual(readdirSync(join(real.dataDir, 'member')), before);
     await KV.put(grpcClient(real.endpoint), bytes('key'), bytes('v'));
   });
