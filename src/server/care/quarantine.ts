@@ -2,6 +2,7 @@
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/coded-error.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
+import { freePath } from '../storage/free-path.ts';
 
 /** Entries of a mount point that are not the member's current data. */
 const STAYS = /^(?:lost\+found|damaged(?:\.\d+)?)$/;
@@ -15,14 +16,6 @@ export function isDamagedData(error: unknown): boolean {
     /^(?:BACKEND_CORRUPT|WAL_CRC_MISMATCH|WAL_CORRUPT)$/.test(String(error.code)) ||
     isDamagedData(error.cause)
   );
-}
-
-/** The first of `<stem><extension>`, `<stem>.2<extension>`, … that does not exist. */
-export function freePath(files: Pick<FileSystem, 'stat'>, stem: string, extension = ''): string {
-  for (let number = 1; ; number++) {
-    const path = `${stem}${number === 1 ? '' : `.${number}`}${extension}`;
-    if (files.stat(path) === undefined) return path;
-  }
 }
 
 /** Empties or renames each directory; returns where the data is now. Throws FileError. */

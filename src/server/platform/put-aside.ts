@@ -2,9 +2,9 @@
 import { open, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { sealed } from '../care/backup/store.ts';
-import { freePath } from '../care/quarantine.ts';
 import type { Config } from '../config/config.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import { freePath } from '../storage/free-path.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /** Writes and syncs a snapshot file under a name that no earlier one has; resolves to its path. */

@@ -5,10 +5,11 @@
  * A state that is merely ahead of its WAL is still refused: the WAL may have lost acknowledged writes.
  * Files are moved only if the backend was rolled back too, and nothing is deleted.
  */
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { freePath } from './free-path.ts';
 import { makeLasting } from './lasting-folder.ts';
 
 export interface LeftoverFiles {
@@ -23,15 +24,13 @@ export function setAsideNewerFiles(
   { memberDir, walEnd }: { readonly memberDir: string; readonly walEnd: LogIndex },
   { files, logger }: { readonly files: FileSystem; readonly logger: Logger },
 ): void {
-  const stem = `${memberDir}/newer-than-wal`;
-  let aside = stem;
-  for (let number = 2; files.stat(aside) !== undefined; number++) aside = `${stem}.${number}`;
+  const aside = freePath(files, `${memberDir}/newer-than-wal`);
   makeLasting(files, aside);
   // Newest first: after a crash in between, the first leftover log still marks the break.
   for (const path of paths.toReversed()) {
     files.rename(path, `${aside}/${basename(path)}`);
     files.syncDirectory(aside);
-    files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
+    files.syncDirectory(dirname(path));
   }
   logger.warn('an earlier copy was put back over the data directory; starting from that copy', {
     'newer-files': paths,
