@@ -40,7 +40,7 @@ const TESTS = filesUnder('test', '.ts');
 const READMES = filesUnder('src', 'README.md');
 
 /** The rooms of the edge from the bottom up: each imports from itself and from lower ones only. */
-const SERVER_ROOMS: readonly string[] = [
+const SERVER_PACKAGES: readonly string[] = [
   'cluster',
   'apply',
   'snapshot',
@@ -48,20 +48,23 @@ const SERVER_ROOMS: readonly string[] = [
   'config',
   'storage',
   'member',
-  'logins',
+  'authn',
   'api',
-  'care',
+  'backup/archive',
+  'self-healing',
   'v2',
   'platform',
+  'backup/stores',
   'backend',
   'net',
   'client',
   'offline',
-  'rescue',
+  'backup/restore',
+  'member-replace',
   'http',
   'peer',
   'metrics',
-  'records',
+  'request-log',
   'reload',
   'threads',
   'console',
@@ -71,7 +74,7 @@ const SERVER_ROOMS: readonly string[] = [
 ].map((room) => `src/server/${room}`);
 
 /** Rooms up to this one are plugged into the machine by ports, so that simulations can run them. */
-const LAST_ROOM_OF_PORTS = 'src/server/v2';
+const LAST_SIMULATED_PACKAGE = 'src/server/v2';
 
 /** Layers from the bottom up; a module imports only from itself and from lower layers. */
 const RANKS: readonly (readonly string[])[] = [
@@ -79,7 +82,7 @@ const RANKS: readonly (readonly string[])[] = [
   ['src/pb'],
   ['src/raft', 'src/wal', 'src/mvcc', 'src/lease', 'src/auth', 'src/bbolt', 'src/http2', 'src/v2'],
   ['src/grpc', 'src/console'],
-  ...SERVER_ROOMS.map((room) => [room]),
+  ...SERVER_PACKAGES.map((room) => [room]),
   ['src/server'],
   ['bin'],
 ];
@@ -153,7 +156,7 @@ const MACHINE =
 
 /** Imports of the machine by rooms that are to get it through ports. */
 function machineImports(files: readonly SourceFile[]): string[] {
-  const rooms = SERVER_ROOMS.slice(0, SERVER_ROOMS.indexOf(LAST_ROOM_OF_PORTS) + 1);
+  const rooms = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf(LAST_SIMULATED_PACKAGE) + 1);
   return files
     .filter((file) => rooms.some((room) => file.path.startsWith(`${room}/`)))
     .flatMap((file) =>
@@ -170,7 +173,7 @@ function looseFiles(files: readonly SourceFile[]): string[] {
   return files
     .map((file) => file.path)
     .filter((path) => path.startsWith('src/server/') && !WIRING.includes(path))
-    .filter((path) => !SERVER_ROOMS.some((room) => path.startsWith(`${room}/`)));
+    .filter((path) => !SERVER_PACKAGES.some((room) => path.startsWith(`${room}/`)));
 }
 
 const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] = [

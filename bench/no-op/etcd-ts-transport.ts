@@ -13,7 +13,7 @@ export function etcdTsTransport(): Transport {
   const method: ServiceMethod = { kind: 'unary', handler: (call) => call.reply(NO_OP_ANSWER) };
   const grpc = new GrpcServer(
     new Map([[NO_OP_PATH, method]]),
-    { requestBytesMax: REQUEST_BYTES_MAX },
+    { maxRequestBytes: REQUEST_BYTES_MAX },
     {
       ...clocks,
       gzip: nodeGzip,
@@ -25,7 +25,7 @@ export function etcdTsTransport(): Transport {
   );
   const http2 = new Http2Server(
     {
-      concurrentStreamsMax: 2 ** 32 - 1,
+      maxConcurrentStreams: 2 ** 32 - 1,
       keepaliveIntervalMs: 7_200_000,
       keepaliveTimeoutMs: 20_000,
       pingMinIntervalMs: 5000,

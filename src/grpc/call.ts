@@ -6,7 +6,7 @@
  * cancellation, the deadline or an abort. What comes after it is ignored, so that a handler need
  * not know whether somebody still waits.
  */
-import type { MessageRun } from './message-run.ts';
+import type { MessageBatch } from './message-batch.ts';
 import type { RpcFailure } from './status.ts';
 
 export interface Call {
@@ -64,7 +64,7 @@ export interface StreamCall extends Call {
    */
   send(message: Uint8Array): boolean;
   /** As `send` for each message. Calls that the member makes to itself lack it. */
-  sendRun?(run: MessageRun): boolean;
+  sendMany?(run: MessageBatch): boolean;
   /** Calls `listener` each time there is room again after `send` returned false. One per call. */
   onDrain(listener: () => void): void;
   /** Ends the call with status OK after the messages sent. */

@@ -24,13 +24,13 @@ import { UnaryIntake } from './unary-call.ts';
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
 
 /** Bytes of the largest message that a server takes. */
-export function messageBytesMax(requestBytesMax: number): number {
-  return requestBytesMax + REQUEST_OVERHEAD_BYTES;
+export function messageBytesMax(maxRequestBytes: number): number {
+  return maxRequestBytes + REQUEST_OVERHEAD_BYTES;
 }
 
 export interface GrpcServerOptions {
   /** `--max-request-bytes`; a message beyond it and 512 KiB ends as ResourceExhausted. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
 }
 
 export interface GrpcServerPorts {
@@ -71,7 +71,7 @@ export class GrpcServer {
   constructor(table: ServiceTable, options: GrpcServerOptions, ports: GrpcServerPorts) {
     this.#deadlines = new Deadlines(ports.clock, ports.scheduler);
     const server: ServerScope = {
-      messageBytesMax: messageBytesMax(options.requestBytesMax),
+      messageBytesMax: messageBytesMax(options.maxRequestBytes),
       deadlines: this.#deadlines,
       ended: new EndedCalls(ports, ports.record),
       ...ports,

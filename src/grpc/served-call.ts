@@ -6,8 +6,8 @@ import { type AnswerFormat, failureTrailers, OK_TRAILERS } from './answer-format
 import type { Call } from './call.ts';
 import type { Expiring } from './deadlines.ts';
 import type { EndedCall } from './ended-calls.ts';
+import { type MessageBatch, messagesOf } from './message-batch.ts';
 import { framedMessage, messagePrefix, PREFIX_BYTES } from './message-prefix.ts';
-import { type MessageRun, messagesOf } from './message-run.ts';
 import type { CallOrigin, MethodScope } from './server-scope.ts';
 import { INTERNAL_FAILURE, type RpcFailure, StatusCode } from './status.ts';
 
@@ -190,7 +190,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return hasRoom;
   }
 
-  protected sendMessageRun(run: MessageRun): boolean {
+  protected sendMessageRun(run: MessageBatch): boolean {
     const { stream, format } = this.#request;
     if (format.isGzip) {
       for (const message of messagesOf(run)) this.sendMessage(message);

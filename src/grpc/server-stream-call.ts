@@ -2,8 +2,8 @@
 import { copyBytes } from '../base/bytes.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServerStreamCall, ServiceMethod } from './call.ts';
+import type { MessageBatch } from './message-batch.ts';
 import { expectRest, MessageReader } from './message-reader.ts';
-import type { MessageRun } from './message-run.ts';
 import { receivedMessage } from './received-message.ts';
 import { type CallRequest, ServedCall } from './served-call.ts';
 import type { MethodScope } from './server-scope.ts';
@@ -17,7 +17,7 @@ export class ServedStreamCall extends ServedCall implements ServerStreamCall {
     return this.open ? this.sendMessage(message) : true;
   }
 
-  sendRun(run: MessageRun): boolean {
+  sendMany(run: MessageBatch): boolean {
     return this.open ? this.sendMessageRun(run) : true;
   }
 

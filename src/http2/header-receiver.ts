@@ -4,9 +4,9 @@ import { EMPTY_BYTES } from '../base/bytes.ts';
 import { ErrorCode } from './error-code.ts';
 import type { FloodGuard } from './flood-guard.ts';
 import { type Frame, FrameFlag, readU31 } from './frame.ts';
+import { HeaderBlockCache } from './header-block-cache.ts';
 import { encodeHeaderBlock, type HeaderField, HpackDecoder } from './hpack/index.ts';
 import { Http2Error } from './http2-error.ts';
-import { KnownHeads } from './known-heads.ts';
 import { areTrailers, CheckedRequest, checkRequest } from './request-head.ts';
 import type { Stream } from './stream.ts';
 import type { StreamAcceptor } from './stream-port.ts';
@@ -41,7 +41,7 @@ export class HeaderReceiver {
   readonly #acceptor: StreamAcceptor;
   readonly #streamsMax: number;
   readonly #decoder = new HpackDecoder({ listBytesMax: HEADER_LIST_BYTES_MAX });
-  readonly #known = new KnownHeads();
+  readonly #known = new HeaderBlockCache();
   /** Set when the last streams have been announced: all further ones are refused. */
   refusesAll = false;
 

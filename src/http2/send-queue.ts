@@ -12,7 +12,7 @@ import {
   WINDOW_BYTES_MAX,
   writeFrameHeader,
 } from './frame.ts';
-import type { HeldBytes } from './held-bytes.ts';
+import type { ConnectionBudget } from './memory-budget.ts';
 import type { OutputSlab } from './output-slab.ts';
 import type { Stream } from './stream.ts';
 import { StreamList } from './stream-list.ts';
@@ -25,7 +25,7 @@ import { SEND_BUFFER_BYTES } from './stream-port.ts';
 const TABLE_SIZE_ZERO = 0x20;
 
 export class SendQueue {
-  readonly #held: HeldBytes;
+  readonly #held: ConnectionBudget;
   readonly #onSent: (stream: Stream) => void;
   /** Streams that may send now. */
   readonly #ready = new StreamList();
@@ -42,7 +42,7 @@ export class SendQueue {
   /**
    * `onSent` is told when the answer of a stream, which it ended itself, has been written whole.
    */
-  constructor(held: HeldBytes, onSent: (stream: Stream) => void) {
+  constructor(held: ConnectionBudget, onSent: (stream: Stream) => void) {
     this.#held = held;
     this.#onSent = onSent;
   }
@@ -150,7 +150,7 @@ export class SendQueue {
       stream.headers = undefined;
     }
     if (waiting > 0) {
-      const count = this.#allowance(stream);
+      const count = this.#bucket(stream);
       if (count === 0) return;
       isEndSent = endsWithData && count === waiting;
       this.#writeData(stream, count, isEndSent, out);
@@ -162,7 +162,7 @@ export class SendQueue {
     this.#onSent(stream);
   }
 
-  #allowance(stream: Stream): number {
+  #bucket(stream: Stream): number {
     const window = Math.min(stream.sendWindow, this.#window);
     return Math.max(0, Math.min(stream.body.length, window, FRAME_PAYLOAD_BYTES_MAX));
   }

@@ -2,8 +2,8 @@
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler } from '../base/ports/scheduler.ts';
 import { HEADER_LIST_BYTES_MAX } from './header-receiver.ts';
-import { HeldTotal } from './held-bytes.ts';
 import type { KeepaliveOptions } from './keepalive.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { OutputSlab } from './output-slab.ts';
 import { Setting, settingsPayload } from './settings.ts';
 import { TurnFlusher } from './turn-flusher.ts';
@@ -13,7 +13,7 @@ export const STREAMS_MAX = 131_072;
 
 export interface Http2Options extends KeepaliveOptions {
   /** Streams that a peer may have open at once; further ones are reset by REFUSED_STREAM. */
-  readonly concurrentStreamsMax: number;
+  readonly maxConcurrentStreams: number;
   /** Least time between the pings of a client that has streams; see PingPolicy. */
   readonly pingMinIntervalMs: number;
 }
@@ -23,7 +23,7 @@ export class Http2Shared {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, 'defer'>;
   readonly flusher: TurnFlusher;
-  readonly held: HeldTotal;
+  readonly held: MemoryBudget;
   readonly slab: OutputSlab = new OutputSlab();
   readonly streamsMax: number;
   /** Payload of our SETTINGS. */
@@ -32,14 +32,14 @@ export class Http2Shared {
   constructor(
     options: Http2Options,
     ports: { readonly clock: Clock; readonly scheduler: Pick<Scheduler, 'defer'> },
-    held: HeldTotal = new HeldTotal(),
+    held: MemoryBudget = new MemoryBudget(),
   ) {
     this.held = held;
     this.options = options;
     this.clock = ports.clock;
     this.scheduler = ports.scheduler;
     this.flusher = new TurnFlusher(ports.scheduler);
-    this.streamsMax = Math.min(options.concurrentStreamsMax, STREAMS_MAX);
+    this.streamsMax = Math.min(options.maxConcurrentStreams, STREAMS_MAX);
     this.settings = settingsPayload([
       [Setting.MAX_CONCURRENT_STREAMS, this.streamsMax],
       [Setting.MAX_HEADER_LIST_SIZE, HEADER_LIST_BYTES_MAX],

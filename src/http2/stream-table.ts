@@ -4,7 +4,7 @@ import type { ControlQueue } from './control-queue.ts';
 import { ErrorCode } from './error-code.ts';
 import type { FloodGuard } from './flood-guard.ts';
 import { WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from './frame.ts';
-import type { HeldBytes } from './held-bytes.ts';
+import type { ConnectionBudget } from './memory-budget.ts';
 import { SendQueue } from './send-queue.ts';
 import { STREAM_WINDOW_BYTES, Stream, type StreamHost } from './stream.ts';
 import { StreamMap } from './stream-map.ts';
@@ -21,7 +21,7 @@ export const HELD_BYTES_PER_STREAM = 1024;
 export interface TableParts {
   readonly control: ControlQueue;
   readonly guard: FloodGuard;
-  readonly held: HeldBytes;
+  readonly held: ConnectionBudget;
 }
 
 export class StreamTable implements StreamHost {
@@ -31,7 +31,7 @@ export class StreamTable implements StreamHost {
   readonly #guard: FloodGuard;
   readonly #onChange: () => void;
   /** Counts the bytes that all of the streams hold, and those that wait to be sent on them. */
-  readonly held: HeldBytes;
+  readonly held: ConnectionBudget;
   readonly sendQueue: SendQueue;
   /** Streams whose users queued more than there was room for. */
   readonly #overdrawn = new Set<Stream>();

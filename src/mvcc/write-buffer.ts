@@ -35,13 +35,13 @@ export const BATCH_BYTES_MAX: number = 8 * 1024 * 1024;
 export const KEPT_BYTES_MAX: number = 8 * 1024 * 1024;
 
 export interface WriteBufferBounds {
-  readonly batchOperationsMax: number;
+  readonly backendBatchLimit: number;
   readonly batchBytesMax: number;
   readonly keptBytesMax: number;
 }
 
 const BOUNDS_DEFAULT: WriteBufferBounds = {
-  batchOperationsMax: BATCH_OPERATIONS_MAX,
+  backendBatchLimit: BATCH_OPERATIONS_MAX,
   batchBytesMax: BATCH_BYTES_MAX,
   keptBytesMax: KEPT_BYTES_MAX,
 };
@@ -240,7 +240,7 @@ export class WriteBuffer implements BucketWriter {
   /** The generation being filled is at its bound: flush now, without waiting for the interval. */
   get isFull(): boolean {
     return (
-      this.operations >= this.#bounds.batchOperationsMax || this.bytes >= this.#bounds.batchBytesMax
+      this.operations >= this.#bounds.backendBatchLimit || this.bytes >= this.#bounds.batchBytesMax
     );
   }
 

@@ -31,7 +31,7 @@ export function mayHearLater({ options, log }: RaftState, progress: Progress): b
 }
 
 /** Whether a member was not told yet of all that is committed and that it has. */
-export function owesCommit(state: RaftState, leader: LeaderRole): boolean {
+export function hasUnsentCommit(state: RaftState, leader: LeaderRole): boolean {
   const { commit } = state.log;
   for (const [id, progress] of leader.progress) {
     if (id !== state.id && !progress.isPaused && progress.lacksCommit(commit)) return true;
@@ -40,7 +40,7 @@ export function owesCommit(state: RaftState, leader: LeaderRole): boolean {
 }
 
 /** Tells `to` of the commit index unless it knows. */
-export function tellCommit(state: RaftState, to: MemberId, progress: Progress): void {
+export function broadcastCommit(state: RaftState, to: MemberId, progress: Progress): void {
   if (to !== state.id && progress.lacksCommit(state.log.commit)) sendAppend(state, to, progress);
 }
 

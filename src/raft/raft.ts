@@ -16,7 +16,7 @@ import {
   type HardState,
   type Message,
 } from '../pb/index.ts';
-import { owesCommit, tellCommit } from './appends.ts';
+import { broadcastCommit, hasUnsentCommit } from './appends.ts';
 import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
@@ -148,16 +148,16 @@ export class Raft {
   }
 
   /** Whether this leader has kept a commit index to itself; see {@link RaftOptions.defersCommit}. */
-  get owesCommit(): boolean {
+  get hasUnsentCommit(): boolean {
     const { role } = this.#state;
-    return role.name === 'leader' && owesCommit(this.#state, role);
+    return role.name === 'leader' && hasUnsentCommit(this.#state, role);
   }
 
   /** Tells all members what is committed that were not told yet. */
-  tellCommit(): void {
+  broadcastCommit(): void {
     const { role } = this.#state;
     if (role.name !== 'leader') return;
-    for (const [id, progress] of role.progress) tellCommit(this.#state, id, progress);
+    for (const [id, progress] of role.progress) broadcastCommit(this.#state, id, progress);
   }
 
   hasReady(): boolean {

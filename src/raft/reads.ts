@@ -6,7 +6,7 @@
  */
 
 import { Entry, type Message, MessageType } from '../pb/index.ts';
-import { tellCommit } from './appends.ts';
+import { broadcastCommit } from './appends.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
 import type { RaftState } from './raft-state.ts';
 import type { PendingRead, ReadRequest } from './read-only-queue.ts';
@@ -90,7 +90,7 @@ function answerRead(state: RaftState, leader: LeaderRole, read: PendingRead): vo
   }
   // The read runs when the member has applied that index, so it must hear that it is committed.
   const progress = leader.progress.get(from);
-  if (progress !== undefined) tellCommit(state, from, progress);
+  if (progress !== undefined) broadcastCommit(state, from, progress);
   const entries = [Entry.create({ data: context })];
   state.send({ type: MessageType.MsgReadIndexResp, to: from, index, entries });
 }

@@ -2,7 +2,13 @@
 
 import type { LogIndex } from '../base/ids.ts';
 import type { Message } from '../pb/index.ts';
-import { announceCommit, mayHearLater, sendAppend, sendBacklog, tellCommit } from './appends.ts';
+import {
+  announceCommit,
+  broadcastCommit,
+  mayHearLater,
+  sendAppend,
+  sendBacklog,
+} from './appends.ts';
 import { quorumIndex } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 import { proveReads, releaseEarlyReads } from './reads.ts';
@@ -51,7 +57,7 @@ export function handleAppendResponse(
   if (!progress.accepted(answer.index)) return false;
   if (progress.match + 1 >= state.log.firstIndex) progress.snapshotNotNeeded();
   if (advanceCommit(state, leader)) announceCommit(state, leader);
-  else if (!mayHearLater(state, progress)) tellCommit(state, answer.from, progress);
+  else if (!mayHearLater(state, progress)) broadcastCommit(state, answer.from, progress);
   sendBacklog(state, answer.from, progress);
   return true;
 }

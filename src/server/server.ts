@@ -12,13 +12,8 @@ import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { takeSnapshotInThread } from './backend/snapshot-thread.ts';
 import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
-import { checkRecipients } from './care/backup/encryption.ts';
-import { entriesBeforeSnapshot } from './care/backup/stored-entries.ts';
-import { checkDisk } from './care/disk-check.ts';
-import { Provenance } from './care/provenance.ts';
-import { isDamagedData } from './care/quarantine.ts';
-import { Rejoin } from './care/rejoin.ts';
-import { checkStart } from './care/start-check.ts';
+import { checkRecipients } from './backup/archive/encryption.ts';
+import { entriesBeforeSnapshot } from './backup/archive/stored-entries.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
 import { type Config, requestTimeoutMs } from './config/config.ts';
@@ -28,19 +23,19 @@ import { discover } from './discovery/discover.ts';
 import { CorruptionError } from './member/corruption/corruption-error.ts';
 import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
-import { askVersionsOf } from './member/duties/version-monitor.ts';
 import { Member } from './member/member.ts';
 import type { MemberOptions, PeerEnds } from './member/member-options.ts';
 import type { MemberState } from './member/state/member-state.ts';
+import { askVersionsOf } from './member/tasks/version-monitor.ts';
 import { BackendMeters, WalMeters } from './meters/disk-meters.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { MemberListeners } from './net/member-listeners.ts';
 import { PeerTls } from './net/tls/peer-tls.ts';
 import { HttpPeerTransport } from './peer/http-peer-transport.ts';
-import { HttpLeaderRequests } from './peer/questions/http-leader-requests.ts';
-import { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
-import { HttpRemoteCluster } from './peer/questions/http-remote-cluster.ts';
-import { HttpRemoteHashes } from './peer/questions/http-remote-hashes.ts';
+import { ExtensionRpcClient } from './peer/rpc/extension-rpc-client.ts';
+import { HttpLeaderRequests } from './peer/rpc/http-leader-requests.ts';
+import { HttpRemoteCluster } from './peer/rpc/http-remote-cluster.ts';
+import { HttpRemoteHashes } from './peer/rpc/http-remote-hashes.ts';
 import { startingMemberHandler } from './peer/serve/starting-member.ts';
 import { DataVolumes } from './platform/data-volumes.ts';
 import { checkSpace } from './platform/disk-space.ts';
@@ -55,6 +50,11 @@ import { WalLock } from './platform/wal-lock.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
 import { openLiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
+import { checkDisk } from './self-healing/disk-check.ts';
+import { Provenance } from './self-healing/provenance.ts';
+import { isDamagedData } from './self-healing/quarantine.ts';
+import { Rejoin } from './self-healing/rejoin.ts';
+import { checkStart } from './self-healing/start-check.ts';
 import { Serving } from './serving.ts';
 import { bootstrap } from './storage/bootstrap.ts';
 import {
@@ -86,7 +86,7 @@ export class Server {
   #profiler: MainThreadProfiler | undefined;
   #leaderRequests: HttpLeaderRequests | undefined;
   #remoteHashes: HttpRemoteHashes | undefined;
-  #questions: HttpOwnQuestions | undefined;
+  #questions: ExtensionRpcClient | undefined;
   #transport: HttpPeerTransport | undefined;
   #member: Member | undefined;
   #ports: MemberListeners | undefined;
@@ -96,7 +96,7 @@ export class Server {
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
   #walLock: WalLock | undefined;
   #removeV2BackupGuard: (() => void) | undefined;
-  #databaseStopMsMax = 0;
+  #writeDbAtStopTimeoutMs = 0;
 
   /** Starts a member; resolves when it serves clients. Rejects with what stands in the way. */
   static async start(config: Config, logger: NamedLogger, names = dnsResolver): Promise<Server> {
@@ -153,9 +153,9 @@ export class Server {
     this.#questions?.close();
     this.#profiler?.close();
     await this.#transport?.stop();
-    const leftMs = this.#databaseStopMsMax - (realClock.monotonicMs() - sinceMs);
+    const leftMs = this.#writeDbAtStopTimeoutMs - (realClock.monotonicMs() - sinceMs);
     await this.#member?.stop({
-      databaseMsMax: this.#databaseStopMsMax === 0 ? 0 : Math.max(leftMs, 1),
+      databaseMsMax: this.#writeDbAtStopTimeoutMs === 0 ? 0 : Math.max(leftMs, 1),
     });
     this.#removeV2BackupGuard?.();
     // Last: an etcd that started earlier would open the database that the stop is replacing.
@@ -173,21 +173,22 @@ export class Server {
   }
 
   async #start(config: Config): Promise<void> {
-    this.#databaseStopMsMax = config.databaseStopMsMax;
-    await checkRecipients(config.care.backup?.recipients ?? []);
+    this.#writeDbAtStopTimeoutMs = config.writeDbAtStopTimeoutMs;
+    await checkRecipients(config.selfHealing.backup?.recipients ?? []);
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
     const settings = await openLiveSettings(config, this.#logger);
-    if (config.hasProfiles) this.#profiler = await MainThreadProfiler.open();
+    if (config.enablePprof) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
-    if (config.care.repairIntervalMs > 0) {
+    if (config.selfHealing.autoRepairIntervalMs > 0) {
       const rejoin = this.#openRejoin(config);
       this.#rejoin = rejoin;
       this.#ports.servePeersWhileStarting(startingMemberHandler(() => rejoin.report()));
     }
     const storage = await this.#openStorage(config);
     const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
-    const older = config.care.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
-    this.#questions = new HttpOwnQuestions(storage.cluster, this.#dialTls);
+    const older =
+      config.selfHealing.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
+    this.#questions = new ExtensionRpcClient(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
     this.#serving = new Serving(settings, {
@@ -205,16 +206,16 @@ export class Server {
       },
       disk: this.#disk,
       profiler: this.#profiler,
-      waitingTree: storage.waitingTree,
+      pendingV2Rows: storage.pendingV2Rows,
       logger: this.#logger,
     });
-    const { handlers, care } = this.#serving;
-    care.backups?.log.remember([...older.splice(0), ...storage.entries]);
+    const { handlers, selfHealing } = this.#serving;
+    selfHealing.backups?.log.remember([...older.splice(0), ...storage.entries]);
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     await this.#serving.openConsole(this.#ports);
     await this.#member.published;
-    await care.start();
+    await selfHealing.start();
     await this.#ports.serveClients(handlers);
   }
 
@@ -242,9 +243,9 @@ export class Server {
       {
         dataDir: resolve(config.dataDir),
         walDir: config.walDir === '' ? undefined : resolve(config.walDir),
-        learnersMax: config.learnersMax,
+        maxLearners: config.maxLearners,
         dropsV2Content: config.dropsV2Content,
-        importsV2Content: config.hasV2,
+        importsV2Content: config.enableV2,
         identity: () => this.#plan(config),
       },
       {
@@ -267,19 +268,20 @@ export class Server {
       'log-entries': storage.entries.length,
       'snapshot-index': storage.snapshot.index,
     });
-    const { slowDiskMs } = config.care;
-    if (slowDiskMs > 0) checkDisk(logFolder, slowDiskMs, { files, logger, clock: realClock });
+    const { slowDiskThresholdMs } = config.selfHealing;
+    if (slowDiskThresholdMs > 0)
+      checkDisk(logFolder, slowDiskThresholdMs, { files, logger, clock: realClock });
     return storage;
   }
 
   #guardV2Backups(config: Config, directory: string, ports: V2GuardPorts): void {
-    if (config.hasV2) {
+    if (config.enableV2) {
       ports.logger.warn(
         'etcdctl backup does not copy v2 keys of etcd-ts; use etcdctl snapshot save',
       );
     }
     // With a database file beside the WAL, `etcdctl backup --with-v3` works and must keep working.
-    setV2BackupGuard(directory, config.hasV2 && config.databaseIntervalMs === 0, ports);
+    setV2BackupGuard(directory, config.enableV2 && config.writeDbIntervalMs === 0, ports);
     this.#removeV2BackupGuard = () => setV2BackupGuard(directory, false, ports);
   }
 
@@ -346,7 +348,7 @@ export class Server {
           { ...state, appliedIndex: opened.meta.consistentIndex, clock: realClock },
           {
             askPeers,
-            ask: defined(this.#questions, 'they are there when a member starts').askText,
+            callPeer: defined(this.#questions, 'they are there when a member starts').askText,
             provenance: defined(this.#provenance, 'it is read when a member starts'),
             mountPoints: new DataVolumes(config).mountPoints,
             others: (await this.#bootstrapPlan)?.others ?? [],
@@ -407,7 +409,7 @@ export class Server {
       scheduler: realScheduler,
       logger: this.#logger.named('care'),
       askIn: (cluster) => (member, name, text) => {
-        const questions = new HttpOwnQuestions(cluster, this.#dialTls);
+        const questions = new ExtensionRpcClient(cluster, this.#dialTls);
         return questions.askText(member, name, text).finally(() => questions.close());
       },
     });
@@ -441,34 +443,34 @@ function memberOptions(config: Config): MemberOptions {
       name: config.name,
       clientURLs: config.advertiseClientUrls.map((url) => url.text),
     },
-    tickMs: config.heartbeatIntervalMs,
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
     electionTicks: config.electionTicks,
     preVote: config.preVote,
-    advancesElectionTicks: config.initialElectionTickAdvance,
-    isReconfigurationStrict: config.strictReconfigCheck,
-    learnersMax: config.learnersMax,
-    startDefragmentBytes: config.startDefragmentBytes,
-    downgradeCheckIntervalMs: config.downgradeCheckIntervalMs,
-    corruptCheckIntervalMs: config.corruptCheckIntervalMs,
-    compactHashCheckIntervalMs: config.compactHashCheckIntervalMs,
-    requestBytesMax: config.requestBytesMax,
+    initialElectionTickAdvance: config.initialElectionTickAdvance,
+    strictReconfigCheck: config.strictReconfigCheck,
+    maxLearners: config.maxLearners,
+    bootstrapDefragThresholdBytes: config.bootstrapDefragThresholdBytes,
+    downgradeCheckTimeMs: config.downgradeCheckTimeMs,
+    corruptCheckTimeMs: config.corruptCheckTimeMs,
+    compactHashCheckTimeMs: config.compactHashCheckTimeMs,
+    maxRequestBytes: config.maxRequestBytes,
     priorityRequest: config.priorityRequest,
     leaseCheckpoints: config.leaseCheckpoints,
-    tokenTtlMs: config.authTokenTtlMs,
-    quotaBytes: config.quotaBackendBytes,
-    batchIntervalMs: config.backendBatchIntervalMs,
-    batchOperationsMax: config.backendBatchOperationsMax,
-    compactionRetention: config.compactionRetention,
+    authTokenTtlMs: config.authTokenTtlMs,
+    quotaBackendBytes: config.quotaBackendBytes,
+    backendBatchIntervalMs: config.backendBatchIntervalMs,
+    backendBatchLimit: config.backendBatchLimit,
+    autoCompactionRetention: config.autoCompactionRetention,
     compactionBatchLimit: config.compactionBatchLimit,
-    compactionPauseMs: config.compactionSleepIntervalMs,
-    slowMs: config.warningApplyDurationMs,
+    compactionSleepIntervalMs: config.compactionSleepIntervalMs,
+    warningApplyDurationMs: config.warningApplyDurationMs,
     snapshots: {
-      entries: config.snapshotCount,
-      catchUpEntries: config.snapshotCatchUpEntries,
+      snapshotCount: config.snapshotCount,
+      snapshotCatchupEntries: config.snapshotCatchupEntries,
       logBytesMax: LOG_BYTES_MAX,
-      segmentsMax: config.walFilesMax,
-      snapshotsMax: config.snapshotFilesMax,
+      maxWals: config.maxWals,
+      maxSnapshots: config.maxSnapshots,
     },
-    databaseIntervalMs: config.databaseIntervalMs,
+    writeDbIntervalMs: config.writeDbIntervalMs,
   };
 }

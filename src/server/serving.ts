@@ -3,16 +3,18 @@ import { CallCounters, type ServiceTable } from '../grpc/index.ts';
 import type { Row } from '../v2/index.ts';
 import { Callers } from './api/callers.ts';
 import { ClientRequests } from './api/client-requests.ts';
-import { Limits } from './api/limits/limits.ts';
 import { LeaderWatch, OpenCalls } from './api/open-calls.ts';
+import { RateLimiter } from './api/rate-limit/rate-limiter.ts';
 import { withMainThreadMethods } from './api/relayed/main-thread-methods.ts';
 import { failureOf } from './api/rpc-errors.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
-import { Care } from './care/care.ts';
-import type { StateRepairPorts } from './care/state-repair.ts';
+import { KnownPasswords } from './authn/passwords.ts';
+import { NO_LOGINS, type SignedTokens } from './authn/signed-tokens.ts';
+import { openStore } from './backup/stores/open-store.ts';
+import { readRestoredFrom } from './backup/stores/restored-from.ts';
 import type { Config } from './config/config.ts';
-import { MemberDesk } from './console/member-desk.ts';
+import { MemberStatusHandler } from './console/member-status-handler.ts';
 import type { WebConsole } from './console/web-console.ts';
 import { sendText, type VersionView } from './http/answers.ts';
 import { memberHealth } from './http/health.ts';
@@ -22,57 +24,60 @@ import { JsonGateway } from './http/json/json-gateway.ts';
 import { monitoringHandler } from './http/monitoring-routes.ts';
 import { type OpenedV2, openV2 } from './http/v2/open-v2.ts';
 import { V2Refusal } from './http/v2/v2-refusal.ts';
-import { KnownPasswords } from './logins/passwords.ts';
-import { NO_LOGINS, type SignedTokens } from './logins/signed-tokens.ts';
 import type { AskPeers } from './member/corruption/peer-hashes.ts';
 import type { Member } from './member/member.ts';
-import { careSeries, limitSeries, type ReloadMeters, reloadSeries } from './metrics/care-series.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { memberMetrics } from './metrics/member-metrics.ts';
+import {
+  limitSeries,
+  type ReloadMeters,
+  reloadSeries,
+  selfHealingSeries,
+} from './metrics/self-healing-series.ts';
 import { v2Series } from './metrics/v2-series.ts';
 import type { MemberListeners, PortHandlers } from './net/member-listeners.ts';
 import type { HttpPeerTransport } from './peer/http-peer-transport.ts';
-import type { HttpOwnQuestions } from './peer/questions/http-own-questions.ts';
+import type { ExtensionRpcClient } from './peer/rpc/extension-rpc-client.ts';
 import { peerHttpHandler } from './peer/serve/peer-http-handler.ts';
 import { memberServices } from './peer/serve/peer-services.ts';
 import { AuditFile } from './platform/logging/audit-file.ts';
 import type { NamedLogger } from './platform/logging/logger.ts';
 import { PasswordThreads } from './platform/password-threads.ts';
 import type { MainThreadProfiler } from './platform/profiler.ts';
-import { putStateAside } from './platform/put-aside.ts';
+import { quarantineState } from './platform/quarantine.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
-import { openStore } from './platform/stores/open-store.ts';
-import { readRestoredFrom } from './platform/stores/restored-from.ts';
-import { type CallRecords, openCallRecords } from './records/call-records.ts';
 import type { LiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
+import { openRequestLog, type RequestLog } from './request-log/request-log.ts';
+import { SelfHealing } from './self-healing/self-healing.ts';
+import type { StateRepairPorts } from './self-healing/state-repair.ts';
 import { ConnectionThreads } from './threads/connection-threads.ts';
 
 export interface ServingParts {
   readonly member: Member;
   readonly transport: HttpPeerTransport;
-  readonly questions: HttpOwnQuestions;
+  readonly questions: ExtensionRpcClient;
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
   readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the first API that a real etcd has left. */
-  readonly waitingTree: readonly Row[];
+  readonly pendingV2Rows: readonly Row[];
   readonly logger: NamedLogger;
 }
 
 export class Serving implements Reloadable {
   settings: LiveSettings;
-  readonly reloads: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
-  readonly care: Care;
+  readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
+  readonly selfHealing: SelfHealing;
   readonly handlers: PortHandlers;
   readonly #config: Config;
   readonly #parts: ServingParts;
   readonly #calls = new OpenCalls();
   readonly #requests = new ClientRequests();
   readonly #counters: CallCounters;
-  readonly #limits: Limits;
-  readonly #records: CallRecords;
+  readonly #limits: RateLimiter;
+  readonly #records: RequestLog;
   readonly #passwords: PasswordThreads;
   readonly #table: ServiceTable;
   readonly #threads: ConnectionThreads;
@@ -81,7 +86,7 @@ export class Serving implements Reloadable {
   readonly #callers: Callers;
   #audit: AuditFile | undefined;
   #v2: OpenedV2 | undefined;
-  #desk: MemberDesk | undefined;
+  #desk: MemberStatusHandler | undefined;
   #console: WebConsole | undefined;
 
   /** Throws the system's error when the file of the audit log cannot be opened. */
@@ -95,12 +100,17 @@ export class Serving implements Reloadable {
     this.#config = config;
     this.#parts = parts;
     this.#counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
-    this.#records = openCallRecords(config, { logger, meters, writeAudit });
+    this.#records = openRequestLog(config, { logger, meters, writeAudit });
     this.#passwords = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
     this.#known = new KnownPasswords(this.#passwords);
     const options = serviceOptions(config, this.#signedTokens());
     this.#callers = new Callers(options, member);
-    this.#limits = new Limits({ member, logger, callers: this.#callers, scheduler: realScheduler });
+    this.#limits = new RateLimiter({
+      member,
+      logger,
+      callers: this.#callers,
+      scheduler: realScheduler,
+    });
     this.#table = serviceTable(options, {
       member,
       limits: this.#limits,
@@ -127,8 +137,8 @@ export class Serving implements Reloadable {
       { electionTimeoutMs: config.electionTicks * config.heartbeatIntervalMs },
       { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
     );
-    this.#v2 = this.#openV2(parts.waitingTree);
-    this.care = this.#openCare();
+    this.#v2 = this.#openV2(parts.pendingV2Rows);
+    this.selfHealing = this.#openSelfHealing();
     this.handlers = this.#handlers();
   }
 
@@ -158,9 +168,9 @@ export class Serving implements Reloadable {
     };
   }
 
-  #openCare(): Care {
+  #openSelfHealing(): SelfHealing {
     const { member, transport, questions, disk, askPeers, logger } = this.#parts;
-    return new Care(this.#config.care, {
+    return new SelfHealing(this.#config.selfHealing, {
       ...this.#parts.origin,
       member,
       askPeers,
@@ -168,11 +178,11 @@ export class Serving implements Reloadable {
       random: realRandom,
       restoredFrom: () => readRestoredFrom(this.#config.dataDir),
       peers: transport,
-      ask: questions.askText,
+      callPeer: questions.askText,
       syncs: disk.wal.syncSeconds,
       scheduler: realScheduler,
       logger: logger.named('care'),
-      putAside: (state) => putStateAside(this.#config, state),
+      putAside: (state) => quarantineState(this.#config, state),
       onServing: (serves) => {
         this.#calls.endThose(() => !serves, failureOf('API_REPAIRING'));
         // The tree of the first API is a copy of the state, and as wrong.
@@ -183,8 +193,8 @@ export class Serving implements Reloadable {
   }
 
   async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
-    const text = await this.care.answer(name, Buffer.from(body).toString());
-    return text === undefined ? this.#openDesk().answer(name, body) : Buffer.from(text);
+    const text = await this.selfHealing.answer(name, Buffer.from(body).toString());
+    return text === undefined ? this.#openStatusHandler().answer(name, body) : Buffer.from(text);
   }
 
   /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */
@@ -198,16 +208,16 @@ export class Serving implements Reloadable {
       callers: this.#callers,
       calls: this.#calls,
       peers: this.#parts.transport,
-      desk: this.#openDesk(),
+      desk: this.#openStatusHandler(),
       connections: () => ports.connections + this.#threads.connections,
       collect: () => this.#threads.collect(),
     });
     ports.serveConsole(this.#console.http);
   }
 
-  #openDesk(): MemberDesk {
+  #openStatusHandler(): MemberStatusHandler {
     const { member, disk } = this.#parts;
-    this.#desk ??= new MemberDesk(this.#config, member, disk);
+    this.#desk ??= new MemberStatusHandler(this.#config, member, disk);
     return this.#desk;
   }
 
@@ -222,7 +232,7 @@ export class Serving implements Reloadable {
   async close(): Promise<void> {
     this.#console?.close();
     await Promise.all([
-      this.care.stop(),
+      this.selfHealing.stop(),
       this.#records.close(),
       this.#audit?.close(),
       this.#passwords.close(),
@@ -248,10 +258,10 @@ export class Serving implements Reloadable {
         more: [
           threads.metrics,
           { series: v2Series(() => this.#v2?.tree.replica) },
-          { series: careSeries(this.care) },
+          { series: selfHealingSeries(this.selfHealing) },
           {
             series: readsFilesAgain(config)
-              ? [limitSeries(this.#limits), ...reloadSeries(this.reloads)]
+              ? [limitSeries(this.#limits), ...reloadSeries(this.autoReload)]
               : [],
           },
         ],
@@ -267,8 +277,8 @@ export class Serving implements Reloadable {
       http: (grpc) =>
         clientHttpServer({
           access: new HttpAccess(config, () => member.auth),
-          v2: config.hasV2 ? { answer: this.#answerV2 } : new V2Refusal(logger.named('http')),
-          gateway: config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined,
+          v2: config.enableV2 ? { answer: this.#answerV2 } : new V2Refusal(logger.named('http')),
+          gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
           ...monitoring,
           version,
           debug: { raft: member.raft.status, profiler, calls },
@@ -292,11 +302,11 @@ export class Serving implements Reloadable {
     else this.#v2.api.answer(request, response);
   };
 
-  #openV2(waitingTree: readonly Row[]): OpenedV2 | undefined {
-    if (!this.#config.hasV2) return undefined;
+  #openV2(pendingV2Rows: readonly Row[]): OpenedV2 | undefined {
+    if (!this.#config.enableV2) return undefined;
     const { member, transport } = this.#parts;
     const logger = this.#parts.logger.named('v2');
-    if (this.#config.compactionRetention === undefined) {
+    if (this.#config.autoCompactionRetention === undefined) {
       logger.warn('writes of the v2 API fill the quota with history unless it is compacted', {
         hint: 'set --auto-compaction-retention=1h',
       });
@@ -304,7 +314,7 @@ export class Serving implements Reloadable {
     return openV2({
       member,
       passwords: this.#known,
-      waitingTree,
+      pendingV2Rows,
       logger,
       peers: transport.meters,
       clock: realClock,
@@ -320,19 +330,19 @@ export class Serving implements Reloadable {
   };
 }
 
-function readsFilesAgain({ care }: Config): boolean {
-  return care.reloads || care.limitsFile !== '';
+function readsFilesAgain({ selfHealing }: Config): boolean {
+  return selfHealing.autoReload || selfHealing.limitsFile !== '';
 }
 
 function serviceOptions(config: Config, signedTokens: SignedTokens | undefined): ServiceOptions {
   return {
     trustsCommonNames: config.clientTls?.clientCertAuth ?? false,
     signedTokens,
-    txnOpsMax: config.txnOperationsMax,
-    hasV2: config.hasV2,
-    requestBytesMax: config.requestBytesMax,
+    maxTxnOps: config.maxTxnOps,
+    enableV2: config.enableV2,
+    maxRequestBytes: config.maxRequestBytes,
     fastLeaseKeepAlive: config.fastLeaseKeepAlive,
-    progressIntervalMs: config.watchProgressNotifyIntervalMs,
+    watchProgressNotifyIntervalMs: config.watchProgressNotifyIntervalMs,
   };
 }
 

@@ -80,8 +80,8 @@ export class LogSession {
         return;
       }
       case 'purge':
-        this.#writer.purge(command.limits.segmentsMax);
-        this.#snapshots.purge(command.limits.snapshotsMax, this.#writer.startIndex);
+        this.#writer.purge(command.limits.maxWals);
+        this.#snapshots.purge(command.limits.maxSnapshots, this.#writer.startIndex);
         return;
       case 'close':
         this.#writer.close();

@@ -10,8 +10,8 @@ export type LogDone = (error?: WalError) => void;
 
 /** How many files to keep; 0 keeps all. What a start may need is kept beyond that. */
 export interface LogLimits {
-  readonly segmentsMax: number;
-  readonly snapshotsMax: number;
+  readonly maxWals: number;
+  readonly maxSnapshots: number;
 }
 
 /** Commands that may be unfinished at once; one more is a bug of the caller, and asserted. */

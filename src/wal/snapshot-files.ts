@@ -67,14 +67,14 @@ export class SnapshotFiles {
   }
 
   /**
-   * Removes the oldest files until `snapshotsMax` are left, but none from index `startIndex` on:
+   * Removes the oldest files until `maxSnapshots` are left, but none from index `startIndex` on:
    * a start may need those. 0 removes none.
    */
-  purge(snapshotsMax: number, startIndex: number): void {
+  purge(maxSnapshots: number, startIndex: number): void {
     tryPurge(this.#logger, () => {
-      if (snapshotsMax === 0) return;
+      if (maxSnapshots === 0) return;
       const names = this.#names();
-      for (const name of names.slice(0, Math.max(0, names.length - snapshotsMax))) {
+      for (const name of names.slice(0, Math.max(0, names.length - maxSnapshots))) {
         if (indexOf(name) >= startIndex) continue;
         this.#files.remove(this.#path(name));
         this.#logger.info('purged', { path: this.#path(name) });

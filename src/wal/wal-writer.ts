@@ -121,16 +121,16 @@ export class WalWriter {
   }
 
   /**
-   * Removes the oldest segments until `segmentsMax` are left, or until the next one is needed by
+   * Removes the oldest segments until `maxWals` are left, or until the next one is needed by
    * a start from the newest usable snapshot; 0 removes none.
    */
-  purge(segmentsMax: number): void {
+  purge(maxWals: number): void {
     this.#run(() => {
-      if (segmentsMax === 0) return;
+      if (maxWals === 0) return;
       const segments = tryPurge(this.#logger, () => listSegments(this.#files, this.#directory));
       if (segments === undefined) return;
       const needed = segmentAt(segments, this.startIndex);
-      const surplus = Math.max(0, segments.length - segmentsMax);
+      const surplus = Math.max(0, segments.length - maxWals);
       const removed = segments.slice(0, Math.min(needed, surplus));
       for (const segment of removed) {
         const path = this.#path(segment);

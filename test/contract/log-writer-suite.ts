@@ -55,7 +55,7 @@ export function logWriterSuite(name: string, make: () => LogWriterUnderTest): vo
       under.writer.append(encodeBatch([entry(index)], hardState(1, index)), ok);
       if (index % 100 === 0) under.writer.saveSnapshot(snapshot(index), ok);
     }
-    under.writer.purge({ segmentsMax: 1, snapshotsMax: 1 }, ok);
+    under.writer.purge({ maxWals: 1, maxSnapshots: 1 }, ok);
     await close(under.writer);
     const valid = validSnapshots(under.files, under.walDirectory);
     assert.equal(valid.at(-1)?.index, 300);

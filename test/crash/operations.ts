@@ -26,11 +26,11 @@ export interface Operation {
 
 /** No snapshot is due, and nothing is purged; rows change some of it. */
 export const NO_SNAPSHOTS: MemberOptions['snapshots'] = {
-  entries: 10_000,
-  catchUpEntries: 10,
+  snapshotCount: 10_000,
+  snapshotCatchupEntries: 10,
   logBytesMax: 1 << 20,
-  segmentsMax: 5,
-  snapshotsMax: 5,
+  maxWals: 5,
+  maxSnapshots: 5,
 };
 /** A value that makes a record longer than a disk sector. */
 const LONG = 700;
@@ -65,7 +65,7 @@ export const OPERATIONS: readonly Operation[] = [
   },
   {
     name: 'start: a compaction was interrupted',
-    options: { compactionBatchLimit: 2, compactionPauseMs: 200 },
+    options: { compactionBatchLimit: 2, compactionSleepIntervalMs: 200 },
     before: started(leaveCompactionUnfinished),
     beforeEnds: 'kill',
     run: async (client) => {
@@ -96,7 +96,7 @@ export const OPERATIONS: readonly Operation[] = [
   },
   {
     name: 'snapshot: .snap file and its record in the log',
-    options: { snapshots: { ...NO_SNAPSHOTS, entries: 8 } },
+    options: { snapshots: { ...NO_SNAPSHOTS, snapshotCount: 8 } },
     arrange: started(),
     run: async (client) => {
       for (const first of [0, 12]) {
@@ -108,7 +108,7 @@ export const OPERATIONS: readonly Operation[] = [
   },
   {
     name: 'purge: segments and snapshots beyond what is kept',
-    options: { snapshots: { ...NO_SNAPSHOTS, entries: 12, segmentsMax: 2, snapshotsMax: 2 } },
+    options: { snapshots: { ...NO_SNAPSHOTS, snapshotCount: 12, maxWals: 2, maxSnapshots: 2 } },
     before: started((client) => writeLong(client, 60)),
     arrange: started((client) => client.pass(29_000)),
     run: (client) => client.pass(1500),
@@ -117,7 +117,7 @@ export const OPERATIONS: readonly Operation[] = [
   },
   {
     name: 'purge: allowed more than a start can spare',
-    options: { snapshots: { ...NO_SNAPSHOTS, entries: 40, segmentsMax: 1, snapshotsMax: 1 } },
+    options: { snapshots: { ...NO_SNAPSHOTS, snapshotCount: 40, maxWals: 1, maxSnapshots: 1 } },
     before: started((client) => writeLong(client, 60)),
     arrange: started((client) => client.pass(29_000)),
     run: (client) => client.pass(1500),
@@ -125,7 +125,7 @@ export const OPERATIONS: readonly Operation[] = [
   },
   {
     name: 'compaction: logical, physical in slices, marker',
-    options: { compactionBatchLimit: 5, batchOperationsMax: 12 },
+    options: { compactionBatchLimit: 5, backendBatchLimit: 12 },
     before: started(writeHistory),
     arrange: started(),
     run: async (client) => {

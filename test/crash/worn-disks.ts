@@ -19,7 +19,7 @@ const BATCHES = 70;
  */
 export async function wornDisks(): Promise<Remains> {
   const worn = await prepared({
-    options: { snapshots: { ...NO_SNAPSHOTS, entries: 50 } },
+    options: { snapshots: { ...NO_SNAPSHOTS, snapshotCount: 50 } },
     before: async (client) => {
       await client.sim.start();
       await writeHistory(client);

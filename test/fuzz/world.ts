@@ -99,7 +99,7 @@ export class World {
     const ports = { clock: this.time, scheduler: this.time };
     this.shared = new Http2Shared(
       {
-        concurrentStreamsMax: 20,
+        maxConcurrentStreams: 20,
         keepaliveIntervalMs: 7_200_000,
         keepaliveTimeoutMs: 20_000,
         pingMinIntervalMs: 5000,
@@ -114,7 +114,7 @@ export class World {
       threads === 0
         ? handlers.table
         : behindThreads(handlers, threads, { time: this.time, onHandlerError }),
-      { requestBytesMax: REQUEST_BYTES_MAX },
+      { maxRequestBytes: REQUEST_BYTES_MAX },
       { ...ports, gzip: GZIP, counters: this.counters, onHandlerError },
     );
   }

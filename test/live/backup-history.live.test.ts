@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { clusterWith, comes, ctl, utl } from '../support/caring.ts';
 import { KV } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, ROOT, run, temporaryFolder } from '../support/processes.ts';
+import { clusterWith, comes, ctl, utl } from '../support/self-healing.ts';
 
 const skip = liveSkipReason('etcdctl');
 

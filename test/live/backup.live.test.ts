@@ -4,11 +4,11 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterWith, comes, ctl, page, utl } from '../support/caring.ts';
 import { call, type Fields, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess, temporaryFolder } from '../support/processes.ts';
 import { S3Server, s3SkipReason } from '../support/s3-server.ts';
+import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 

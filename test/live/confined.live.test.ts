@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
 import { SPACE_MARGIN_BYTES } from '../../src/server/platform/disk-space.ts';
-import { comes, ctl, utl } from '../support/caring.ts';
 import { call, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import {
@@ -21,6 +20,7 @@ import {
   ROOT,
   temporaryFolder,
 } from '../support/processes.ts';
+import { comes, ctl, utl } from '../support/self-healing.ts';
 import { SmallDisk, smallDiskSkipReason } from '../support/small-disk.ts';
 
 const MIB = 2 ** 20;

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { FrameFlag, FrameType, PREFACE } from '../../src/http2/frame.ts';
-import { HELD_BYTES_MAX, HELD_BYTES_TOTAL_MAX } from '../../src/http2/held-bytes.ts';
+import { HELD_BYTES_MAX, HELD_BYTES_TOTAL_MAX } from '../../src/http2/memory-budget.ts';
 import { Setting } from '../../src/http2/settings.ts';
 import { memoryMib, observe } from '../support/bystander.ts';
 import { encode, grpcClient, KV } from '../support/grpc-client.ts';

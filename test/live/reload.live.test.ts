@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { comes, ctl, page } from '../support/caring.ts';
 import { freePort, liveSkipReason, MemberProcess, temporaryFolder } from '../support/processes.ts';
+import { comes, ctl, page } from '../support/self-healing.ts';
 
 describe('--auto-reload', { skip: liveSkipReason('etcdctl') }, () => {
   for (const threads of [0, 2]) {

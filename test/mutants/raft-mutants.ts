@@ -53,7 +53,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sends-late-messages-early',
-    file: 'src/server/member/node/late-messages.ts',
+    file: 'src/server/member/node/messages-after-persist.ts',
     text: 'if (this.#lastWrite <= this.#persisted) this.#transport.send(messages);',
     replacement: 'if (messages.length > 0) this.#transport.send(messages);',
     breaks: 'messages that promise something about the disk leave before it is there',

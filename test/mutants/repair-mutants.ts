@@ -1,68 +1,68 @@
 /** The safety lines of auto-repair; runs with an operator have to miss them. */
 import type { Mutant } from './mutant.ts';
 
-const CARE = 'src/server/care';
+const SELF_HEALING = 'src/server/self-healing';
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'bootstraps-on-silence',
-    file: `${CARE}/rejoin.ts`,
+    file: `${SELF_HEALING}/rejoin.ts`,
     text: '(isUnused && silent.length === 0)',
     replacement: '(isUnused)',
     breaks: 'takes a peer that does not respond for one without a history',
   },
   {
     name: 'empty-majority-bootstraps',
-    file: `${CARE}/rejoin.ts`,
+    file: `${SELF_HEALING}/rejoin.ts`,
     text: '(isUnused && silent.length === 0)',
     replacement: '(isUnused && silent.length <= nonces.length)',
     breaks: 'wiped members bootstrap an empty cluster with the old IDs while the survivor is down',
   },
   {
     name: 'replaces-unmounted',
-    file: `${CARE}/rejoin.ts`,
+    file: `${SELF_HEALING}/rejoin.ts`,
     text: 'if (missing !== undefined) return missing;',
     replacement: '',
     breaks: 'has itself removed from the cluster because its volume is not mounted yet',
   },
   {
     name: 'copy-is-witness',
-    file: `${CARE}/verdict.ts`,
+    file: `${SELF_HEALING}/repair-decision.ts`,
     text: "typeof report === 'object' && !report.isCopy",
     replacement: "typeof report === 'object'",
     breaks: 'counts the copy of a diverged state as a second witness',
   },
   {
     name: 'copy-mark-not-kept',
-    file: `${CARE}/provenance.ts`,
+    file: `${SELF_HEALING}/provenance.ts`,
     text: 'this.#record = this.#load();',
     replacement: 'this.#record = { ...this.#load(), copyIndex: 0 };',
     breaks: 'forgets at a restart that its state is a copy',
   },
   {
     name: 'serves-in-doubt',
-    file: `${CARE}/state-repair.ts`,
+    file: `${SELF_HEALING}/state-repair.ts`,
     text: '!isOutvoted && dissenters.length === 0',
     replacement: '!isOutvoted',
     breaks: 'keeps serving when states differ and no majority decides',
   },
   {
     name: 'doubt-not-kept',
-    file: `${CARE}/provenance.ts`,
+    file: `${SELF_HEALING}/provenance.ts`,
     text: 'this.#record = this.#load();',
     replacement: 'this.#record = { ...this.#load(), dissenters: [] };',
     breaks: 'serves a disputed state after a restart, while the other side is down',
   },
   {
     name: 'snapshot-ends-dispute',
-    file: `${CARE}/provenance.ts`,
+    file: `${SELF_HEALING}/provenance.ts`,
     text: 'await this.admitSnapshot();',
     replacement: '',
     breaks: "lets raft's snapshot overwrite a state that may be the only correct one",
   },
   {
     name: 'old-state-not-kept',
-    file: `${CARE}/state-repair.ts`,
+    file: `${SELF_HEALING}/state-repair.ts`,
     text: 'await putAside(state)',
     replacement: "''",
     breaks: 'replaces a state without saving it',

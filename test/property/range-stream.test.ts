@@ -39,7 +39,7 @@ class Run {
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed);
-    this.sim = new SimMember(seed, { requestBytesMax: this.random.pick([3000, 20_000, 1 << 20]) });
+    this.sim = new SimMember(seed, { maxRequestBytes: this.random.pick([3000, 20_000, 1 << 20]) });
   }
 
   #key(): string {

@@ -15,7 +15,7 @@ import {
   Permission,
   PermissionType,
 } from '../../src/pb/index.ts';
-import type { Limits } from '../../src/server/api/limits/limits.ts';
+import type { RateLimiter } from '../../src/server/api/rate-limit/rate-limiter.ts';
 import { unaryHandler } from '../../src/server/api/relayed/main-thread-methods.ts';
 import { readLimits } from '../../src/server/config/limits-file.ts';
 import { ROW_PREFIX } from '../../src/v2/index.ts';
@@ -53,14 +53,14 @@ class History {
   readonly #sim: SimMember;
   readonly #random: SeededRandom;
   readonly #table: ServiceTable;
-  readonly #limits: Limits;
+  readonly #limits: RateLimiter;
   readonly #tokens = new Map<string, string>();
   #forged: Caller[] = [];
   #changes = 0;
 
   constructor(sim: SimMember, seed: number, threads: number) {
     const { member, scheduler, random } = sim;
-    const options = { hasV2: true };
+    const options = { enableV2: true };
     const { table, limits } = simServices({ member, scheduler, random }, options);
     if (threads > 0)
       this.threads = new SimThreads(threads, member, table, { time: scheduler, random, options });
@@ -121,7 +121,7 @@ class History {
       return () => this.#addUser('u');
     },
     async () => {
-      await this.#sim.pass(this.#pick([1000, 1000, OPTIONS_DEFAULT.tokenTtlMs + 1000]));
+      await this.#sim.pass(this.#pick([1000, 1000, OPTIONS_DEFAULT.authTokenTtlMs + 1000]));
       return () => this.#logIn();
     },
     async () => {
@@ -137,7 +137,7 @@ class History {
     () => {
       this.#sim.member.quota.bytes = 1;
       return Promise.resolve(() => {
-        this.#sim.member.quota.bytes = OPTIONS_DEFAULT.quotaBytes;
+        this.#sim.member.quota.bytes = OPTIONS_DEFAULT.quotaBackendBytes;
         return this.#alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE);
       });
     },

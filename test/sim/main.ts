@@ -2,9 +2,9 @@
 
 import { parseArgs } from 'node:util';
 import { simulateAuth } from './cluster/auth-simulation.ts';
-import { simulateCare } from './cluster/care-simulation.ts';
 import { Figures } from './cluster/figures.ts';
 import { simulateOperator } from './cluster/operator-simulation.ts';
+import { simulateSelfHealing } from './cluster/self-healing-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
 
 const { values } = parseArgs({
@@ -16,7 +16,7 @@ const { values } = parseArgs({
     threads: { type: 'string', default: '0' },
     compare: { type: 'boolean', default: false },
     auth: { type: 'boolean', default: false },
-    care: { type: 'boolean', default: false },
+    'self-healing': { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
@@ -31,7 +31,7 @@ const print = values.trace ? (line: string): void => console.log(line) : undefin
 
 let run = simulate;
 if (values.auth) run = simulateAuth;
-if (values.care) run = simulateCare;
+if (values['self-healing']) run = simulateSelfHealing;
 if (values.operator) run = simulateOperator;
 
 /** Of the seed that runs now: what nobody catches must name it. */
@@ -52,7 +52,7 @@ for (let seed = first; seed < first + count; seed++) {
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = (['compare', 'auth', 'care', 'operator'] as const)
+    const kind = (['compare', 'auth', 'self-healing', 'operator'] as const)
       .map((name) => (values[name] ? ` --${name}` : ''))
       .join('');
     console.error(

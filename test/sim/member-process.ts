@@ -167,7 +167,7 @@ export class MemberProcess {
     this.#member = member;
     this.#table = simServices(
       { member, scheduler: time, random, calls: this.#calls },
-      { requestBytesMax: this.#options.requestBytesMax },
+      { maxRequestBytes: this.#options.maxRequestBytes },
     ).table;
     const { threads = 0 } = this.#ports;
     if (threads > 0) this.threads = new SimThreads(threads, member, this.#table, { time, random });

@@ -1,7 +1,7 @@
 /** The place of a backup in memory. */
 import { concatBytes, copyBytes } from '../../src/base/bytes.ts';
-import type { BackupStore } from '../../src/server/care/backup/store.ts';
-import { CareError } from '../../src/server/care/chore.ts';
+import { BackupError } from '../../src/server/backup/archive/backup-error.ts';
+import type { BackupStore } from '../../src/server/backup/archive/store.ts';
 
 /** `step` stands before each call and behind each write: it may take time, or fail. */
 export function memoryStore(
@@ -27,7 +27,7 @@ export function memoryStore(
     async *read(name) {
       await step();
       const bytes = files.get(name);
-      if (bytes === undefined) throw new CareError('BACKUP_MISSING', `there is no ${name}`);
+      if (bytes === undefined) throw new BackupError('BACKUP_MISSING', `there is no ${name}`);
       yield* [bytes.subarray(0, -5), bytes.subarray(-5)];
     },
   };

@@ -19,7 +19,7 @@ export interface SimThreadPorts {
   readonly time: Clock & Scheduler;
   readonly random: Random;
   /** Must be those of the services. */
-  readonly options?: Pick<ServiceOptions, 'hasV2' | 'signedTokens'>;
+  readonly options?: Pick<ServiceOptions, 'enableV2' | 'signedTokens'>;
 }
 
 /** So small that a few writes evict a row, and a few events leave no room for the next. */

@@ -1,13 +1,13 @@
 /** A simulated member whose backup runs when a test says so. */
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { Backups } from '../../src/server/care/backup/backups.ts';
-import type { Manifest } from '../../src/server/care/backup/manifest.ts';
-import type { StateWitness } from '../../src/server/care/backup/snapshot-archive.ts';
-import type { BackupStore } from '../../src/server/care/backup/store.ts';
-import { entriesBeforeSnapshot } from '../../src/server/care/backup/stored-entries.ts';
+import { Backups } from '../../src/server/backup/archive/backups.ts';
+import type { Manifest } from '../../src/server/backup/archive/manifest.ts';
+import type { StateWitness } from '../../src/server/backup/archive/snapshot-archive.ts';
+import type { BackupStore } from '../../src/server/backup/archive/store.ts';
+import { entriesBeforeSnapshot } from '../../src/server/backup/archive/stored-entries.ts';
 import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
-import type { BackupConfig } from '../../src/server/config/care-config.ts';
+import type { BackupConfig } from '../../src/server/config/self-healing-config.ts';
 import type { BeginLog } from '../sim/member-process.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimMember } from '../sim/sim-member.ts';
@@ -39,14 +39,14 @@ export class BackedUpMember {
     const config = {
       place: { folder: '' },
       recipients: [],
-      logMs: 100,
-      snapshotMs: 2900,
-      retentionMs: 0,
+      backupLogIntervalMs: 100,
+      backupIntervalMs: 2900,
+      backupRetentionMs: 0,
     };
     const ports = {
       member,
       peers: NO_PEERS,
-      ask: () => assert.fail(),
+      callPeer: () => assert.fail(),
       scheduler: sim.scheduler,
       logger: new RecordingLogger(),
       random: sim.random,
@@ -92,9 +92,9 @@ export class BackedUpMember {
   async idle(): Promise<string[]> {
     const failures: string[] = [];
     await this.sim.pass(1000);
-    for (const chore of this.backups.chores) {
+    for (const task of this.backups.tasks) {
       let isRunning = true;
-      void Promise.resolve(chore.look())
+      void Promise.resolve(task.run())
         .catch((error) => failures.push(String(error)))
         .finally(() => (isRunning = false));
       while (isRunning) {

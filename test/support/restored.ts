@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import type { Moment, SeriesFiles } from '../../src/server/care/backup/catalog.ts';
-import { loadCatalog } from '../../src/server/care/backup/manifest.ts';
-import type { Member } from '../../src/server/member/member.ts';
-import type { MemberState } from '../../src/server/member/state/member-state.ts';
-import { rangeOf } from '../../src/server/rescue/differences.ts';
-import { PastState } from '../../src/server/rescue/past-state.ts';
+import type { Moment, SeriesFiles } from '../../src/server/backup/archive/catalog.ts';
+import { loadCatalog } from '../../src/server/backup/archive/manifest.ts';
+import { rangeOf } from '../../src/server/backup/restore/differences.ts';
+import { PointInTimeState } from '../../src/server/backup/restore/point-in-time-state.ts';
 import {
   planRestore,
   type RestorePlan,
   type Target,
-} from '../../src/server/rescue/restore-plan.ts';
+} from '../../src/server/backup/restore/restore-plan.ts';
+import type { Member } from '../../src/server/member/member.ts';
+import type { MemberState } from '../../src/server/member/state/member-state.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimDisks } from '../sim/sim-disks.ts';
 import { RecordingLogger } from './recording-logger.ts';
@@ -38,7 +38,7 @@ export async function withRestored<T>(
     nowMs,
   });
   const results: T[] = [];
-  await new PastState(plan, {
+  await new PointInTimeState(plan, {
     files: disks.files,
     openBackend: (folder, mode) => new SimDisks().openFolder(folder, mode),
     backup,

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { comes } from './caring.ts';
 import { freePort, temporaryFolder } from './processes.ts';
+import { comes } from './self-healing.ts';
 
 /** In CI a missing server is a failure. */
 export const s3SkipReason = (): string | false =>

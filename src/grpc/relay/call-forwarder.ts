@@ -11,7 +11,7 @@ import type {
   StreamCall,
   UnaryCall,
 } from '../call.ts';
-import type { MessageRun } from '../message-run.ts';
+import type { MessageBatch } from '../message-batch.ts';
 import type { RpcFailure } from '../status.ts';
 import {
   ANSWER_WINDOW_BYTES,
@@ -82,7 +82,7 @@ export class CallForwarder {
   #weight = 0;
   #lastMessage = EMPTY_BYTES;
   /** Set if the last message is a batch of framed messages. */
-  #lastRun: MessageRun | undefined;
+  #lastRun: MessageBatch | undefined;
 
   /** `busy` is the failure for calls beyond {@link FORWARDED_BYTES_MAX}. */
   constructor({ methods, metadata, shared }: RelayPlan, port: RelayPort, busy: RpcFailure) {
@@ -199,7 +199,7 @@ export class CallForwarder {
     forwarded.owed += MESSAGE_WEIGHT + this.#lastMessage.length;
     const call = forwarded.call as Required<StreamCall>;
     const run = this.#lastRun;
-    const hasRoom = run === undefined ? call.send(this.#lastMessage) : call.sendRun(run);
+    const hasRoom = run === undefined ? call.send(this.#lastMessage) : call.sendMany(run);
     if (hasRoom) return this.#credit(forwarded);
     if (forwarded.isBlocked) return;
     forwarded.isBlocked = true;

@@ -5,7 +5,7 @@ import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
-import type { MessageRun } from '../message-run.ts';
+import type { MessageBatch } from '../message-batch.ts';
 import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
 import {
   ANSWER_WINDOW_BYTES,
@@ -178,7 +178,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     return this.#send(message, 0);
   }
 
-  sendRun({ frames, count }: MessageRun): boolean {
+  sendMany({ frames, count }: MessageBatch): boolean {
     return this.#send(frames, count);
   }
 

@@ -9,7 +9,7 @@ import { EventBatches } from './event-batches.ts';
 import { WatchEvent } from './watch-event.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
-import { type Audience, WatcherIndex } from './watcher-index.ts';
+import { WatcherIndex, type WatcherSet } from './watcher-index.ts';
 
 /**
  * Bytes of stored changes that one pass collects, counted for each watcher that gets them and
@@ -36,7 +36,7 @@ const READ_BYTES_MAX = 2 * 1024 * 1024;
 export class CatchUpPass {
   readonly #groups: WatcherGroups;
   readonly #history: () => History;
-  readonly #readers = new Map<Watcher, Audience>();
+  readonly #readers = new Map<Watcher, WatcherSet>();
   readonly #index: WatcherIndex = new WatcherIndex();
   readonly #batches: EventBatches = new EventBatches(this.#index);
   /** Events whose former value is wanted, and their keys. */
@@ -166,14 +166,14 @@ export class CatchUpPass {
       if (watcher.state !== 'reading' || !this.#canServe(watcher)) this.#readers.delete(watcher);
     }
     const fillsUp = this.#bytes < 2 * PASS_BYTES_MAX;
-    for (const [watcher, audience] of this.#readers) {
-      if (fillsUp || !watcher.outlet.isFull) this.#deliverTo(watcher, audience);
+    for (const [watcher, watcherSet] of this.#readers) {
+      if (fillsUp || !watcher.outlet.isFull) this.#deliverTo(watcher, watcherSet);
       this.#groups.place(watcher);
     }
   }
 
-  #deliverTo(watcher: Watcher, audience: Audience): void {
-    const due = this.#batches.of(audience)?.dueTo(watcher);
+  #deliverTo(watcher: Watcher, watcherSet: WatcherSet): void {
+    const due = this.#batches.of(watcherSet)?.dueTo(watcher);
     if (due !== undefined) watcher.outlet.deliver(watcher, this.#groups.revision, due);
     watcher.next = Math.max(watcher.next, this.#end);
   }

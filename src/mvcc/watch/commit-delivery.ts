@@ -1,34 +1,34 @@
+import { CoalescedEvents } from './coalesced-events.ts';
 import type { EventBatch } from './event-batch.ts';
-import { EventRun } from './event-run.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
-import type { Audience } from './watcher-index.ts';
+import type { WatcherSet } from './watcher-index.ts';
 
-/** Hands the events of commits to the synced watchers: at once, or as an {@link EventRun}. */
+/** Hands the events of commits to the synced watchers: at once, or as an {@link CoalescedEvents}. */
 export class CommitDelivery {
   readonly #groups: WatcherGroups;
-  #isGathering = false;
-  #run: EventRun | undefined;
+  #isCoalescing = false;
+  #run: CoalescedEvents | undefined;
 
   constructor(groups: WatcherGroups) {
     this.#groups = groups;
   }
 
-  gather(commit: () => void): void {
-    this.#isGathering = true;
+  coalesce(commit: () => void): void {
+    this.#isCoalescing = true;
     try {
       commit();
     } finally {
-      this.#isGathering = false;
+      this.#isCoalescing = false;
     }
     this.release();
   }
 
   /** Takes the events of one commit. */
-  add(batches: ReadonlyMap<Audience, EventBatch>): void {
-    if (this.#isGathering && batches.size === 1) {
-      for (const [audience, batch] of batches) {
-        if (audience.takesRuns) return this.#hold(audience, batch);
+  add(batches: ReadonlyMap<WatcherSet, EventBatch>): void {
+    if (this.#isCoalescing && batches.size === 1) {
+      for (const [watcherSet, batch] of batches) {
+        if (watcherSet.takesRuns) return this.#hold(watcherSet, batch);
       }
     }
     this.release();
@@ -45,17 +45,17 @@ export class CommitDelivery {
     if (run === undefined) return;
     this.#run = undefined;
     this.#groups.round(() => {
-      for (const watcher of run.audience.watchers) {
+      for (const watcher of run.watcherSet.watchers) {
         if (!watcher.outlet.isFull && run.suits(watcher)) watcher.outlet.deliverRun(watcher, run);
         else run.batches.every((batch) => this.#deliver(watcher, batch));
       }
     });
   }
 
-  #hold(audience: Audience, batch: EventBatch): void {
-    if (this.#run?.audience === audience && this.#run.add(batch)) return;
+  #hold(watcherSet: WatcherSet, batch: EventBatch): void {
+    if (this.#run?.watcherSet === watcherSet && this.#run.add(batch)) return;
     this.release();
-    this.#run = new EventRun(audience);
+    this.#run = new CoalescedEvents(watcherSet);
     this.#run.add(batch);
   }
 

@@ -1,11 +1,11 @@
 import { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
-import type { Audience, WatcherIndex } from './watcher-index.ts';
+import type { WatcherIndex, WatcherSet } from './watcher-index.ts';
 
 /** Sorts events out to the audiences of an index, whatever the number of their watchers. */
 export class EventBatches {
   readonly #index: WatcherIndex;
-  readonly #batches = new Map<Audience, EventBatch>();
+  readonly #batches = new Map<WatcherSet, EventBatch>();
   /** Distinct revisions in the batch that has most of them. */
   revisionsMost = 0;
 
@@ -16,10 +16,10 @@ export class EventBatches {
   /** Adds an event on `key`, in order; returns how many watchers the key has. */
   add(key: string, event: WatchEvent): number {
     let watchers = 0;
-    this.#index.visit(key, (audience) => {
-      watchers += audience.watchers.size;
-      let batch = this.#batches.get(audience);
-      if (batch === undefined) this.#batches.set(audience, (batch = new EventBatch()));
+    this.#index.visit(key, (watcherSet) => {
+      watchers += watcherSet.watchers.size;
+      let batch = this.#batches.get(watcherSet);
+      if (batch === undefined) this.#batches.set(watcherSet, (batch = new EventBatch()));
       batch.add(event);
       this.revisionsMost = Math.max(this.revisionsMost, batch.revisions);
     });
@@ -27,12 +27,12 @@ export class EventBatches {
   }
 
   /** The events on keys of the audience, in the order they were added; undefined for none. */
-  of(audience: Audience): EventBatch | undefined {
-    return this.#batches.get(audience);
+  of(watcherSet: WatcherSet): EventBatch | undefined {
+    return this.#batches.get(watcherSet);
   }
 
   /** The audiences that have events, each with its events. */
-  get byAudience(): ReadonlyMap<Audience, EventBatch> {
+  get byWatcherSet(): ReadonlyMap<WatcherSet, EventBatch> {
     return this.#batches;
   }
 }

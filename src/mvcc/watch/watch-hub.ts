@@ -80,15 +80,15 @@ export class WatchHub implements ChangeSink {
       const key = change.key === this.#askedKey ? this.#askedText : latin1(change.key);
       batches.add(key, new WatchEvent(revision, change));
     }
-    this.#commits.add(batches.byAudience);
+    this.#commits.add(batches.byWatcherSet);
   }
 
   /**
    * Runs `commit`, which may make many revisions. Their events may wait until it returns, so that a
    * watcher costs one delivery for all of them.
    */
-  gather(commit: () => void): void {
-    this.#commits.gather(commit);
+  coalesce(commit: () => void): void {
+    this.#commits.coalesce(commit);
   }
 
   /**

@@ -2,9 +2,9 @@ import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
+import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EventBatch } from './event-batch.ts';
-import type { EventRun } from './event-run.ts';
 import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
 import { type Outlet, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
@@ -20,7 +20,7 @@ export interface ResponseSink {
    * As `send` for each; sinks that get the same responses get the same run. A sink without it gets
    * each event while that is committed.
    */
-  readonly sendRun?: ((run: ResponseRun) => boolean) | undefined;
+  readonly sendMany?: ((run: ResponseRun) => boolean) | undefined;
 }
 
 /** Watch id of a response that is about no watcher, or about all. */
@@ -81,7 +81,7 @@ export class WatchStream implements Outlet {
   }
 
   get takesRuns(): boolean {
-    return this.#sink.sendRun !== undefined;
+    return this.#sink.sendMany !== undefined;
   }
 
   /** Watchers that hold an id, those that compaction cancelled among them. */
@@ -141,9 +141,9 @@ export class WatchStream implements Outlet {
     this.#countDelivery(watcher, batch.events.length, 1);
   }
 
-  deliverRun(watcher: Watcher, run: EventRun): void {
-    assert(this.#sink.sendRun !== undefined, 'watch stream: a run for a sink that takes none');
-    if (!this.#sink.sendRun(run.responses(watcher, this.#encoder))) this.#isFull = true;
+  deliverRun(watcher: Watcher, run: CoalescedEvents): void {
+    assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
+    if (!this.#sink.sendMany(run.responses(watcher, this.#encoder))) this.#isFull = true;
     this.#countDelivery(watcher, run.events, run.batches.length);
   }
 

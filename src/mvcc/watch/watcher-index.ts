@@ -4,7 +4,7 @@ import { IntervalTree } from './interval-tree.ts';
 import type { Watcher } from './watcher.ts';
 
 /** Watchers of one key, or of one interval of keys: what happens there concerns them all. */
-export class Audience {
+export class WatcherSet {
   readonly watchers: Set<Watcher> = new Set();
   /** Number of watchers that want former values. */
   prevKvWanted = 0;
@@ -34,8 +34,8 @@ export class Audience {
  * change finds those it concerns without looking at the others. Keys are latin1 strings.
  */
 export class WatcherIndex {
-  readonly #singles = new Map<string, Audience>();
-  readonly #ranges = new IntervalTree<Audience>();
+  readonly #singles = new Map<string, WatcherSet>();
+  readonly #ranges = new IntervalTree<WatcherSet>();
   #size = 0;
 
   get size(): number {
@@ -43,30 +43,30 @@ export class WatcherIndex {
   }
 
   /** Returns the audience that the watcher now belongs to. */
-  add(watcher: Watcher): Audience {
+  add(watcher: Watcher): WatcherSet {
     const { key, range } = watcher.options;
-    let audience: Audience | undefined;
+    let watcherSet: WatcherSet | undefined;
     if (range === 'single') {
-      audience = this.#singles.get(key);
-      if (audience === undefined) this.#singles.set(key, (audience = new Audience()));
+      watcherSet = this.#singles.get(key);
+      if (watcherSet === undefined) this.#singles.set(key, (watcherSet = new WatcherSet()));
     } else {
       const end = range === 'open' ? undefined : range.end;
-      audience = this.#ranges.get(key, end);
-      if (audience === undefined) this.#ranges.add(key, end, (audience = new Audience()));
+      watcherSet = this.#ranges.get(key, end);
+      if (watcherSet === undefined) this.#ranges.add(key, end, (watcherSet = new WatcherSet()));
     }
-    audience.add(watcher);
+    watcherSet.add(watcher);
     this.#size++;
-    return audience;
+    return watcherSet;
   }
 
   remove(watcher: Watcher): void {
     const { key, range } = watcher.options;
     const end = range === 'open' || range === 'single' ? undefined : range.end;
-    const audience = range === 'single' ? this.#singles.get(key) : this.#ranges.get(key, end);
-    assert(audience !== undefined, 'watcher index: removed watcher has no audience');
-    audience.remove(watcher);
+    const watcherSet = range === 'single' ? this.#singles.get(key) : this.#ranges.get(key, end);
+    assert(watcherSet !== undefined, 'watcher index: removed watcher has no audience');
+    watcherSet.remove(watcher);
     this.#size--;
-    if (audience.watchers.size > 0) return;
+    if (watcherSet.watchers.size > 0) return;
     if (range === 'single') this.#singles.delete(key);
     else this.#ranges.remove(key, end);
   }
@@ -75,16 +75,16 @@ export class WatcherIndex {
   interest(key: string): Interest {
     let found = false;
     let prevKvWanted = 0;
-    this.visit(key, (audience) => {
+    this.visit(key, (watcherSet) => {
       found = true;
-      prevKvWanted += audience.prevKvWanted;
+      prevKvWanted += watcherSet.prevKvWanted;
     });
     if (prevKvWanted > 0) return 'event-with-prev';
     return found ? 'event' : 'none';
   }
 
   /** Visits the audiences of `key`; `visit` must not change the index. */
-  visit(key: string, visit: (audience: Audience) => void): void {
+  visit(key: string, visit: (watcherSet: WatcherSet) => void): void {
     const single = this.#singles.get(key);
     if (single !== undefined) visit(single);
     this.#ranges.stab(key, visit);
@@ -93,13 +93,15 @@ export class WatcherIndex {
   checkInvariants(): void {
     this.#ranges.checkInvariants();
     let size = 0;
-    const check = (audience: Audience): void => {
-      const wanted = [...audience.watchers].filter((watcher) => watcher.options.withPrevKv).length;
-      assert(audience.watchers.size > 0, 'watcher index: empty audience');
-      assert(audience.prevKvWanted === wanted, 'watcher index: prev_kv count is off');
-      size += audience.watchers.size;
+    const check = (watcherSet: WatcherSet): void => {
+      const wanted = [...watcherSet.watchers].filter(
+        (watcher) => watcher.options.withPrevKv,
+      ).length;
+      assert(watcherSet.watchers.size > 0, 'watcher index: empty audience');
+      assert(watcherSet.prevKvWanted === wanted, 'watcher index: prev_kv count is off');
+      size += watcherSet.watchers.size;
     };
-    for (const audience of this.#singles.values()) check(audience);
+    for (const watcherSet of this.#singles.values()) check(watcherSet);
     this.#ranges.forEach(check);
     assert(size === this.#size, 'watcher index: size is off');
   }

@@ -1,6 +1,6 @@
 import type { Revision } from '../../base/ids.ts';
+import type { CoalescedEvents } from './coalesced-events.ts';
 import type { EventBatch } from './event-batch.ts';
-import type { EventRun } from './event-run.ts';
 import type { WatchEvent } from './watch-event.ts';
 
 /** Id of a watch as on the wire: any int64, unique in its stream. */
@@ -46,7 +46,7 @@ export interface Outlet {
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch): void;
   readonly takesRuns: boolean;
   /** Sends the responses of a run that suits the watcher. */
-  deliverRun(watcher: Watcher, run: EventRun): void;
+  deliverRun(watcher: Watcher, run: CoalescedEvents): void;
   /** Tells that revisions below `compactRevision` are gone; the stream is not full. */
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void;
 }

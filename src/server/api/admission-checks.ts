@@ -14,7 +14,7 @@ import { failureOf } from './rpc-errors.ts';
 
 export interface AdmissionOptions {
   /** Whether this member serves the v2 API, whose keys v3 clients must not write. */
-  readonly hasV2?: boolean;
+  readonly enableV2?: boolean;
 }
 
 /** A call that waits for the decision of a check. */
@@ -103,8 +103,9 @@ const requireLeader: Check = {
 };
 
 const reservedKeys: Check = {
-  appliesTo: ({ operation }, { hasV2 }) =>
-    hasV2 === true && (operation === 'put' || operation === 'deleteRange' || operation === 'txn'),
+  appliesTo: ({ operation }, { enableV2 }) =>
+    enableV2 === true &&
+    (operation === 'put' || operation === 'deleteRange' || operation === 'txn'),
   passes: (_status, _call, request, method) => !writesReservedKeys(operationOf(method, request)),
   enforce: rejectWith('API_RESERVED_KEYS'),
 };

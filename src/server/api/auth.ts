@@ -42,8 +42,8 @@ import {
   type MessageCodec,
 } from '../../pb/index.ts';
 import type { AuthRequestOf, AuthResponseOf, RequestOf } from '../apply/requests.ts';
-import type { Passwords } from '../logins/passwords.ts';
-import type { SignedTokens } from '../logins/signed-tokens.ts';
+import type { Passwords } from '../authn/passwords.ts';
+import type { SignedTokens } from '../authn/signed-tokens.ts';
 import { completeHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, type ServiceEntry, unary } from './decoded-request.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Call } from '../../grpc/index.ts';
-import type { SignedTokens } from '../logins/signed-tokens.ts';
+import type { SignedTokens } from '../authn/signed-tokens.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { rpcFailure } from './rpc-errors.ts';
 

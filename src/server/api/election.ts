@@ -18,9 +18,9 @@ import {
   ResignResponse,
   type ResponseHeader,
 } from '../../pb/index.ts';
-import { Contest, createdAt, putOp, sessionLease } from './contest.ts';
 import type { ServiceEntry } from './decoded-request.ts';
 import { type LocalClient, type LocalServicePorts, localUnary } from './local-client.ts';
+import { createdAt, LockQueue, putOp, sessionLease } from './lock-queue.ts';
 import { observeMethod } from './observe.ts';
 
 export function electionService(ports: LocalServicePorts): ServiceEntry[] {
@@ -51,9 +51,9 @@ async function campaign(
   client: LocalClient,
   { name, lease: asked, value }: CampaignRequest,
 ): Promise<CampaignResponse> {
-  const contest = new Contest(client, name);
+  const queue = new LockQueue(client, name);
   const lease = await sessionLease(client, asked);
-  const { header, key, createRevision: rev, former } = await contest.enter(lease, value);
+  const { header, key, createRevision: rev, former } = await queue.enter(lease, value);
   const leader = LeaderKey.create({ name, key, rev, lease });
   if (former !== undefined && !equalBytes(former.value, value)) {
     try {
@@ -64,7 +64,7 @@ async function campaign(
     }
   }
   try {
-    await contest.waitUntilFirst(rev);
+    await queue.waitUntilFirst(rev);
     client.throwIfCancelled();
   } catch (error) {
     if (client.isCancelled) await resign(client, leader);
@@ -107,7 +107,7 @@ async function resign(
 }
 
 async function leaderOf(client: LocalClient, name: Uint8Array): Promise<LeaderResponse> {
-  const { header, kvs } = await client.range(new Contest(client, name).firstRequest);
+  const { header, kvs } = await client.range(new LockQueue(client, name).firstRequest);
   const first = kvs[0];
   if (first === undefined) throw new RpcError('Unknown', 'election: no leader');
   return { header, kv: KeyValue.decode(first) };

@@ -36,11 +36,11 @@ import { answer, type ServiceEntry, unary } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
-  options: { txnOpsMax: number },
+  options: { maxTxnOps: number },
   member: MemberView,
   callers: Callers,
 ): ServiceEntry[] {
-  const kv = new KvService(options.txnOpsMax, member, callers);
+  const kv = new KvService(options.maxTxnOps, member, callers);
   return [
     unary('/etcdserverpb.KV/Range', RangeRequest, (call, request) => kv.range(call, request)),
     unary('/etcdserverpb.KV/Put', PutRequest, (call, request) => kv.put(call, request)),
@@ -62,12 +62,12 @@ interface WithHeader {
 type ReadResult<Response> = OrMvccError<Response> | Promise<OrMvccError<Response>>;
 
 class KvService {
-  readonly #txnOpsMax: number;
+  readonly #maxTxnOps: number;
   readonly #member: MemberView;
   readonly #callers: Callers;
 
-  constructor(txnOpsMax: number, member: MemberView, callers: Callers) {
-    this.#txnOpsMax = txnOpsMax;
+  constructor(maxTxnOps: number, member: MemberView, callers: Callers) {
+    this.#maxTxnOps = maxTxnOps;
     this.#member = member;
     this.#callers = callers;
   }
@@ -101,7 +101,7 @@ class KvService {
 
   txn(call: UnaryCall, request: TxnRequest): void {
     const wanted = { kind: 'txn', request } as const;
-    if (refused(call, checkTxnRequest(request, this.#txnOpsMax))) return;
+    if (refused(call, checkTxnRequest(request, this.#maxTxnOps))) return;
     if (isReadTxn(request)) {
       this.#read(call, {
         serializable: isSerializableTxn(request),

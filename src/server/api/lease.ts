@@ -19,7 +19,7 @@ import {
 } from '../../pb/index.ts';
 import { keyRefusal, leaseRefusal } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
-import type { LeaderQuestion } from '../member/peers/leader-requests.ts';
+import type { LeaderRequest } from '../member/peers/leader-requests.ts';
 import { anonymousRefusal, type Callers } from './callers.ts';
 import { answer, decoded, type ServiceEntry, unary } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
@@ -123,7 +123,7 @@ function askTimeToLive(
   mayShow: () => boolean,
 ): void {
   const { clock, atLeader } = member;
-  const question: LeaderQuestion<LeaseInfo | undefined> = {
+  const question: LeaderRequest<LeaseInfo | undefined> = {
     here: () => member.lessor.timeToLive(ID, clock.monotonicMs(), keys),
     there: (leader, peerURLs) => leader.timeToLive(peerURLs, ID, keys),
   };
@@ -208,7 +208,7 @@ class KeepAliveStream {
     const { ID } = keepAlive;
     const { clock, atLeader } = this.#member;
     const { fastLeaseKeepAlive } = this.#service.options;
-    const question: LeaderQuestion<number> = {
+    const question: LeaderRequest<number> = {
       before: (done) => this.#member.leaseCheckpoints.reset(ID, done),
       here: () => this.#member.lessor.renew(ID, clock.monotonicMs()),
       // An unknown lease may have been granted by an entry that is still to be applied.

@@ -2,9 +2,9 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from '../../pb/index.ts';
-import { Contest, sessionLease } from './contest.ts';
 import type { ServiceEntry } from './decoded-request.ts';
 import { type LocalClient, type LocalServicePorts, localUnary } from './local-client.ts';
+import { LockQueue, sessionLease } from './lock-queue.ts';
 
 export function lockService(ports: LocalServicePorts): ServiceEntry[] {
   return [
@@ -22,12 +22,12 @@ export function lockService(ports: LocalServicePorts): ServiceEntry[] {
  * Waits for the lock, however long. The key of a client that goes away while it waits is deleted.
  */
 async function lock(client: LocalClient, { name, lease }: LockRequest): Promise<LockResponse> {
-  const contest = new Contest(client, name);
+  const queue = new LockQueue(client, name);
   const session = await sessionLease(client, lease);
-  const { header, key, createRevision, first } = await contest.enter(session, EMPTY_BYTES);
+  const { header, key, createRevision, first } = await queue.enter(session, EMPTY_BYTES);
   if (first === undefined || first.createRevision === createRevision) return { header, key };
   try {
-    await contest.waitUntilFirst(createRevision);
+    await queue.waitUntilFirst(createRevision);
     const own = await client.range({ key });
     client.throwIfCancelled();
     if (own.kvs.length > 0) return { header: own.header, key };

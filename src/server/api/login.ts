@@ -7,8 +7,8 @@ import type { Random } from '../../base/ports/random.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import { type AuthenticateRequest, InternalAuthenticateRequest } from '../../pb/index.ts';
 import type { Outcome } from '../apply/requests.ts';
-import type { Passwords } from '../logins/passwords.ts';
-import type { SignedTokens } from '../logins/signed-tokens.ts';
+import type { Passwords } from '../authn/passwords.ts';
+import type { SignedTokens } from '../authn/signed-tokens.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 

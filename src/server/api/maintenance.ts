@@ -26,7 +26,7 @@ import {
 } from '../../pb/index.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { GRAVE_CONCERNS } from '../member/concerns.ts';
+import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, type ServiceEntry, unary } from './decoded-request.ts';
@@ -145,7 +145,7 @@ function status(member: MemberView): StatusResponse {
     errors: [
       ...noLeader,
       ...alarms.list(AlarmType.NONE).map(alarmText),
-      ...GRAVE_CONCERNS.flatMap((name) => member.concerns[name] ?? []),
+      ...UNREADY_CONDITIONS.flatMap((name) => member.conditions[name] ?? []),
     ],
     isLearner: cluster.isLearner,
     storageVersion: cluster.storageVersion ?? '',

@@ -11,9 +11,9 @@ import {
   LeaderResponse,
   type ResponseHeader,
 } from '../../pb/index.ts';
-import { Contest } from './contest.ts';
 import { decoded } from './decoded-request.ts';
 import { LocalClient, type LocalServicePorts } from './local-client.ts';
+import { LockQueue } from './lock-queue.ts';
 import { unexpectedFailure } from './rpc-errors.ts';
 
 export function observeMethod({ table, member }: LocalServicePorts): ServiceMethod {
@@ -36,7 +36,7 @@ export function observeMethod({ table, member }: LocalServicePorts): ServiceMeth
 class Observer {
   readonly #call: ServerStreamCall;
   readonly #client: LocalClient;
-  readonly #contest: Contest;
+  readonly #queue: LockQueue;
   /** Resolves when the client has room for another message. */
   #room: Promise<void> = Promise.resolve();
   #hasRoom: () => void = () => undefined;
@@ -44,7 +44,7 @@ class Observer {
   constructor(call: ServerStreamCall, client: LocalClient, name: Uint8Array) {
     this.#call = call;
     this.#client = client;
-    this.#contest = new Contest(client, name);
+    this.#queue = new LockQueue(client, name);
     call.onDrain(() => this.#hasRoom());
   }
 
@@ -61,12 +61,12 @@ class Observer {
 
   /** The current leader, or the next one if there is none. */
   async #nextLeader(): Promise<Leader> {
-    const { header, kvs } = await this.#client.range(this.#contest.firstRequest);
+    const { header, kvs } = await this.#client.range(this.#queue.firstRequest);
     const first = kvs[0];
     if (first !== undefined)
       return { header: defined(header, HAS_HEADER), kv: KeyValue.decode(first) };
     const startRevision = defined(header, HAS_HEADER).revision + 1;
-    const watch = this.#client.watch({ ...this.#contest.range, startRevision });
+    const watch = this.#client.watch({ ...this.#queue.range, startRevision });
     try {
       for (;;) {
         const response = await watch.next();

@@ -31,7 +31,7 @@ import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 const FIRST_CHUNK_ROWS = 10;
 
 export function rangeStreamMethod(
-  { requestBytesMax }: { readonly requestBytesMax: number },
+  { maxRequestBytes }: { readonly maxRequestBytes: number },
   member: MemberView,
   callers: Callers,
 ): ServiceEntry {
@@ -41,7 +41,7 @@ export function rangeStreamMethod(
     const mistake = checkRangeStreamRequest(request);
     if (mistake !== undefined) return call.fail(rpcFailure(mistake));
     const serve = (identity: Identity): void => {
-      const source = { member, identity, chunkBytes: requestBytesMax };
+      const source = { member, identity, chunkBytes: maxRequestBytes };
       send(call, new RangeChunks(request, source)).catch((error: unknown) =>
         call.fail(unexpectedFailure(error, member)),
       );

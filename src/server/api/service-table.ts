@@ -4,7 +4,7 @@
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
-import type { Passwords } from '../logins/passwords.ts';
+import type { Passwords } from '../authn/passwords.ts';
 import type { Member } from '../member/member.ts';
 import { withAdmission } from './admission.ts';
 import {
@@ -30,9 +30,9 @@ import { snapshotService } from './snapshot.ts';
 import { watchService } from './watch.ts';
 
 export interface ServiceOptions extends AdmissionOptions, CallerOptions, LeaseOptions {
-  readonly txnOpsMax: number;
-  readonly requestBytesMax: number;
-  readonly progressIntervalMs: number;
+  readonly maxTxnOps: number;
+  readonly maxRequestBytes: number;
+  readonly watchProgressNotifyIntervalMs: number;
 }
 
 export interface ServicePorts {

@@ -14,7 +14,7 @@ import { rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
   /** Time between progress notifications for a watcher that wants them, while it has no events. */
-  readonly progressIntervalMs: number;
+  readonly watchProgressNotifyIntervalMs: number;
 }
 
 export interface WatchServicePorts {
@@ -55,20 +55,20 @@ class WatchCall {
 
   constructor(
     call: BidiCall,
-    { progressIntervalMs }: WatchServiceOptions,
+    { watchProgressNotifyIntervalMs }: WatchServiceOptions,
     ports: WatchServicePorts,
   ) {
     const { hub, random, scheduler, meters } = ports;
     this.#call = call;
     this.#ports = ports;
-    const sendRun = call.sendRun?.bind(call);
+    const sendMany = call.sendMany?.bind(call);
     this.#stream = hub.openStream({
       send: (response) => this.#sent(call.send(response)),
-      sendRun: sendRun && ((run) => this.#sent(sendRun(run))),
+      sendMany: sendMany && ((run) => this.#sent(sendMany(run))),
     });
     // Up to a tenth longer, so that streams which were opened together do not all report together.
-    const jitterMs = random.below(Math.max(1, Math.floor(progressIntervalMs / 10)));
-    const periodMs = progressIntervalMs + jitterMs;
+    const jitterMs = random.below(Math.max(1, Math.floor(watchProgressNotifyIntervalMs / 10)));
+    const periodMs = watchProgressNotifyIntervalMs + jitterMs;
     this.#progress = scheduler.every(periodMs, () =>
       meters.measured(meters.progressS, () => this.#stream.progressTick()),
     );

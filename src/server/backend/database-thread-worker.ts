@@ -1,9 +1,9 @@
 /** The script of a database thread: writes a backend that the main thread has open to a file. */
 import { workerData } from 'node:worker_threads';
 import { lowerThreadPriority } from '../platform/thread-priority.ts';
-import { BorrowedStore } from './borrowed-store.ts';
 import type { DatabaseThreadData, DatabaseThreadMessage } from './database-thread.ts';
 import { writeBackend } from './database-writer.ts';
+import { ReadOnlyStore } from './read-only-store.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 
 const { folder, niceness, ...target } = workerData as DatabaseThreadData;
@@ -12,7 +12,7 @@ void write();
 
 async function write(): Promise<void> {
   const backend = await PackedBackend.open(folder, 'shared');
-  const store = new BorrowedStore<DatabaseThreadMessage>(backend, 0);
+  const store = new ReadOnlyStore<DatabaseThreadMessage>(backend, 0);
   store.send('started');
   await writeBackend(backend, target);
   store.send('written');

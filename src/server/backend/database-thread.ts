@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { WriteState } from '../snapshot/ports.ts';
-import { BorrowingThread, backendScript, ThreadStartError } from './borrowing-thread.ts';
+import { BackendReaderThread, backendScript, ThreadStartError } from './backend-reader-thread.ts';
 import { type DatabaseTarget, writeBackend } from './database-writer.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 import { SNAPSHOT_THREAD_LIMITS, SNAPSHOT_THREAD_NICENESS } from './snapshot-thread-messages.ts';
@@ -46,7 +46,7 @@ async function runThread(
   stop: AbortSignal,
 ): Promise<void> {
   const options = { script: SCRIPT, name: 'database', data, limits: SNAPSHOT_THREAD_LIMITS };
-  const thread = new BorrowingThread<DatabaseThreadMessage>(backend, options);
+  const thread = new BackendReaderThread<DatabaseThreadMessage>(backend, options);
   const giveUp = (): void => void thread.recall();
   stop.addEventListener('abort', giveUp);
   try {

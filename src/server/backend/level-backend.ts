@@ -25,7 +25,7 @@ import {
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
-import type { Borrower, Lender } from './borrowing-thread.ts';
+import type { Borrower, Lender } from './backend-reader-thread.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
 
 /** A LevelDB store. The types of `level` leave out `compactRange`, which it has on Node only. */

@@ -4,7 +4,7 @@ import { BackendError } from '../../base/ports/backend.ts';
 import { lowerThreadPriority } from '../platform/thread-priority.ts';
 import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
-import { BorrowedStore } from './borrowed-store.ts';
+import { ReadOnlyStore } from './read-only-store.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 import {
   PART_BYTES,
@@ -14,7 +14,7 @@ import {
   type SnapshotThreadMessage,
 } from './snapshot-thread-messages.ts';
 
-type Store = BorrowedStore<SnapshotThreadMessage>;
+type Store = ReadOnlyStore<SnapshotThreadMessage>;
 
 const { folder } = workerData as SnapshotThreadData;
 lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
@@ -22,7 +22,7 @@ void run();
 
 async function run(): Promise<void> {
   const backend = await PackedBackend.open(folder, 'shared');
-  const store = new BorrowedStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
+  const store = new ReadOnlyStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
   store.send({ kind: 'started' });
   try {
     await give(await BackendSnapshot.open({ backend, yieldTurn: () => Promise.resolve() }), store);

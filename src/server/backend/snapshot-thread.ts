@@ -11,7 +11,7 @@ import {
   type StateSnapshot,
   type TakeSnapshot,
 } from '../snapshot/state-snapshot.ts';
-import { BorrowingThread, backendScript, ThreadStartError } from './borrowing-thread.ts';
+import { BackendReaderThread, backendScript, ThreadStartError } from './backend-reader-thread.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 import {
   PART_BYTES,
@@ -21,7 +21,7 @@ import {
 
 const SCRIPT = backendScript(new URL('./snapshot-thread-worker.js', import.meta.url));
 
-type Thread = BorrowingThread<SnapshotThreadMessage>;
+type Thread = BackendReaderThread<SnapshotThreadMessage>;
 type Opened = Extract<SnapshotThreadMessage, { kind: 'opened' }>;
 
 /** Makes each snapshot in a thread of its own, or on the main thread if that cannot start. */
@@ -53,7 +53,7 @@ export class ThreadSnapshot implements StateSnapshot {
   static async open(this: void, backend: Backend): Promise<ThreadSnapshot> {
     assert(backend instanceof PackedBackend, 'a thread can open what is a folder');
     const options = { script: SCRIPT, name: 'snapshot', data: {}, limits: SNAPSHOT_THREAD_LIMITS };
-    const thread: Thread = new BorrowingThread(backend, options);
+    const thread: Thread = new BackendReaderThread(backend, options);
     try {
       assert((await thread.receive()).kind === 'started', 'a thread reports its start first');
       const opened = checked(await thread.receive());

@@ -68,7 +68,7 @@ async function run(
     return { code: 1 };
   }
   const reloader = new Reloader(invocation, () => loadConfig(host), logger);
-  if (config.care.reloads) host.onHangup(() => reloader.reload('SIGHUP'));
+  if (config.selfHealing.autoReload) host.onHangup(() => reloader.reload('SIGHUP'));
   const start = async (): Promise<RunningServer> => {
     for (const { level, message, fields } of notices) logger[level](message, fields);
     logStart(logger, config, settings);
@@ -77,7 +77,7 @@ async function run(
     return server;
   };
   const about = closingFields(config);
-  const writingMsMax = config.databaseStopMsMax;
+  const writingMsMax = config.writeDbAtStopTimeoutMs;
   return runDaemon(host, logger, { what: 'etcd server', about, start, writingMsMax }).finally(() =>
     reloader.stop(),
   );

@@ -33,7 +33,7 @@ const UNTOLD: ReadonlySet<string> = new Set(['config-file', 'version', 'discover
 function defaultedFields(config: Config): LogFields {
   return {
     'backend-batch-interval': goDurationText(config.backendBatchIntervalMs),
-    'backend-batch-limit': String(config.backendBatchOperationsMax),
+    'backend-batch-limit': String(config.backendBatchLimit),
     'compaction-batch-limit': String(config.compactionBatchLimit),
     'compaction-sleep-interval': goDurationText(config.compactionSleepIntervalMs),
     'watch-progress-notify-interval': goDurationText(config.watchProgressNotifyIntervalMs),
@@ -77,9 +77,9 @@ function memberFields(config: Config): LogFields {
     'election-timeout': goDurationText(config.electionTicks * config.heartbeatIntervalMs),
     'initial-election-tick-advance': config.initialElectionTickAdvance,
     'snapshot-count': config.snapshotCount,
-    'max-wals': config.walFilesMax,
-    'max-snapshots': config.snapshotFilesMax,
-    'snapshot-catchup-entries': config.snapshotCatchUpEntries,
+    'max-wals': config.maxWals,
+    'max-snapshots': config.maxSnapshots,
+    'snapshot-catchup-entries': config.snapshotCatchupEntries,
     'initial-advertise-peer-urls': urlTexts(config.initialAdvertisePeerUrls),
     'listen-peer-urls': urlTexts(config.listenPeerUrls),
     'advertise-client-urls': urlTexts(config.advertiseClientUrls),
@@ -89,7 +89,7 @@ function memberFields(config: Config): LogFields {
 }
 
 function settingFields(config: Config, settings: SettingTexts): LogFields {
-  const { compactionRetention: retention } = config;
+  const { autoCompactionRetention: retention } = config;
   const periodMs = retention?.mode === 'periodic' ? retention.periodMs : 0;
   const isByRevision = retention?.mode === 'revision';
   return {
@@ -99,21 +99,21 @@ function settingFields(config: Config, settings: SettingTexts): LogFields {
     'initial-cluster-state': config.initialClusterState,
     'initial-cluster-token': config.initialClusterToken,
     'quota-backend-bytes': config.quotaBackendBytes,
-    'max-request-bytes': config.requestBytesMax,
-    'max-concurrent-streams': config.concurrentStreamsMax,
+    'max-request-bytes': config.maxRequestBytes,
+    'max-concurrent-streams': config.maxConcurrentStreams,
     'pre-vote': config.preVote,
     'feature-gates': settings['feature-gates'],
     'initial-corrupt-check': config.initialCorruptCheck,
-    'corrupt-check-time-interval': goDurationText(config.corruptCheckIntervalMs),
-    'compact-check-time-interval': goDurationText(config.compactHashCheckIntervalMs),
+    'corrupt-check-time-interval': goDurationText(config.corruptCheckTimeMs),
+    'compact-check-time-interval': goDurationText(config.compactHashCheckTimeMs),
     'auto-compaction-mode': settings['auto-compaction-mode'],
     'auto-compaction-retention': isByRevision
       ? settings['auto-compaction-retention']
       : goDurationText(periodMs),
     'auto-compaction-interval': goDurationText(periodMs),
     ...discoveryFields(settings),
-    'downgrade-check-interval': goDurationText(config.downgradeCheckIntervalMs),
-    'max-learners': config.learnersMax,
+    'downgrade-check-interval': goDurationText(config.downgradeCheckTimeMs),
+    'max-learners': config.maxLearners,
     // The flag has no effect any more, in etcd neither.
     'v2-deprecation': 'write-only',
   };

@@ -35,13 +35,13 @@ export interface ClusterOptions {
    * Learners that the cluster may have; a change that adds one more is refused when it is applied.
    * All members have to be started with the same value, as with etcd, or they come to disagree.
    */
-  readonly learnersMax?: number;
+  readonly maxLearners?: number;
 }
 
 export class Cluster {
   readonly id: ClusterId;
   readonly localId: MemberId;
-  readonly #learnersMax: number;
+  readonly #maxLearners: number;
   readonly #writer: BucketWriter;
   readonly #members = new Map<MemberId, ClusterMember>();
   readonly #removed = new Set<MemberId>();
@@ -52,7 +52,7 @@ export class Cluster {
   constructor(options: ClusterOptions, writer: BucketWriter) {
     this.id = options.cluster;
     this.localId = options.local;
-    this.#learnersMax = options.learnersMax ?? LEARNERS_MAX_DEFAULT;
+    this.#maxLearners = options.maxLearners ?? LEARNERS_MAX_DEFAULT;
     this.#writer = writer;
   }
 
@@ -227,8 +227,8 @@ export class Cluster {
 
   #checkLearners(more: number): void {
     const learners = [...this.#members.values()].filter(({ isLearner }) => isLearner);
-    if (learners.length + more > this.#learnersMax) {
-      const text = `there may be ${this.#learnersMax} learners at most`;
+    if (learners.length + more > this.#maxLearners) {
+      const text = `there may be ${this.#maxLearners} learners at most`;
       throw new MembershipError('MEMBERSHIP_TOO_MANY_LEARNERS', text);
     }
   }

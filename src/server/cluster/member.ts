@@ -126,3 +126,8 @@ function stringList(value: unknown, json: string): string[] {
 function badMember(json: string): MembershipError {
   return new MembershipError('MEMBERSHIP_BAD_JSON', `not a member: ${json}`);
 }
+
+/** The name of a member, or its ID if it has not started yet. */
+export function nameOf({ name, id }: ClusterMember): string {
+  return name || hexId(id);
+}

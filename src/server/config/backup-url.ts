@@ -12,10 +12,10 @@ export interface BucketPlace {
   readonly addressingStyle?: 'path' | 'virtual';
 }
 
-export type BackupPlace = { readonly folder: string } | BucketPlace;
+export type BackupLocation = { readonly folder: string } | BucketPlace;
 
 /** Throws CONFIG_INVALID, with a text that does not repeat the URL: it may hold a secret. */
-export function backupPlace(given: string): BackupPlace {
+export function backupLocation(given: string): BackupLocation {
   const text = given.trim();
   if (text !== '' && !/^[a-z][\w+.-]*:\//i.test(text)) return { folder: text };
   const url = URL.canParse(text) ? new URL(text) : undefined;

@@ -1,6 +1,6 @@
 /** Refuses settings that are each well formed, but that etcd refuses: in its order and words. */
 import { goDurationText } from '../../base/go-duration.ts';
-import { compactionRetention } from './compaction-retention.ts';
+import { autoCompactionRetention } from './compaction-retention.ts';
 import { checkDiscovery } from './discovery-config.ts';
 import { ConfigError } from './errors.ts';
 import { checkFeatureGates } from './feature-gates.ts';
@@ -27,7 +27,7 @@ export function checkSettings({ values, given }: Settings, origin: SettingsOrigi
   checkDiscovery(values);
   checkTiming(values);
   if (origin === 'flags' && !mayBeProxy(values)) checkAdvertised(given);
-  compactionRetention(values['auto-compaction-mode'], values['auto-compaction-retention']);
+  autoCompactionRetention(values['auto-compaction-mode'], values['auto-compaction-retention']);
   checkFeatureGates(values['feature-gates']);
   tokenOptions(values['auth-token']);
   if (values['compact-hash-check-time'] <= 0) {

@@ -16,7 +16,7 @@ const HOUR_MS = 3_600_000;
  * Reads the two flags; undefined for no auto-compaction. Throws CONFIG_INVALID in etcd's words, for
  * a negative duration too: with that, etcd compacts without a pause.
  */
-export function compactionRetention(
+export function autoCompactionRetention(
   mode: string,
   retention: string,
 ): CompactionRetention | undefined {

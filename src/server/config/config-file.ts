@@ -3,7 +3,7 @@
 import { type Assignment, assignValue } from './assignment.ts';
 import { ConfigError } from './errors.ts';
 import { KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
-import { CARE_FLAGS } from './flags/care.ts';
+import { SELF_HEALING_FLAGS } from './flags/self-healing.ts';
 import { nearestName } from './nearest-name.ts';
 import { type Notice, warning } from './notice.ts';
 import { isPassword } from './secrets.ts';
@@ -55,7 +55,7 @@ function checkOwnKeys(text: string): void {
   const seen = new Map<string, { number: number; line: string }>();
   for (const [at, line] of text.split('\n').entries()) {
     const key = /^([\w-]+):/.exec(line)?.[1]?.toLowerCase() ?? '';
-    if (!Object.hasOwn(CARE_FLAGS, key)) continue;
+    if (!Object.hasOwn(SELF_HEALING_FLAGS, key)) continue;
     const number = at + 1;
     if (number > firstLines)
       throw invalidKey(key, `line ${number} is in a second document, which is not read`);

@@ -1,8 +1,7 @@
 /** The configuration of one member, which the rest of the server reads. */
 
 import type { CheckpointMode } from '../../lease/index.ts';
-import { type CareConfig, careConfig } from './care-config.ts';
-import { type CompactionRetention, compactionRetention } from './compaction-retention.ts';
+import { autoCompactionRetention, type CompactionRetention } from './compaction-retention.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery-config.ts';
 import {
   type GatedFeature,
@@ -16,6 +15,7 @@ import type { LogRotation } from './log-rotation.ts';
 import { type MemberUrl, parseMemberUrl, parseUrlList, urlTexts } from './member-url.ts';
 import { info, type Notice, warning } from './notice.ts';
 import { type PeerTlsConfig, peerTls, peerTlsNotices } from './peer-tls-config.ts';
+import { type SelfHealingConfig, selfHealingConfig } from './self-healing-config.ts';
 import type { Settings } from './settings.ts';
 import { clientTls, type TlsConfig, tlsNotices } from './tls-config.ts';
 import { type TokenOptions, tokenOptions } from './token-options.ts';
@@ -79,15 +79,15 @@ export interface Config {
   readonly initialElectionTickAdvance: boolean;
   readonly preVote: boolean;
   readonly strictReconfigCheck: boolean;
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   /** A start defragments the state first if that frees so many bytes; 0 for never. */
-  readonly startDefragmentBytes: number;
+  readonly bootstrapDefragThresholdBytes: number;
   /** Time between two checks whether a downgrade is complete; with 0 it is ended by hand only. */
-  readonly downgradeCheckIntervalMs: number;
+  readonly downgradeCheckTimeMs: number;
   /** Time between two comparisons of the members' states; there are none unless it is positive. */
-  readonly corruptCheckIntervalMs: number;
+  readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of the hashes that members compute at compactions; 0 for none. */
-  readonly compactHashCheckIntervalMs: number;
+  readonly compactHashCheckTimeMs: number;
   /** Whether to compare the state with those of other members before taking part. */
   readonly initialCorruptCheck: boolean;
 
@@ -97,14 +97,14 @@ export interface Config {
   /** Entries that are applied from one snapshot of raft to the next. */
   readonly snapshotCount: number;
   /** Entries of the log that are kept behind a snapshot, for slow followers. */
-  readonly snapshotCatchUpEntries: number;
+  readonly snapshotCatchupEntries: number;
   /** Segments of the log to keep; 0 keeps all. */
-  readonly walFilesMax: number;
+  readonly maxWals: number;
   /** Files with snapshots of raft to keep; 0 keeps all. */
-  readonly snapshotFilesMax: number;
+  readonly maxSnapshots: number;
 
   readonly backendBatchIntervalMs: number;
-  readonly backendBatchOperationsMax: number;
+  readonly backendBatchLimit: number;
   /** Size of the state that raises the NOSPACE alarm; there is no limit if it is negative. */
   readonly quotaBackendBytes: number;
   /**
@@ -113,7 +113,7 @@ export interface Config {
    */
   readonly unsafeNoFsync: boolean;
   /** History that auto-compaction keeps; undefined: all stays until a client compacts it. */
-  readonly compactionRetention: CompactionRetention | undefined;
+  readonly autoCompactionRetention: CompactionRetention | undefined;
   /** Revisions that one step of a compaction deletes. */
   readonly compactionBatchLimit: number;
   readonly compactionSleepIntervalMs: number;
@@ -122,35 +122,35 @@ export interface Config {
    * Time from the signal to stop within which the state has to be in `member/snap/db`, where etcd
    * looks for it; 0: it is not written.
    */
-  readonly databaseStopMsMax: number;
+  readonly writeDbAtStopTimeoutMs: number;
   /** Time between two such copies while the member runs; 0 for none. */
-  readonly databaseIntervalMs: number;
+  readonly writeDbIntervalMs: number;
 
-  readonly txnOperationsMax: number;
-  readonly requestBytesMax: number;
+  readonly maxTxnOps: number;
+  readonly maxRequestBytes: number;
   readonly fastLeaseKeepAlive: boolean;
   readonly priorityRequest: boolean;
   /** Whether the time that is left of long leases outlives their leader; undefined: it does not. */
   readonly leaseCheckpoints: CheckpointMode | undefined;
-  readonly concurrentStreamsMax: number;
+  readonly maxConcurrentStreams: number;
   /** Threads that serve all connections of clients; `auto`: by the cores, and only for many clients. */
   readonly connectionThreads: number | 'auto';
   readonly bcryptCost: number;
   readonly tokens: TokenOptions;
   /** How long a simple token is good after its last use. */
   readonly authTokenTtlMs: number;
-  readonly keepAliveMinTimeMs: number;
+  readonly grpcKeepaliveMinTimeMs: number;
   /**
    * Idle time before the server pings a client. If this or the time-out is 0, gRPC's defaults hold
    * for both: 2 h and 20 s.
    */
-  readonly keepAliveIntervalMs: number;
+  readonly grpcKeepaliveIntervalMs: number;
   /** Time that a client has to answer such a ping. */
-  readonly keepAliveTimeoutMs: number;
+  readonly grpcKeepaliveTimeoutMs: number;
   readonly watchProgressNotifyIntervalMs: number;
   /** Whether the API is served as JSON, too. */
-  readonly hasJsonGateway: boolean;
-  readonly care: CareConfig;
+  readonly enableGrpcGateway: boolean;
+  readonly selfHealing: SelfHealingConfig;
   readonly console: {
     /** Empty for no console. */
     readonly urls: readonly MemberUrl[];
@@ -159,7 +159,7 @@ export interface Config {
     readonly origins: readonly string[];
   };
   /** Serves etcd's first API. */
-  readonly hasV2: boolean;
+  readonly enableV2: boolean;
   /** Whether to be a proxy in place of a member, and settings for it. */
   readonly v2Proxy: V2ProxyConfig;
   /** Browser origins that may call over HTTP; empty for all. */
@@ -172,7 +172,7 @@ export interface Config {
   readonly hasExtensiveMetrics: boolean;
   readonly gatedFeatures: readonly GatedFeature[];
   /** Whether to serve profiles of this process. */
-  readonly hasProfiles: boolean;
+  readonly enablePprof: boolean;
 
   readonly logLevel: LogLevel;
   readonly logFormat: 'json' | 'console';
@@ -239,7 +239,7 @@ export function buildConfig(settings: Settings, defaultHost: string | undefined)
     ...limits(values),
     ...web(values),
     ...checkLogOptions(values),
-    care: careConfig(values),
+    selfHealing: selfHealingConfig(values),
     tracing: tracingConfig(values),
     flagsSet: [...given].sort(),
   };
@@ -264,15 +264,15 @@ function timing(values: FlagValues) {
     initialElectionTickAdvance: values['initial-election-tick-advance'],
     preVote: values['pre-vote'],
     strictReconfigCheck: values['strict-reconfig-check'],
-    learnersMax: values['max-learners'],
-    startDefragmentBytes: values['bootstrap-defrag-threshold-megabytes'] * 1024 * 1024,
-    downgradeCheckIntervalMs: values['downgrade-check-time'],
+    maxLearners: values['max-learners'],
+    bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 1024 * 1024,
+    downgradeCheckTimeMs: values['downgrade-check-time'],
     ...corruptionChecks(values),
     warningApplyDurationMs: values['warning-apply-duration'],
     warningUnaryRequestDurationMs: values['warning-unary-request-duration'],
     hasExtensiveMetrics: values.metrics === 'extensive',
     gatedFeatures: gatedFeatures(values['feature-gates']),
-    hasProfiles: values['enable-pprof'] || values['log-level'] === 'debug',
+    enablePprof: values['enable-pprof'] || values['log-level'] === 'debug',
   };
 }
 
@@ -280,8 +280,8 @@ function corruptionChecks(values: FlagValues) {
   const gates = values['feature-gates'];
   const isComparing = gateEnabled(gates, 'CompactHashCheck');
   return {
-    corruptCheckIntervalMs: values['corrupt-check-time'],
-    compactHashCheckIntervalMs: isComparing ? values['compact-hash-check-time'] : 0,
+    corruptCheckTimeMs: values['corrupt-check-time'],
+    compactHashCheckTimeMs: isComparing ? values['compact-hash-check-time'] : 0,
     initialCorruptCheck: gateEnabled(gates, 'InitialCorruptCheck'),
   };
 }
@@ -291,40 +291,40 @@ function storage(values: FlagValues) {
   return {
     dropsV2Content: values['v2-deprecation'] === 'write-only-skip-check',
     snapshotCount: values['snapshot-count'] || 10_000,
-    snapshotCatchUpEntries: values['snapshot-catchup-entries'] || 5_000,
-    walFilesMax: values['max-wals'],
-    snapshotFilesMax: values['max-snapshots'],
+    snapshotCatchupEntries: values['snapshot-catchup-entries'] || 5_000,
+    maxWals: values['max-wals'],
+    maxSnapshots: values['max-snapshots'],
     backendBatchIntervalMs: values['backend-batch-interval'] || 100,
-    backendBatchOperationsMax: values['backend-batch-limit'] || 10_000,
+    backendBatchLimit: values['backend-batch-limit'] || 10_000,
     quotaBackendBytes: values['quota-backend-bytes'] || QUOTA_BYTES_DEFAULT,
     unsafeNoFsync: values['unsafe-no-fsync'],
-    compactionRetention: compactionRetention(
+    autoCompactionRetention: autoCompactionRetention(
       values['auto-compaction-mode'],
       values['auto-compaction-retention'],
     ),
     compactionBatchLimit: values['compaction-batch-limit'] || 1_000,
     compactionSleepIntervalMs: values['compaction-sleep-interval'] || 10,
-    databaseStopMsMax: values['write-db-at-stop-timeout'],
-    databaseIntervalMs: values['write-db-interval'],
+    writeDbAtStopTimeoutMs: values['write-db-at-stop-timeout'],
+    writeDbIntervalMs: values['write-db-interval'],
   };
 }
 
 function limits(values: FlagValues) {
   const progressMs = values['watch-progress-notify-interval'] || 600_000;
   return {
-    txnOperationsMax: values['max-txn-ops'],
-    requestBytesMax: values['max-request-bytes'],
+    maxTxnOps: values['max-txn-ops'],
+    maxRequestBytes: values['max-request-bytes'],
     fastLeaseKeepAlive: gateEnabled(values['feature-gates'], 'FastLeaseKeepAlive'),
     priorityRequest: gateEnabled(values['feature-gates'], 'PriorityRequest'),
     leaseCheckpoints: leaseCheckpoints(values['feature-gates']),
-    concurrentStreamsMax: values['max-concurrent-streams'],
+    maxConcurrentStreams: values['max-concurrent-streams'],
     connectionThreads: values['connection-threads'],
     bcryptCost: values['bcrypt-cost'],
     tokens: tokenOptions(values['auth-token']),
     authTokenTtlMs: (values['auth-token-ttl'] || FLAGS['auth-token-ttl'].defaultValue) * 1000,
-    keepAliveMinTimeMs: values['grpc-keepalive-min-time'],
-    keepAliveIntervalMs: values['grpc-keepalive-interval'],
-    keepAliveTimeoutMs: values['grpc-keepalive-timeout'],
+    grpcKeepaliveMinTimeMs: values['grpc-keepalive-min-time'],
+    grpcKeepaliveIntervalMs: values['grpc-keepalive-interval'],
+    grpcKeepaliveTimeoutMs: values['grpc-keepalive-timeout'],
     watchProgressNotifyIntervalMs: Math.max(progressMs, WATCH_PROGRESS_INTERVAL_MIN_MS),
   };
 }
@@ -338,14 +338,14 @@ function web(values: FlagValues) {
   const { cors } = values;
   const hosts = values['host-whitelist'];
   return {
-    hasJsonGateway: values['enable-grpc-gateway'],
+    enableGrpcGateway: values['enable-grpc-gateway'],
     console: {
       urls: values['listen-console-urls'],
       access: values['console-access'],
       label: values['console-label'],
       origins: values['console-origins'].split(',').filter((origin) => origin !== ''),
     },
-    hasV2: values['enable-v2'],
+    enableV2: values['enable-v2'],
     v2Proxy: v2ProxyConfig(values),
     corsOrigins: cors === '' || cors === '*' ? [] : urlTexts(parseUrlList(cors)),
     hostWhitelist: hosts.includes('*') ? [] : hosts.filter((host) => host !== ''),
@@ -406,10 +406,10 @@ function noticesOf(
     const danger = 'a crash of the machine loses acknowledged writes and may corrupt the data';
     notices.push(warning(`--unsafe-no-fsync is set: nothing is synced; ${danger}`));
   }
-  if (config.requestBytesMax > REQUEST_BYTES_RECOMMENDED) {
+  if (config.maxRequestBytes > REQUEST_BYTES_RECOMMENDED) {
     notices.push(
       warning('exceeded recommended request limit', {
-        'max-request-bytes': config.requestBytesMax,
+        'max-request-bytes': config.maxRequestBytes,
         'recommended-request-bytes': REQUEST_BYTES_RECOMMENDED,
       }),
     );

@@ -5,13 +5,13 @@
 import { defined } from '../../base/assert.ts';
 import type { FeatureGate } from './feature-gates.ts';
 import type { Flag } from './flag.ts';
-import { CARE_FLAGS } from './flags/care.ts';
 import { CLUSTERING_FLAGS } from './flags/clustering.ts';
 import { CONSOLE_FLAGS } from './flags/console.ts';
 import { FORMER_FLAGS, type FormerFlagName, LOG_OUTPUT } from './flags/former.ts';
 import { MEMBER_FLAGS } from './flags/member.ts';
 import { GENERAL_FLAGS, LOGGING_FLAGS, MONITORING_FLAGS, UNSAFE_FLAGS } from './flags/operation.ts';
 import { AUTH_FLAGS, SECURITY_FLAGS } from './flags/security.ts';
+import { SELF_HEALING_FLAGS } from './flags/self-healing.ts';
 import { TUNING_FLAGS } from './flags/tuning.ts';
 import { V2_FLAGS } from './flags/v2.ts';
 import { anything, bool, type Kind } from './kinds.ts';
@@ -24,7 +24,7 @@ export const FLAGS = {
   ...AUTH_FLAGS,
   ...MONITORING_FLAGS,
   ...CONSOLE_FLAGS,
-  ...CARE_FLAGS,
+  ...SELF_HEALING_FLAGS,
   ...LOGGING_FLAGS,
   ...TUNING_FLAGS,
   ...V2_FLAGS,
@@ -49,7 +49,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
   Auth: AUTH_FLAGS,
   Monitoring: MONITORING_FLAGS,
   Console: CONSOLE_FLAGS,
-  'Self-care': CARE_FLAGS,
+  'Self-care': SELF_HEALING_FLAGS,
   Logging: LOGGING_FLAGS,
   Tuning: TUNING_FLAGS,
   'First API': V2_FLAGS,

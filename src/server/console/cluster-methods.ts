@@ -21,11 +21,11 @@ import type { ClusterMember } from '../cluster/member.ts';
 import type { PeerActivity } from '../cluster/peer-activity.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Member } from '../member/member.ts';
-import type { HttpOwnQuestions } from '../peer/questions/http-own-questions.ts';
+import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
-import type { DeskQuestion, MemberDesk } from './member-desk.ts';
+import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
-const TIMEOUTS_MS: Readonly<Record<DeskQuestion, number>> = {
+const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
   facts: 1000,
   series: 1000,
   origin: 1000,
@@ -37,8 +37,8 @@ const FACTS_KEPT_MS = 2000;
 
 export interface ClusterMethodPorts {
   readonly member: Member;
-  readonly desk: MemberDesk;
-  readonly questions: HttpOwnQuestions;
+  readonly desk: MemberStatusHandler;
+  readonly questions: ExtensionRpcClient;
   readonly peers: PeerActivity;
 }
 
@@ -71,7 +71,7 @@ export class ClusterMethods {
     ];
   }
 
-  async #ask(id: MemberId, question: DeskQuestion, body = EMPTY_BYTES): Promise<Uint8Array> {
+  async #ask(id: MemberId, question: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, desk, questions } = this.#ports;
     if (id === member.cluster.localId)
       return defined(await desk.answer(question, body), 'a desk answers its questions');

@@ -18,8 +18,8 @@ import { KeyValue } from '../../pb/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { LargestPrefixes } from '../member/duties/largest-prefixes.ts';
 import type { MemberView } from '../member/member-view.ts';
+import { LargestPrefixes } from '../member/tasks/largest-prefixes.ts';
 import type { ChangeNotes } from './change-notes.ts';
 import type { ConsoleCaller, ConsoleMethods } from './console-method.ts';
 import { children, search, type Walk } from './key-walks.ts';
@@ -64,7 +64,7 @@ export class KeyMethods {
 
   /** The member, for reading keys. Throws while its state is known to be wrong. */
   get #sound(): MemberView {
-    if (this.#member.concerns.state === undefined) return this.#member;
+    if (this.#member.conditions.state === undefined) return this.#member;
     const { code, message } = failureOf('API_REPAIRING');
     throw new RpcError(code, message);
   }

@@ -2,7 +2,7 @@
 import type { SeriesResponse } from '../../pb/generated/console.ts';
 import type { Member } from '../member/member.ts';
 import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
-import { gainedQuantile, summedCounts } from '../meters/gained-counts.ts';
+import { deltaQuantile, summedCounts } from '../meters/histogram-delta.ts';
 import { LATENCY_BOUNDS_S } from '../meters/request-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
 
@@ -32,7 +32,7 @@ function quantileMs(share: number, bounds: readonly number[], counts: () => numb
   return () => {
     const before = last;
     last = counts();
-    return 1000 * gainedQuantile(share, bounds, before, last);
+    return 1000 * deltaQuantile(share, bounds, before, last);
   };
 }
 

@@ -41,7 +41,7 @@ export function sessionMethod(ports: SessionPorts, isTrusted: boolean): ServiceE
 function factsFor(identity: Identity, { config, member }: SessionPorts): Partial<SessionResponse> {
   const { auth, raft, store, cluster, clock } = member;
   const permissions = auth.permissionsHeld(identity);
-  const retention = config.compactionRetention;
+  const retention = config.autoCompactionRetention;
   return {
     isIn: true,
     user: identity.username,
@@ -58,8 +58,8 @@ function factsFor(identity: Identity, { config, member }: SessionPorts): Partial
       retention?.mode === 'periodic'
         ? Math.min(Math.round(retention.periodMs), Number.MAX_SAFE_INTEGER)
         : 0,
-    txnOpsMax: Math.min(config.txnOperationsMax, 128),
-    requestBytesMax: config.requestBytesMax,
+    txnOpsMax: Math.min(config.maxTxnOps, 128),
+    requestBytesMax: config.maxRequestBytes,
   };
 }
 

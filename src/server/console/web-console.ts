@@ -16,7 +16,7 @@ import { JsonGateway } from '../http/json/json-gateway.ts';
 import { originOf } from '../net/connection-origin.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
-import { describeInAuditLog } from '../records/audit-log.ts';
+import { describeInAuditLog } from '../request-log/audit-log.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
 import { consoleHttpServer, type Entrance } from './console-http.ts';

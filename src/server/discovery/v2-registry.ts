@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path';
 import { PeerAgents } from '../client/peer-agents.ts';
-import { type PeerAnswer, type PeerQuestion, peerAnswer } from '../client/peer-answer.ts';
+import { type PeerRequest, type PeerResponse, requestPeer } from '../client/peer-request.ts';
 import type { Registration } from '../storage/bootstrap-plan.ts';
 import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
@@ -90,16 +90,16 @@ export class V2Registry implements Registry {
   }
 
   #ask(
-    method: PeerQuestion['method'],
+    method: PeerRequest['method'],
     rest: string,
-    more: Partial<PeerQuestion> = {},
-  ): Promise<PeerAnswer> {
+    more: Partial<PeerRequest> = {},
+  ): Promise<PeerResponse> {
     const where = { peerURL: this.#origin, path: this.#path + rest, method };
-    return peerAnswer({ timeoutMs: REQUEST_TIMEOUT_MS, ...where, ...more }, this.#agents);
+    return requestPeer({ timeoutMs: REQUEST_TIMEOUT_MS, ...where, ...more }, this.#agents);
   }
 }
 
-function answerOf({ status, body }: PeerAnswer): V2Answer {
+function answerOf({ status, body }: PeerResponse): V2Answer {
   if (status >= 500) throw new DiscoveryError('DISCOVERY_UNAVAILABLE', `answered with ${status}`);
   try {
     const answer: unknown = JSON.parse(body.toString());

@@ -1,7 +1,7 @@
 /** `/livez` and `/readyz`: named checks, which the answer lists when one fails, in etcd's words. */
 
 import { AlarmType } from '../../pb/index.ts';
-import type { GRAVE_CONCERNS } from '../member/concerns.ts';
+import type { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
 import { sendText } from './answers.ts';
 import type { HealthProbe } from './health.ts';
 import type { Exchange } from './routes.ts';
@@ -11,7 +11,7 @@ export type CheckName =
   | 'serializable_read'
   | 'linearizable_read'
   | 'non_learner'
-  | (typeof GRAVE_CONCERNS)[number];
+  | (typeof UNREADY_CONDITIONS)[number];
 
 /** The checks of a member that lives (`livez`) and of one that is ready for clients (`readyz`). */
 export const CHECKS = {
@@ -68,7 +68,7 @@ async function failureOf(name: CheckName, probe: HealthProbe): Promise<string | 
       return new Promise((done) => probe.read(false, done));
     case 'space':
     case 'state':
-      return probe.concerns?.[name];
+      return probe.conditions?.[name];
     case 'non_learner':
       return probe.isLearner ? 'not supported for learner' : undefined;
   }

@@ -6,7 +6,7 @@ import { MvccError } from '../../mvcc/index.ts';
 import { type AlarmMember, AlarmType, RangeRequest } from '../../pb/index.ts';
 import { measuredRange } from '../api/kv.ts';
 import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
-import type { Concerns } from '../member/concerns.ts';
+import type { HealthConditions } from '../member/health-conditions.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { HealthMeters } from '../meters/health-meters.ts';
 import { sendText } from './answers.ts';
@@ -17,7 +17,7 @@ export interface HealthProbe {
   readonly hasLeader: boolean;
   readonly isLearner: boolean;
   readonly alarms: readonly AlarmMember[];
-  readonly concerns?: Readonly<Concerns>;
+  readonly conditions?: Readonly<HealthConditions>;
   readonly meters: HealthMeters;
   /** Gets a line for every answer but a healthy one. */
   readonly logger: Logger;
@@ -40,7 +40,7 @@ export function memberHealth(member: MemberView, logger: Logger): HealthProbe {
     get alarms() {
       return member.alarms.list(AlarmType.NONE);
     },
-    concerns: member.concerns,
+    conditions: member.conditions,
     meters: member.meters.health,
     logger,
     read(serializable, done) {
@@ -62,7 +62,7 @@ export function answerHealth({ query, response }: Exchange, probe: HealthProbe):
   const serializable = query.get('serializable') === 'true';
   const reason =
     alarmReason(probe.alarms, new Set(query.getAll('exclude'))) ??
-    (serializable ? undefined : probe.concerns?.state) ??
+    (serializable ? undefined : probe.conditions?.state) ??
     (serializable || probe.hasLeader ? undefined : 'RAFT NO LEADER');
   if (reason !== undefined) {
     unhealthy(response, probe, reason);
@@ -93,11 +93,11 @@ function alarmName(type: AlarmType): string {
   }
 }
 
-function healthy(response: ServerResponse, { meters, concerns = {} }: HealthProbe): void {
+function healthy(response: ServerResponse, { meters, conditions = {} }: HealthProbe): void {
   meters.successes++;
   const body = healthJson(
     'true',
-    Object.values(concerns)
+    Object.values(conditions)
       .filter((text) => text !== undefined)
       .join('; '),
   );

@@ -1,7 +1,7 @@
 /** The pages for monitoring, on the client ports and on the ports of `--listen-metrics-urls`. */
 
 import type { RequestListener } from 'node:http';
-import { GRAVE_CONCERNS } from '../member/concerns.ts';
+import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
 import { answerHealth, type HealthProbe } from './health.ts';
 import { answerChecks, CHECKS } from './health-checks.ts';
 import { answerMetrics, type MetricsSource } from './metrics.ts';
@@ -41,8 +41,8 @@ function checkRoutes(type: keyof typeof CHECKS, probe: HealthProbe): readonly Ro
   const all = onGet((exchange) => {
     const excluded = exchange.query.getAll('exclude');
     // Checks that etcd has not are listed only while they fail.
-    const own = GRAVE_CONCERNS.filter(
-      (name) => type === 'readyz' && probe.concerns?.[name] !== undefined,
+    const own = UNREADY_CONDITIONS.filter(
+      (name) => type === 'readyz' && probe.conditions?.[name] !== undefined,
     );
     const names = [...CHECKS[type], ...own].filter((name) => !excluded.includes(name));
     answerChecks({ type, names }, exchange, probe);

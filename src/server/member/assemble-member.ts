@@ -21,9 +21,6 @@ import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { withLastRemovalCommitted } from '../storage/last-voter.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
-import { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
-import { MemberDuties } from './duties/member-duties.ts';
-import { Publisher } from './duties/publisher.ts';
 import type { Member } from './member.ts';
 import {
   type Beginning,
@@ -42,6 +39,9 @@ import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
 import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
+import { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
+import { MemberTasks } from './tasks/member-tasks.ts';
+import { Publisher } from './tasks/publisher.ts';
 
 /** The parts that keep the log, and the state that its entries lead to. */
 interface LogParts {
@@ -61,7 +61,7 @@ export interface MemberParts extends LogParts {
   readonly requests: MemberRequests;
   readonly reconfiguration: Reconfiguration;
   readonly publisher: Publisher;
-  readonly duties: MemberDuties;
+  readonly tasks: MemberTasks;
   readonly leaseCheckpoints: LeaseCheckpoints;
 }
 
@@ -80,7 +80,7 @@ export function assembleMember(
   const { clock, scheduler } = ports;
   const times: Times = {
     requestTimeoutMs: requestTimeoutOf(options),
-    electionTimeoutMs: options.electionTicks * options.tickMs,
+    electionTimeoutMs: options.electionTicks * options.heartbeatIntervalMs,
   };
   const parts = logParts(member, options, { ...beginning, times }, ports);
   const { raft, transport, state } = parts;
@@ -107,7 +107,7 @@ export function assembleMember(
     { ...parts, clock, meters, timeoutError: (startMs) => peers.timeoutError(startMs) },
   );
   const reconfiguration = new Reconfiguration(
-    { isStrict: options.isReconfigurationStrict },
+    { isStrict: options.strictReconfigCheck },
     {
       ...ports,
       member,
@@ -120,7 +120,7 @@ export function assembleMember(
     },
   );
   const publisher = new Publisher(times, member, ports);
-  const duties = new MemberDuties(options, member, {
+  const tasks = new MemberTasks(options, member, {
     ...ports,
     onSettled: () => publisher.versionSettled(),
     forceSnapshot: () => state.machine.forceSnapshot(),
@@ -130,7 +130,7 @@ export function assembleMember(
   const { proposals } = requests;
   const leaseCheckpoints = new LeaseCheckpoints({ member, clock, proposals });
   const asked = { leadership, peers, requests, reconfiguration };
-  return { ...parts, ...asked, publisher, duties, leaseCheckpoints };
+  return { ...parts, ...asked, publisher, tasks, leaseCheckpoints };
 }
 
 function logParts(
@@ -142,7 +142,7 @@ function logParts(
   const { clock, scheduler } = ports;
   const { storage } = beginning;
   const wake = (): void => member.raft.wake();
-  const quota = new Quota(options.quotaBytes, member, ports.logger);
+  const quota = new Quota(options.quotaBackendBytes, member, ports.logger);
   const engine = memberRaft(options, storage, ports);
   const ids = new RequestIds(storage.member, clock.wallMs());
   const confChanges = new ConfChangeProposals(times, { ids, clock, wake });
@@ -155,19 +155,19 @@ function logParts(
     onApplied: (entry) => {
       for (const observer of member.observers) observer.entry?.(entry);
     },
-    isWrong: () => member.concerns.state !== undefined,
+    isWrong: () => member.conditions.state !== undefined,
     onReplaced: () => member.stateReplaced(),
   });
   const removal = new Removal(times, { scheduler, end: (error) => member.end(error) });
   const { exchange, installer } = state.snapshots;
   const transport = ports.connect?.(peerEnds(member, exchange)) ?? NO_TRANSPORT;
   const raft = new MemberNode(
-    { requestTimeoutMs: times.requestTimeoutMs, tickMs: options.tickMs },
+    { requestTimeoutMs: times.requestTimeoutMs, heartbeatIntervalMs: options.heartbeatIntervalMs },
     {
       ...ports,
       raft: engine,
       entries: () => state.machine,
-      gather: (apply) => state.hub.gather(apply),
+      coalesce: (apply) => state.hub.coalesce(apply),
       states: installer,
       transport,
       ids,
@@ -228,7 +228,7 @@ const MAY_BE_HEARD_OF_LATER: ReadonlySet<RequestKind> = new Set<RequestKind>([
 function applyEvents(
   member: Member,
   confChanges: ConfChangeProposals,
-  { electionTicks, tickMs }: MemberOptions,
+  { electionTicks, heartbeatIntervalMs }: MemberOptions,
 ): ApplyEvents {
   const { clock, meters } = member;
   return {
@@ -237,7 +237,7 @@ function applyEvents(
       for (const observer of member.observers) observer.applied?.(request);
       if (MAY_BE_HEARD_OF_LATER.has(request.kind)) return;
       member.shared.changed();
-      member.raft.tellCommit();
+      member.raft.broadcastCommit();
     },
     settled: (request, outcome) => member.requests.settled(request, outcome),
     outgrown: (request) =>
@@ -250,16 +250,16 @@ function applyEvents(
       member.raft.askReadsAgain();
       if (!member.raft.isLeader || term !== member.raft.term) return;
       // Everything of earlier terms is applied: this leader's leases may expire from now on.
-      member.lessor.promote(clock.monotonicMs(), electionTicks * tickMs);
-      member.duties.versions.look();
+      member.lessor.promote(clock.monotonicMs(), electionTicks * heartbeatIntervalMs);
+      member.tasks.versions.run();
     },
     reconfigured: (id, error) => {
       member.shared.changed();
       member.peers.changed();
-      member.raft.tellCommit();
+      member.raft.broadcastCommit();
       confChanges.settle(id, error);
     },
-    versionSet: (former) => member.duties.versions.versionSet(former),
+    versionSet: (former) => member.tasks.versions.versionSet(former),
     removed: () => member.removal.applied(),
   };
 }

@@ -22,14 +22,14 @@ import type { CreateFile, StageState } from '../snapshot/ports.ts';
 import type { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
 import type { TakeSnapshot } from '../snapshot/state-snapshot.ts';
 import type { DatabaseFile } from '../storage/database-file.ts';
-import type { FormerFiles } from '../storage/former-files.ts';
+import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
-import type { AskVersions } from './duties/version-monitor.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState } from './state/member-state.ts';
 import type { RestoreState } from './state/state-restorer.ts';
+import type { AskVersions } from './tasks/version-monitor.ts';
 
 export type ReplicationBounds = Partial<
   Pick<RaftOptions, 'appendBytesMax' | 'inflightMessagesMax' | 'readyBytesMax'>
@@ -39,7 +39,7 @@ export interface MemberOptions {
   /** Name and client URLs, which the member publishes in the cluster's list of members. */
   readonly attributes: { readonly name: string; readonly clientURLs: readonly string[] };
   /** Length of a tick of raft's clock, and between two heartbeats of a leader. */
-  readonly tickMs: number;
+  readonly heartbeatIntervalMs: number;
   /** Ticks without a leader after which a member campaigns. */
   readonly electionTicks: number;
   /** Whether to ask for votes before raising the term. */
@@ -47,21 +47,21 @@ export interface MemberOptions {
   /** Bounds of replication that replace raft's own; simulations draw tight ones. */
   readonly replication?: ReplicationBounds;
   /** Whether to skip most of the first election time-out; see `advanceElectionTicks`. */
-  readonly advancesElectionTicks: boolean;
+  readonly initialElectionTickAdvance: boolean;
   /** Whether to refuse changes of membership that may cost the cluster its majority. */
-  readonly isReconfigurationStrict: boolean;
+  readonly strictReconfigCheck: boolean;
   /** Learners that the cluster may have at a time. */
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   /** A start defragments the state first if that frees so many bytes; 0 or undefined: never. */
-  readonly startDefragmentBytes?: number;
+  readonly bootstrapDefragThresholdBytes?: number;
   /** Time between two looks at whether a downgrade is complete; 0: the leader never looks. */
-  readonly downgradeCheckIntervalMs: number;
+  readonly downgradeCheckTimeMs: number;
   /** Time between two comparisons of the members' states; unless positive there are none. */
-  readonly corruptCheckIntervalMs: number;
+  readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of the hashes that compactions have left; 0: there are none. */
-  readonly compactHashCheckIntervalMs: number;
+  readonly compactHashCheckTimeMs: number;
   /** Size of the largest entry that a request may make. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /**
    * The feature gate `PriorityRequest`: leases are still revoked while so many entries wait to be
    * applied that other requests are turned away.
@@ -70,23 +70,23 @@ export interface MemberOptions {
   /** Whether the time that is left of long leases outlives their leader; undefined: it does not. */
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   /** How long a login token is valid after its last use. */
-  readonly tokenTtlMs: number;
+  readonly authTokenTtlMs: number;
   /** Size of the state that raises the NOSPACE alarm; negative for no quota. */
-  readonly quotaBytes: number;
+  readonly quotaBackendBytes: number;
   /** Time between two flushes of applied entries to the backend. */
-  readonly batchIntervalMs: number;
+  readonly backendBatchIntervalMs: number;
   /** Operations that make a flush due before its time. */
-  readonly batchOperationsMax: number;
+  readonly backendBatchLimit: number;
   /** How much history auto-compaction keeps; undefined: the member never compacts by itself. */
-  readonly compactionRetention?: CompactionRetention | undefined;
-  /** Rows that a compaction removes before it pauses for `compactionPauseMs`. */
+  readonly autoCompactionRetention?: CompactionRetention | undefined;
+  /** Rows that a compaction removes before it pauses for `compactionSleepIntervalMs`. */
   readonly compactionBatchLimit: number;
-  readonly compactionPauseMs: number;
+  readonly compactionSleepIntervalMs: number;
   /** Requests that take longer to apply or to read are logged as slow. */
-  readonly slowMs: number;
+  readonly warningApplyDurationMs: number;
   readonly snapshots: LogSnapshotOptions;
   /** Time between two copies of the state in `member/snap/db` while the member runs; 0 for none. */
-  readonly databaseIntervalMs: number;
+  readonly writeDbIntervalMs: number;
 }
 
 export interface MemberPorts {
@@ -112,7 +112,7 @@ export interface MemberPorts {
    * Files of a real etcd that used this data directory before; removed once their data is taken
    * over.
    */
-  readonly former?: FormerFiles | undefined;
+  readonly former?: EtcdDbFiles | undefined;
   /** The file that the state is written to for a real etcd; without it none is written. */
   readonly databaseFile?: DatabaseFile;
   /** Asks other members for the versions of their servers; without it those stay unknown. */
@@ -159,11 +159,11 @@ export interface PeerEnds {
  * Shortest TTL of a lease: one and a half election time-outs, in whole seconds. So no lease ends
  * while a new leader is elected. Shorter ones that clients ask for are raised to it, as in etcd.
  */
-export function leaseTtlSMin({ electionTicks, tickMs }: MemberOptions): number {
-  return Math.ceil((Math.floor((3 * electionTicks) / 2) * tickMs) / 1000);
+export function leaseTtlSMin({ electionTicks, heartbeatIntervalMs }: MemberOptions): number {
+  return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1000);
 }
 
 /** Time that a request has from its arrival to its outcome, as in etcd: 7 s by default. */
-export function requestTimeoutOf({ electionTicks, tickMs }: MemberOptions): number {
-  return 5000 + 2 * electionTicks * tickMs;
+export function requestTimeoutOf({ electionTicks, heartbeatIntervalMs }: MemberOptions): number {
+  return 5000 + 2 * electionTicks * heartbeatIntervalMs;
 }

@@ -12,12 +12,12 @@ import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
-import type { Concerns } from './concerns.ts';
-import type { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
+import type { HealthConditions } from './health-conditions.ts';
 import type { WaitingRead } from './node/reads.ts';
-import type { LeaderDesk } from './peers/leader-requests.ts';
+import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
+import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 
 /** Where this member stands in the log, and who leads as far as it knows. */
 export interface RaftStatus {
@@ -38,14 +38,14 @@ export interface MemberView {
   readonly alarms: Alarms;
   readonly auth: AuthStore;
   readonly raft: RaftStatus;
-  readonly concerns: Readonly<Concerns>;
+  readonly conditions: Readonly<HealthConditions>;
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   /** To be asked before the leader renews a lease. */
   readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
   /** Asks the leader, which may be this member, for what only a leader can tell. */
-  readonly atLeader: Pick<LeaderDesk, 'ask'>;
+  readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
   /** Hands leadership over to a voter, as leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;
   /**

@@ -16,12 +16,10 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
-import { forget } from '../storage/waiting-tree.ts';
+import { forget } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
-import type { Concerns } from './concerns.ts';
-import type { LeaseCheckpoints } from './duties/lease-checkpoints.ts';
-import type { MemberDuties } from './duties/member-duties.ts';
 import { isFatal } from './fatal-errors.ts';
+import type { HealthConditions } from './health-conditions.ts';
 import type { Beginning, MemberOptions, MemberPorts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
 import { guardedScheduler } from './node/guarded.ts';
@@ -29,13 +27,12 @@ import type { MemberNode } from './node/member-node.ts';
 import type { MemberRequests } from './node/member-requests.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { warningOfSlowEntries } from './node/slow-applies.ts';
-import type { LeaderDesk } from './peers/leader-requests.ts';
+import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Leadership } from './peers/leadership.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
-import { startRounds } from './rounds.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentStarting } from './state/defragmentation.ts';
@@ -44,6 +41,9 @@ import { SharedState } from './state/shared-state.ts';
 import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
+import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
+import type { MemberTasks } from './tasks/member-tasks.ts';
+import { startTimers } from './timers.ts';
 
 /** Sees the state change, and changes nothing of it. */
 export interface StateObserver {
@@ -65,10 +65,10 @@ export class Member implements MemberView {
   readonly removal: Removal;
   readonly quota: Quota;
   readonly reconfiguration: Reconfiguration;
-  readonly duties: MemberDuties;
+  readonly tasks: MemberTasks;
   readonly leaseCheckpoints: LeaseCheckpoints;
   readonly shared: SharedState = new SharedState(this);
-  readonly concerns: Concerns = {};
+  readonly conditions: HealthConditions = {};
   readonly observers: StateObserver[] = [];
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
@@ -92,7 +92,7 @@ export class Member implements MemberView {
     // A compaction that goes on from before the last stop can fail before there is a member.
     let started: Member | undefined;
     const slowApplies = new BoundedLog(ports.logger, ports);
-    const onSlowApply = warningOfSlowEntries(slowApplies, options.slowMs);
+    const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
     const meters = new MemberMeters({ ...options, ...ports, onSlowApply });
     const hub = watchHubOf(options, storage, {
       term: () => started?.raft.term ?? 0,
@@ -107,7 +107,7 @@ export class Member implements MemberView {
     try {
       const state = await restore(storage);
       await ports.inspect?.(state);
-      await defragmentStarting(options.startDefragmentBytes, { ...ports, ...state });
+      await defragmentStarting(options.bootstrapDefragThresholdBytes, { ...ports, ...state });
       hub.attach(state.store);
       started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);
       started.#run(options, ports);
@@ -136,7 +136,7 @@ export class Member implements MemberView {
     this.removal = parts.removal;
     this.quota = parts.quota;
     this.reconfiguration = parts.reconfiguration;
-    this.duties = parts.duties;
+    this.tasks = parts.tasks;
     this.leaseCheckpoints = parts.leaseCheckpoints;
   }
 
@@ -183,7 +183,7 @@ export class Member implements MemberView {
     return this.#parts.publisher.published;
   }
 
-  get atLeader(): LeaderDesk {
+  get atLeader(): LeaderRequestHandler {
     return this.peers.atLeader;
   }
 
@@ -291,9 +291,9 @@ export class Member implements MemberView {
 
   #run(options: MemberOptions, { scheduler, others = [] }: MemberPorts): void {
     const guarded = guardedScheduler(scheduler, (error) => this.fatal(error));
-    this.#timers = startRounds(this, options, { ...this.#parts, scheduler: guarded });
+    this.#timers = startTimers(this, options, { ...this.#parts, scheduler: guarded });
     this.peers.connect(others);
-    this.duties.start();
+    this.tasks.start();
     this.raft.wake();
     this.#parts.publisher.publish(options.attributes);
   }
@@ -304,7 +304,7 @@ export class Member implements MemberView {
     this.requests.refuse();
     for (const timer of this.#timers) timer.cancel();
     this.#parts.publisher.stop();
-    this.duties.stop();
+    this.tasks.stop();
     this.raft.stop();
     this.#state.halt();
     this.removal.stop();

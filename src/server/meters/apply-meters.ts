@@ -46,14 +46,14 @@ export type OnSlowApply = (request: LoggedRequest, outcome: Outcome, tookMs: num
 export class ApplyMeters {
   /** Number of entries that took longer than expected. */
   slow = 0;
-  readonly #slowMs: number;
+  readonly #warningApplyDurationMs: number;
   readonly #onSlow: OnSlowApply;
   readonly #durations = new Durations(REQUEST_BOUNDS_S);
   /** When the last entry was done: one that waited for it began no earlier. */
   endedMs = 0;
 
-  constructor(slowMs: number, onSlow: OnSlowApply) {
-    this.#slowMs = slowMs;
+  constructor(warningApplyDurationMs: number, onSlow: OnSlowApply) {
+    this.#warningApplyDurationMs = warningApplyDurationMs;
     this.#onSlow = onSlow;
   }
 
@@ -66,7 +66,7 @@ export class ApplyMeters {
     const tookMs = nowMs - Math.max(sinceMs, this.endedMs);
     this.endedMs = nowMs;
     this.#durations.observe(OPERATIONS[request.kind], isSuccess(outcome), tookMs);
-    if (tookMs <= this.#slowMs) return;
+    if (tookMs <= this.#warningApplyDurationMs) return;
     this.slow++;
     this.#onSlow(request, outcome, tookMs);
   }

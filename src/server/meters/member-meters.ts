@@ -21,7 +21,7 @@ export interface PromotionCounters {
 export interface MeterOptions {
   readonly clock: Clock;
   /** Entries that take longer to apply are slow: they are counted, and `onSlowApply` is called. */
-  readonly slowMs: number;
+  readonly warningApplyDurationMs: number;
   readonly onSlowApply: OnSlowApply;
 }
 
@@ -51,9 +51,9 @@ export class MemberMeters {
   /** Leases revoked because their time was over. */
   expiredLeases = 0;
 
-  constructor({ clock, slowMs, onSlowApply }: MeterOptions) {
+  constructor({ clock, warningApplyDurationMs, onSlowApply }: MeterOptions) {
     this.watches = new WatchMeters(clock);
-    this.applies = new ApplyMeters(slowMs, onSlowApply);
+    this.applies = new ApplyMeters(warningApplyDurationMs, onSlowApply);
     this.ranges = new RangeMeters();
     this.compactions = new CompactionMeters(clock);
     this.defragmentations = new OperationMeters(exponentialBounds(0.1, 2, 13), clock);

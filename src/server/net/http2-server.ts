@@ -7,10 +7,10 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import {
   type ByteSink,
-  type HeldTotal,
   Http2Connection,
   type Http2Options,
   Http2Shared,
+  type MemoryBudget,
   type StreamAcceptor,
   type Written,
 } from '../../http2/index.ts';
@@ -31,7 +31,7 @@ export class Http2Server {
   /** Set when the server shuts down; called when the last connection is gone. */
   #onEmpty: (() => void) | undefined;
 
-  constructor(options: Http2Options, { clock, scheduler }: Http2ServerPorts, held?: HeldTotal) {
+  constructor(options: Http2Options, { clock, scheduler }: Http2ServerPorts, held?: MemoryBudget) {
     this.#shared = new Http2Shared(options, { clock, scheduler }, held);
     this.#scheduler = scheduler;
     this.#ticks = scheduler.every(TICK_MS, () => this.#tick(clock.monotonicMs()));

@@ -12,7 +12,7 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Logger } from '../../base/ports/logger.ts';
-import { HeldTotal, type Http2Options } from '../../http2/index.ts';
+import { type Http2Options, MemoryBudget } from '../../http2/index.ts';
 import type { Config } from '../config/config.ts';
 import type { ListenPoint } from '../config/listen-points.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
@@ -35,7 +35,10 @@ const KEEPALIVE_TIMEOUT_DEFAULT_MS = 20 * 1000;
 /** The flags that HTTP/2 connections heed. */
 export type Http2Flags = Pick<
   Config,
-  'concurrentStreamsMax' | 'keepAliveMinTimeMs' | 'keepAliveIntervalMs' | 'keepAliveTimeoutMs'
+  | 'maxConcurrentStreams'
+  | 'grpcKeepaliveMinTimeMs'
+  | 'grpcKeepaliveIntervalMs'
+  | 'grpcKeepaliveTimeoutMs'
 >;
 
 /** Settings that hold for all ports alike. */
@@ -53,14 +56,14 @@ export interface PortOptions {
 }
 
 export class ListeningPorts {
-  readonly held: HeldTotal;
+  readonly held: MemoryBudget;
   readonly #logger: Logger;
   readonly #reusesPort: boolean;
   readonly #http2: Http2Server;
   readonly #listeners: ClientListener[] = [];
 
   /** Its timer keeps the process alive until {@link close}, even if no port is ever opened. */
-  constructor(flags: PortFlags, logger: Logger, held = new HeldTotal()) {
+  constructor(flags: PortFlags, logger: Logger, held = new MemoryBudget()) {
     this.held = held;
     this.#logger = logger;
     this.#reusesPort = flags.socketReuse?.port === true;
@@ -160,11 +163,11 @@ export class ListeningPort {
  * `--grpc-keepalive-interval` and `--grpc-keepalive-timeout` does that for both.
  */
 export function http2Options(flags: Http2Flags): Http2Options {
-  const isSet = flags.keepAliveIntervalMs > 0 && flags.keepAliveTimeoutMs > 0;
+  const isSet = flags.grpcKeepaliveIntervalMs > 0 && flags.grpcKeepaliveTimeoutMs > 0;
   return {
-    concurrentStreamsMax: flags.concurrentStreamsMax,
-    pingMinIntervalMs: flags.keepAliveMinTimeMs || PING_INTERVAL_MIN_DEFAULT_MS,
-    keepaliveIntervalMs: isSet ? flags.keepAliveIntervalMs : KEEPALIVE_INTERVAL_DEFAULT_MS,
-    keepaliveTimeoutMs: isSet ? flags.keepAliveTimeoutMs : KEEPALIVE_TIMEOUT_DEFAULT_MS,
+    maxConcurrentStreams: flags.maxConcurrentStreams,
+    pingMinIntervalMs: flags.grpcKeepaliveMinTimeMs || PING_INTERVAL_MIN_DEFAULT_MS,
+    keepaliveIntervalMs: isSet ? flags.grpcKeepaliveIntervalMs : KEEPALIVE_INTERVAL_DEFAULT_MS,
+    keepaliveTimeoutMs: isSet ? flags.grpcKeepaliveTimeoutMs : KEEPALIVE_TIMEOUT_DEFAULT_MS,
   };
 }

@@ -130,9 +130,9 @@ export class MemberListeners {
   /** Begins to serve other members, once: they are needed before clients can be served. */
   servePeers(handlers: PortHandlers): void {
     const { table, peerHttp } = handlers;
-    const { requestBytesMax } = this.#config;
+    const { maxRequestBytes } = this.#config;
     const ports = { clock: realClock, scheduler: realScheduler, ...handlers, gzip: nodeGzip };
-    this.#grpc = new GrpcServer(table, { requestBytesMax }, ports);
+    this.#grpc = new GrpcServer(table, { maxRequestBytes }, ports);
     const http = httpServer(onCleanPaths(peerHttp));
     const grpc = servesClientsOnPeerPorts(this.#config) ? this.#grpc : undefined;
     this.#ports.peer.serve({ grpc, http });

@@ -53,10 +53,10 @@ export class OfflineState implements ConfChangeTarget {
     const failures: unknown[] = [];
     const options = {
       // The leader has checked the number of learners before these entries were committed.
-      cluster: { cluster, local, learnersMax: Infinity },
+      cluster: { cluster, local, maxLearners: Infinity },
       leaseTtlSMin: LEASE_TTL_S_MIN,
       compactionBatchLimit: 1000,
-      batchOperationsMax: 10_000,
+      backendBatchLimit: 10_000,
     };
     const state = await restoreMemberState(options, meta, {
       backend,

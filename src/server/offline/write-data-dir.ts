@@ -18,7 +18,7 @@ import {
 import { createWal, encodeBatch, LogSession, type WalBatch } from '../../wal/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import { v2StoreJson } from '../cluster/v2-store-json.ts';
-import { makeLasting } from '../storage/lasting-folder.ts';
+import { mkdirDurable } from '../storage/durable-mkdir.ts';
 import { OfflineError } from './errors.ts';
 
 /** Ending of the names of folders that are not whole yet. */
@@ -93,7 +93,7 @@ export async function writeDataDir(plan: DataDirPlan, ports: DataDirPorts): Prom
   const folders = foldersOf(plan);
   const wasThere = files.stat(folders.dataDir) !== undefined;
   try {
-    makeLasting(files, folders.dataDir);
+    mkdirDurable(files, folders.dataDir);
     files.makeDirectory(folders.snap);
     await writeFile(`${folders.snap}/db`, plan.database, files);
     for (const [name, bytes] of plan.memberFiles ?? []) {
@@ -103,7 +103,7 @@ export async function writeDataDir(plan: DataDirPlan, ports: DataDirPorts): Prom
       };
       await writeFile(`${folders.member}/${name}`, fill, files);
     }
-    makeLasting(files, dirname(folders.wal));
+    mkdirDurable(files, dirname(folders.wal));
     writeLog(plan, folders, ports);
     files.syncDirectory(folders.snap);
     files.syncDirectory(folders.member);

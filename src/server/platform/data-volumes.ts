@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { SEGMENT_BYTES, walExists } from '../../wal/index.ts';
-import { probeDirectory, quarantine, rehearseQuarantine } from '../care/quarantine.ts';
-import type { LocalDisks } from '../care/rejoin.ts';
 import type { Config } from '../config/config.ts';
+import { probeDirectory, quarantine, rehearseQuarantine } from '../self-healing/quarantine.ts';
+import type { LocalDisks } from '../self-healing/rejoin.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /** Files in the format of fstab: what is mounted, and what is to be. */

@@ -6,8 +6,8 @@
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/ports/logger.ts';
+import type { Passwords } from '../authn/passwords.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { Passwords } from '../logins/passwords.ts';
 import { type PasswordAnswer, type PasswordTask, runPasswordTask } from './password-tasks.ts';
 import { WorkerScript } from './worker-script.ts';
 

@@ -10,7 +10,7 @@ import { ClusterService } from '../../pb/index.ts';
 import { ClusterClient } from '../client/cluster-client.ts';
 import { discoverEndpoints } from '../client/discover-endpoints.ts';
 import { type DialTls, PeerAgents } from '../client/peer-agents.ts';
-import { peerAnswer } from '../client/peer-answer.ts';
+import { requestPeer } from '../client/peer-request.ts';
 import type { DialTlsConfig } from '../config/peer-tls-config.ts';
 import type { MetricsSource } from '../http/metrics.ts';
 import { PeerTls } from '../net/tls/peer-tls.ts';
@@ -145,7 +145,7 @@ class MemberMetricsSource implements MetricsSource {
   }
 
   async text(): Promise<string> {
-    const { body } = await peerAnswer(
+    const { body } = await requestPeer(
       { peerURL: this.#url, path: '/metrics', method: 'GET', timeoutMs: METRICS_TIMEOUT_MS },
       this.#agents,
     );

@@ -32,7 +32,7 @@ export interface MethodRule {
 
 /** The rules by path of the method. Methods whose messages hold no keys have none. */
 export function methodRules(space: KeySpace): ReadonlyMap<string, MethodRule> {
-  return new Map([...kvRules(space), ...otherRules(space), ...contestRules(space)]);
+  return new Map([...kvRules(space), ...otherRules(space), ...lockQueueRules(space)]);
 }
 
 type Entry = readonly [path: string, rule: MethodRule];
@@ -117,7 +117,7 @@ function otherRules(space: KeySpace): Entry[] {
 }
 
 /** Rules for locks and elections, whose names are the beginnings of keys. */
-function contestRules(space: KeySpace): Entry[] {
+function lockQueueRules(space: KeySpace): Entry[] {
   const { Lock, Unlock } = LockService.methods;
   const { Campaign, Proclaim, Leader, Observe, Resign } = ElectionService.methods;
   const enterName = (request: { name: Uint8Array }): void => {

@@ -7,7 +7,7 @@ import { KeySpace } from './key-space.ts';
 import type { SharedWatches } from './shared-watches.ts';
 import { ask, type Upstream } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
-import type { WatchNews } from './watch-news.ts';
+import type { WatchUpdate } from './watch-update.ts';
 
 export interface PrefixFollowerPorts {
   readonly upstream: Upstream;
@@ -57,7 +57,7 @@ export class PrefixFollower implements Follower {
     return true;
   }
 
-  hear({ events, last }: WatchNews): void {
+  hear({ events, last }: WatchUpdate): void {
     for (const event of events) {
       const { type, kv = new Uint8Array(0) } = Event.decode(event);
       if (type === EventType.DELETE) this.#listener.onDelete(KeyValue.decode(kv).key);

@@ -18,7 +18,10 @@ export interface ProxyConfig extends Http2Limits {
 /** Limits for the connections of clients. */
 type Http2Limits = Pick<
   Config,
-  'concurrentStreamsMax' | 'keepAliveMinTimeMs' | 'keepAliveIntervalMs' | 'keepAliveTimeoutMs'
+  | 'maxConcurrentStreams'
+  | 'grpcKeepaliveMinTimeMs'
+  | 'grpcKeepaliveIntervalMs'
+  | 'grpcKeepaliveTimeoutMs'
 >;
 
 /** How the proxy reaches its cluster. */
@@ -31,7 +34,7 @@ export interface ClusterConfig {
   readonly tls: DialTlsConfig | undefined;
   readonly keepAlive: KeepAliveRules | undefined;
   /** Largest message to a member. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /** Largest message from a member. */
   readonly answerBytesMax: number;
 }

@@ -20,7 +20,7 @@ import {
 import { decoded } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { Upstream, UpstreamCall } from './upstream.ts';
-import { WatchNews, wholeRevisions } from './watch-news.ts';
+import { WatchUpdate, wholeRevisions } from './watch-update.ts';
 
 /**
  * Bytes of events that may wait for followers. News that exceeds it is kept, but then the stream
@@ -54,7 +54,7 @@ export interface Follower {
   /** When it returns false, the follower calls {@link WatchFeed.serve} once it has room. */
   hasRoom(): boolean;
   /** Takes news, and moves `next` behind it. */
-  hear(news: WatchNews): void;
+  hear(news: WatchUpdate): void;
   /** The cluster has ended the watch, for example since its revision is compacted. */
   cancelled(by: WatchResponse): void;
   /** The cluster refuses the watch to this user now, for the given reason. */
@@ -67,7 +67,7 @@ export interface FeedPorts {
   readonly upstream: Upstream;
   readonly scheduler: Pick<Scheduler, 'after'>;
   /** Called with news before the followers get it. */
-  readonly onNews: (news: WatchNews, feed: WatchFeed) => void;
+  readonly onNews: (news: WatchUpdate, feed: WatchFeed) => void;
   /** Called when all followers have heard everything. */
   readonly onQuiet: (feed: WatchFeed) => void;
   /** Called when a follower was too slow and has been dismissed. */
@@ -77,7 +77,7 @@ export interface FeedPorts {
 }
 
 interface Entry {
-  readonly news: WatchNews;
+  readonly news: WatchUpdate;
   /** Number of followers that have not heard it yet. */
   waiting: number;
 }
@@ -204,11 +204,11 @@ export class WatchFeed {
     } else if (!response.created) {
       const [whole, rest] = wholeRevisions([...this.#fragments, response]);
       this.#fragments = rest;
-      if (whole.length > 0) this.#publish(new WatchNews(whole, this.#asks.fragment));
+      if (whole.length > 0) this.#publish(new WatchUpdate(whole, this.#asks.fragment));
     }
   }
 
-  #publish(news: WatchNews): void {
+  #publish(news: WatchUpdate): void {
     if (news.last + 1 < this.#next) return;
     this.#next = news.last + 1;
     this.#ports.onNews(news, this);

@@ -19,7 +19,7 @@ import { failureOf } from '../api/rpc-errors.ts';
 import type { SharedWatches } from './shared-watches.ts';
 import { ask, failureBy, metadataOf, type Upstream } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
-import type { WatchNews } from './watch-news.ts';
+import type { WatchUpdate } from './watch-update.ts';
 
 export interface WatchPorts {
   readonly upstream: Upstream;
@@ -104,7 +104,7 @@ class WatchCall {
     this.sure(watcher);
   }
 
-  heard(news: WatchNews): void {
+  heard(news: WatchUpdate): void {
     this.#header = news.header;
   }
 
@@ -252,7 +252,7 @@ class ClientWatcher implements Follower {
     return this.#call.hasRoomFor(this);
   }
 
-  hear(news: WatchNews): void {
+  hear(news: WatchUpdate): void {
     this.#call.heard(news);
     if (!news.isProgress || this.#wantsProgress) {
       for (const message of news.messages(this.id, this.next)) this.#call.send(message);

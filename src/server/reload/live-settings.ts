@@ -1,13 +1,13 @@
 /** The settings that a running member can change, and the files behind them. */
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
+import type { SignedTokens } from '../authn/signed-tokens.ts';
+import { openSignedTokens } from '../authn/web-tokens.ts';
 import type { Config } from '../config/config.ts';
 import { ConfigError } from '../config/errors.ts';
 import { FLAG_NAMES, type FlagName } from '../config/flag-table.ts';
 import { type LimitRule, readLimits } from '../config/limits-file.ts';
 import type { RunInvocation } from '../config/load-config.ts';
-import type { SignedTokens } from '../logins/signed-tokens.ts';
-import { openSignedTokens } from '../logins/web-tokens.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realClock } from '../platform/real-ports.ts';
 
@@ -27,7 +27,7 @@ export async function openLiveSettings(config: Config, logger: NamedLogger): Pro
   };
 }
 
-export async function limitsOf({ care: { limitsFile } }: Config): Promise<LimitRule[]> {
+export async function limitsOf({ selfHealing: { limitsFile } }: Config): Promise<LimitRule[]> {
   try {
     return limitsFile === '' ? [] : await readLimits(await readFile(limitsFile));
   } catch (error) {
@@ -45,7 +45,7 @@ export function liveConfig(first: Config, next: Config): Config {
     quotaBackendBytes,
     auditLog,
     tokens,
-    care: { ...first.care, limitsFile: next.care.limitsFile },
+    selfHealing: { ...first.selfHealing, limitsFile: next.selfHealing.limitsFile },
   };
 }
 

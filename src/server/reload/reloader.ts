@@ -6,7 +6,7 @@
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { ConfigError } from '../config/errors.ts';
 import type { Invocation, RunInvocation } from '../config/load-config.ts';
-import type { ReloadMeters } from '../metrics/care-series.ts';
+import type { ReloadMeters } from '../metrics/self-healing-series.ts';
 import { stampOf } from '../platform/file-stamp.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realScheduler } from '../platform/real-ports.ts';
@@ -24,7 +24,7 @@ const LOOK_MS = 500;
 
 export interface Reloadable {
   readonly settings: LiveSettings;
-  readonly reloads: ReloadMeters;
+  readonly autoReload: ReloadMeters;
   /** Has changed nothing when it throws. */
   use(settings: LiveSettings): void;
 }
@@ -64,17 +64,17 @@ export class Reloader {
     this.#line = this.#line
       .then(() => this.#reload(target, cause))
       .catch((error: unknown) => {
-        target.reloads.results.failed++;
+        target.autoReload.results.failed++;
         this.#logger.error('failed to reload; all settings stay as they are', { cause, error });
       });
   }
 
   #stamp(): string {
-    const { tokens, care } = this.#last.config;
+    const { tokens, selfHealing } = this.#last.config;
     const keys = tokens.kind === 'jwt' ? [tokens.jwt.publicKeyPath, tokens.jwt.privateKeyPath] : [];
     const paths = [
-      care.limitsFile,
-      ...(this.#first.config.care.reloads ? [this.#first.file, ...keys] : []),
+      selfHealing.limitsFile,
+      ...(this.#first.config.selfHealing.autoReload ? [this.#first.file, ...keys] : []),
     ];
     return paths
       .filter((path) => path !== '')
@@ -91,17 +91,17 @@ export class Reloader {
 
   async #reload(target: Reloadable, cause: string): Promise<void> {
     const first = this.#first;
-    const { reloads } = first.config.care;
-    const next = reloads ? await this.#load() : first;
+    const { autoReload } = first.config.selfHealing;
+    const next = autoReload ? await this.#load() : first;
     if (next.asks !== 'run') return;
-    if (next.config.care.reloads !== reloads) {
+    if (next.config.selfHealing.autoReload !== autoReload) {
       // So a file that is empty, or half written, does not bring back all defaults.
       throw new ConfigError(
         'CONFIG_FILE',
         'the configuration no longer has auto-reload: that takes a restart',
       );
     }
-    const settings = reloads
+    const settings = autoReload
       ? await openLiveSettings(liveConfig(first.config, next.config), this.#logger)
       : { ...target.settings, limits: await limitsOf(first.config) };
     if (this.#target === undefined) return;
@@ -113,8 +113,8 @@ export class Reloader {
       (name) => !needsRestart(name, first.config, next.config),
     );
     this.#last = next;
-    target.reloads.results.applied++;
-    target.reloads.waiting = waiting;
+    target.autoReload.results.applied++;
+    target.autoReload.waiting = waiting;
     const values = Object.fromEntries(changed.map((name) => [name, next.settings[name]]));
     this.#logger.info('reloaded the settings', {
       cause,

@@ -124,7 +124,7 @@ async function planJoining(
   const member = await ownIdIn(found, { ...initial, members }, names);
   const others = found.members.filter(({ id }) => id !== member);
   await checkVersions(others, remote, requestTimeoutMs(config));
-  if (found.members.filter(({ isLearner }) => isLearner).length > config.learnersMax) {
+  if (found.members.filter(({ isLearner }) => isLearner).length > config.maxLearners) {
     throw refused('membership: too many learner members in cluster');
   }
   return { member, cluster: found.id, founders: undefined, others };

@@ -2,8 +2,8 @@
 import type { LogIndex } from '../../base/ids.ts';
 import { BboltError } from '../../bbolt/index.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
-import type { FormerFiles } from './former-files.ts';
-import { prevails } from './known-databases.ts';
+import { prevails } from './db-fingerprint.ts';
+import type { EtcdDbFiles } from './etcd-db-files.ts';
 import type { OpenState } from './recover-state.ts';
 
 export type DatabaseChoice =
@@ -26,10 +26,10 @@ export interface WalRange {
 }
 
 /** Changes nothing. Throws WalError and FileError. */
-export function chooseDatabase(own: OpenState, former: FormerFiles, wal: WalRange): DatabaseChoice {
+export function chooseDatabase(own: OpenState, former: EtcdDbFiles, wal: WalRange): DatabaseChoice {
   const ownIndex = own.meta.consistentIndex;
   if (ownIndex === 0) return { kind: 'take-over' };
-  let print: FormerFiles['print'];
+  let print: EtcdDbFiles['print'];
   try {
     print = former.print;
   } catch (error) {

@@ -1,7 +1,7 @@
 /**
  * Leaves `member/snap/db` as a real etcd would: all of the state in one file, for an etcd that is
  * started on this data directory, and for whoever copies that file as a backup. Our own state stays
- * beside it, and knows the file (`known-databases.ts`).
+ * beside it, and knows the file (`db-fingerprint.ts`).
  */
 import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
@@ -10,13 +10,13 @@ import type { WriteBuffer } from '../../mvcc/index.ts';
 import type { StateWriting, WriteState } from '../snapshot/ports.ts';
 import { openSnapshot } from '../snapshot/snapshot-file.ts';
 import { isUnreadable } from './database-choice.ts';
-import { DATABASE, FormerFiles } from './former-files.ts';
 import {
-  type DatabasePrint,
-  knownDatabases,
+  type DbFingerprint,
+  knownFingerprints,
   printOf,
   rememberDatabases,
-} from './known-databases.ts';
+} from './db-fingerprint.ts';
+import { DATABASE, EtcdDbFiles } from './etcd-db-files.ts';
 
 /** The new file until it is whole. Starts remove it, those of etcd, too. */
 const UNFINISHED = 'tmp-image-db';
@@ -51,8 +51,8 @@ export class DatabaseFile {
     const { files, logger } = this.#ports;
     const { backend, buffer } = state;
     await buffer.flush();
-    const former = readablePrint(FormerFiles.find(this.#directory, files, logger));
-    const isKnown = former !== undefined && knownDatabases(backend).includes(former.digest);
+    const former = readablePrint(EtcdDbFiles.find(this.#directory, files, logger));
+    const isKnown = former !== undefined && knownFingerprints(backend).includes(former.digest);
     if (isKnown && former.index === buffer.durableIndex) return;
     const path = `${this.#directory}/${UNFINISHED}`;
     removeIfThere(path, files);
@@ -75,7 +75,7 @@ export class DatabaseFile {
   async #putInPlace(
     path: string,
     { buffer }: WrittenState,
-    former: DatabasePrint | undefined,
+    former: DbFingerprint | undefined,
   ): Promise<void> {
     const { files } = this.#ports;
     const print = printAt(path, files);
@@ -87,7 +87,7 @@ export class DatabaseFile {
 }
 
 /** A database that cannot be read is replaced like any other outdated one. */
-function readablePrint(former: FormerFiles | undefined): DatabasePrint | undefined {
+function readablePrint(former: EtcdDbFiles | undefined): DbFingerprint | undefined {
   try {
     return former?.print;
   } catch (error) {
@@ -96,7 +96,7 @@ function readablePrint(former: FormerFiles | undefined): DatabasePrint | undefin
   }
 }
 
-function printAt(path: string, files: FileSystem): DatabasePrint {
+function printAt(path: string, files: FileSystem): DbFingerprint {
   const opened = openSnapshot(files, path);
   try {
     return printOf(opened.file, opened.facts.index);

@@ -9,8 +9,8 @@ import { basename, dirname } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { mkdirDurable } from './durable-mkdir.ts';
 import { freePath } from './free-path.ts';
-import { makeLasting } from './lasting-folder.ts';
 
 export interface LeftoverFiles {
   readonly paths: readonly string[];
@@ -25,7 +25,7 @@ export function setAsideNewerFiles(
   { files, logger }: { readonly files: FileSystem; readonly logger: Logger },
 ): void {
   const aside = freePath(files, `${memberDir}/newer-than-wal`);
-  makeLasting(files, aside);
+  mkdirDurable(files, aside);
   // Newest first: after a crash in between, the first leftover log still marks the break.
   for (const path of paths.toReversed()) {
     files.rename(path, `${aside}/${basename(path)}`);

@@ -35,15 +35,15 @@ import { ServerError } from '../cluster/server-error.ts';
 import type { StagedState, StageState } from '../snapshot/ports.ts';
 import { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
 import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
+import { mkdirDurable } from './durable-mkdir.ts';
+import { EtcdDbFiles } from './etcd-db-files.ts';
 import type { FileLocks } from './file-locks.ts';
-import { FormerFiles } from './former-files.ts';
-import { makeLasting } from './lasting-folder.ts';
 import { checkHistory, checkTogether, logIdentity } from './log-checks.ts';
 import { type LeftoverFiles, setAsideNewerFiles } from './newer-files.ts';
+import { loadPendingV2Rows } from './pending-v2-import.ts';
 import { type OpenState, type RecoverStatePorts, recoverState } from './recover-state.ts';
 import { advised, adviseOnMixedFiles, unfitDatabase } from './start-advice.ts';
 import { type TakeOverOptions, type TakeOverPorts, takeOver } from './take-over.ts';
-import { waitingRows } from './waiting-tree.ts';
 
 export interface StorageOptions {
   readonly dataDir: string;
@@ -52,7 +52,7 @@ export interface StorageOptions {
   /** Size of the log's segments; tests use a small one. */
   readonly segmentBytes?: number;
   /** Learners that the cluster may have; one unless given. */
-  readonly learnersMax?: number;
+  readonly maxLearners?: number;
   /** Whether to take over a directory of etcd in spite of clients' data in its v2 store. */
   readonly dropsV2Content?: boolean;
   /** Whether such data is kept for the cluster to take in. */
@@ -103,9 +103,9 @@ export interface OpenedStorage {
   /** Begins a state beside this one. */
   readonly stage: StageState;
   /** The database of the real etcd that had the data directory before, until it is removed. */
-  readonly former: FormerFiles | undefined;
+  readonly former: EtcdDbFiles | undefined;
   /** Keys of the v2 API that a real etcd had here, and that the cluster does not have yet. */
-  readonly waitingTree: readonly Row[];
+  readonly pendingV2Rows: readonly Row[];
 }
 
 /** Opens the storage of a member, or makes it. When it rejects, nothing is left open. */
@@ -126,10 +126,10 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
   const memberDir = `${options.dataDir}/member`;
   const snapshotDirectory = `${memberDir}/snap`;
   const walDirectory = options.walDir ?? `${memberDir}/wal`;
-  const former = FormerFiles.find(snapshotDirectory, files, logger);
+  const former = EtcdDbFiles.find(snapshotDirectory, files, logger);
   if (former !== undefined) refuseRunning(former, ports);
   for (const folder of [options.dataDir, memberDir, snapshotDirectory, dirname(walDirectory)]) {
-    makeLasting(files, folder);
+    mkdirDurable(files, folder);
   }
   const kvDirectory = `${memberDir}/kv`;
   const paths = { memberDir, walDirectory, snapshotDirectory };
@@ -184,7 +184,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       received,
       stage,
       former: kept,
-      waitingTree: await waitingRows(backend),
+      pendingV2Rows: await loadPendingV2Rows(backend),
     };
   } catch (error) {
     if (isEtcdsAlone) await withdraw(backend, kvDirectory, ports);
@@ -229,7 +229,7 @@ export async function closeStorage(
 }
 
 interface Database {
-  readonly former: FormerFiles | undefined;
+  readonly former: EtcdDbFiles | undefined;
   readonly choice: DatabaseChoice | undefined;
 }
 
@@ -260,7 +260,7 @@ function keptDatabase(
   { former, choice }: Database,
   where: { readonly memberDir: string; readonly walEnd: LogIndex },
   ports: StoragePorts,
-): FormerFiles | undefined {
+): EtcdDbFiles | undefined {
   if (former === undefined) return undefined;
   if (choice?.kind === 'newer') {
     setAsideNewerFiles({ paths: [former.database], index: choice.index }, where, ports);
@@ -288,7 +288,7 @@ function walEnd(directory: string, snapshot: Snapshot | undefined, files: FileSy
 }
 
 /** Refuses the database of an etcd that runs. The caller locks the WAL (`platform/wal-lock.ts`). */
-function refuseRunning({ database }: FormerFiles, { locks }: StoragePorts): void {
+function refuseRunning({ database }: EtcdDbFiles, { locks }: StoragePorts): void {
   if (locks.lockedByOthers([database]).length === 0) return;
   throw refused(`${database} is in use by another process: does etcd run?`);
 }
@@ -296,7 +296,7 @@ function refuseRunning({ database }: FormerFiles, { locks }: StoragePorts): void
 /** Refuses state whose log is elsewhere, or lost: a new log would begin before it. */
 function refuseWithoutLog(
   state: { readonly folder: string; readonly meta: BackendMeta },
-  former: FormerFiles | undefined,
+  former: EtcdDbFiles | undefined,
   walDirectory: string,
 ): void {
   const isOurs = state.meta.consistentIndex > 0;

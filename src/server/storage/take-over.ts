@@ -1,7 +1,7 @@
 /**
  * Takes over the data directory of a real etcd: its database becomes our state, its log and its
  * .snap files go on as ours. Its files are only read here; they are removed when the member has a
- * state on disk that has all of theirs (`former-files.ts`). README.md has the order, and the crashes.
+ * state on disk that has all of theirs (`etcd-db-files.ts`). README.md has the order, and the crashes.
  */
 
 import type { LogIndex, MemberId } from '../../base/ids.ts';
@@ -27,21 +27,21 @@ import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot
 import type { StageState } from '../snapshot/ports.ts';
 import { namingFile, type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
 import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
-import type { FormerFiles } from './former-files.ts';
-import { type DatabasePrint, rememberDatabases } from './known-databases.ts';
+import { type DbFingerprint, rememberDatabases } from './db-fingerprint.ts';
+import type { EtcdDbFiles } from './etcd-db-files.ts';
 import { checkTogether, logIdentity } from './log-checks.ts';
 import { MembershipReplay } from './membership-replay.ts';
+import { savePendingV2Rows } from './pending-v2-import.ts';
 import { logPromotions } from './promotions.ts';
 import { type OpenState, replaced } from './recover-state.ts';
-import { keepWaiting } from './waiting-tree.ts';
 
 export interface TakeOverOptions {
-  readonly former: FormerFiles;
+  readonly former: EtcdDbFiles;
   readonly walDirectory: string;
   /** The snapshot that the WAL is read from; without `data` if its .snap file is missing. */
   readonly snapshot: Snapshot | undefined;
   /** Learners that the cluster may have. */
-  readonly learnersMax?: number;
+  readonly maxLearners?: number;
   /** Whether data of clients in the v2 store is left behind, instead of a reason to refuse. */
   readonly dropsV2Content?: boolean;
   /** Whether such data is kept for the cluster to take in. */
@@ -97,7 +97,7 @@ export async function takeOver(
  * it does at its start. Undefined when there is nothing yet.
  */
 function newestSnapshot(
-  former: FormerFiles,
+  former: EtcdDbFiles,
   snapshotIndex: LogIndex,
   files: FileSystem,
 ): { path: string; state: OpenedSnapshot } | undefined {
@@ -138,7 +138,7 @@ interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
 function replayedTo(
   index: LogIndex,
   state: OpenedSnapshot,
-  { walDirectory, snapshot, learnersMax, ...wanted }: TakeOverOptions,
+  { walDirectory, snapshot, maxLearners, ...wanted }: TakeOverOptions,
   { files, logger }: TakeOverPorts,
 ): Replayed {
   checkStorageVersion(state.facts.storageVersion);
@@ -152,7 +152,7 @@ function replayedTo(
   if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');
   const options = { cluster, local, dropsV2Content: wanted.dropsV2Content ?? false, tree, stored };
   const replay = new MembershipReplay(
-    learnersMax === undefined ? options : { ...options, learnersMax },
+    maxLearners === undefined ? options : { ...options, maxLearners },
     snapshot,
   );
   if (replay.hasV2Content && tree === undefined) {
@@ -221,7 +221,7 @@ function checkCluster({ cluster }: MembershipReplay): void {
 
 async function imported(
   { path, state }: { path: string; state: OpenedSnapshot },
-  { place, membership, print, tree }: Replayed & { readonly print: DatabasePrint },
+  { place, membership, print, tree }: Replayed & { readonly print: DbFingerprint },
   { stage, logger, yieldTurn }: TakeOverPorts,
 ): Promise<StagedSnapshot> {
   const staged = await stage();
@@ -241,14 +241,14 @@ async function imported(
 
 /** Has a state know the database that it was made of, and keep the tree that was beside it. */
 async function remember(
-  print: DatabasePrint,
+  print: DbFingerprint,
   tree: FormerStore | undefined,
   backend: Backend,
 ): Promise<void> {
   const buffer = new WriteBuffer(await loadMeta(backend), backend);
   if (tree?.hasContent === true) {
     for (const row of tree.rows) {
-      keepWaiting(buffer, row);
+      savePendingV2Rows(buffer, row);
       if (buffer.isFull) await buffer.flush();
     }
   }

@@ -5,7 +5,7 @@ import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
-import { HeldTotal } from '../../http2/index.ts';
+import { MemoryBudget } from '../../http2/index.ts';
 import { ClientRequests } from '../api/client-requests.ts';
 import { ThreadReads } from '../api/relayed/thread-reads.ts';
 import { threadTable } from '../api/relayed/thread-table.ts';
@@ -23,7 +23,7 @@ import { writeLastLines } from '../platform/logging/last-lines.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
-import { openCallRecords } from '../records/call-records.ts';
+import { openRequestLog } from '../request-log/request-log.ts';
 import { PortSocket } from './port-socket.ts';
 import { receiveSockets } from './socket-passing.ts';
 import { takeCounts } from './thread-counts.ts';
@@ -43,7 +43,7 @@ const logger = loggerOf('etcd-ts');
 const counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
 const requests = new ClientRequests();
 const meters = { ranges: new RangeMeters(), requests: new RequestMeters() };
-const records = openCallRecords(config, {
+const records = openRequestLog(config, {
   logger: loggerOf('rpc'),
   meters,
   slowLinesMax: Math.ceil(REPEATED_LINES_MAX / data.threads),
@@ -68,7 +68,7 @@ const grpc = new GrpcServer(threadTable(reads, config, own), config, {
     if (error instanceof InvariantError) scheduler.defer(() => crash(error));
   },
 });
-const ports = new ListeningPorts(config, logger, new HeldTotal(data.held, data.number));
+const ports = new ListeningPorts(config, logger, new MemoryBudget(data.held, data.number));
 
 void serve();
 
@@ -79,7 +79,7 @@ async function serve(): Promise<void> {
   const port = await ports.open({ points, tls, listens: false });
   const status = new SharedStatus(member.status);
   const access = new HttpAccess(config, () => ({ isEnabled: status.load().isAuthEnabled }));
-  const gateway = config.hasJsonGateway ? new JsonGateway(config, grpc) : undefined;
+  const gateway = config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined;
   const http = threadHttpServer({ access, gateway }, (origin) => {
     const { port1, port2 } = new MessageChannel();
     parent.postMessage({ kind: 'http', port: port2, origin } satisfies FromThread, [port2]);

@@ -49,7 +49,7 @@ export function canPassSockets(): boolean {
 }
 
 /** Any process can connect to `address`; only the thread knows `secret`. */
-export interface MeetingPoint {
+export interface HandoffSocket {
   readonly address: string;
   readonly secret: string;
 }
@@ -62,7 +62,7 @@ const neverClosed: unknown[] = [];
 
 /** The main thread's side. */
 export class SocketSender {
-  readonly point: MeetingPoint = { address: `\0etcd-ts-${randomUUID()}`, secret: randomUUID() };
+  readonly point: HandoffSocket = { address: `\0etcd-ts-${randomUUID()}`, secret: randomUUID() };
   /** Resolves when the other thread has connected, and rejects if listening for it fails. */
   readonly met: Promise<unknown>;
   readonly #server = createServer((socket) => this.#examine(socket));
@@ -111,7 +111,7 @@ export class SocketSender {
  * had no descriptor left for it.
  */
 export function receiveSockets(
-  { address, secret }: MeetingPoint,
+  { address, secret }: HandoffSocket,
   take: (socket: Socket | undefined, tag: number) => void,
 ): void {
   const pipe = passingPipe();

@@ -7,20 +7,20 @@ import type { CertificateFiles } from '../config/tls-config.ts';
 import type { SharedMember } from '../member/state/shared-state.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
 import { transferList } from '../platform/transfer-list.ts';
-import type { MeetingPoint } from './socket-passing.ts';
+import type { HandoffSocket } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 
 export interface ConnectionThreadData {
   readonly config: Config;
   readonly plan: RelayPlan;
   readonly member: SharedMember;
-  readonly meeting: MeetingPoint;
+  readonly meeting: HandoffSocket;
   /** This thread's number from 1 on, and how many there are. */
   readonly number: number;
   readonly threads: number;
   /** The files that the client port presents, if it has TLS. */
   readonly certificate: CertificateFiles | undefined;
-  /** The memory of the `HeldTotal` of all threads. */
+  /** The memory of the `MemoryBudget` of all threads. */
   readonly held: SharedArrayBuffer;
   /** One shared word: the connections of this thread. The main thread increments it, the thread decrements it. */
   readonly connections: Int32Array;

@@ -4,7 +4,7 @@
  */
 import { CodedError } from '../../base/coded-error.ts';
 import { TreeError, type WriteRequest } from '../../v2/index.ts';
-import type { Passwords } from '../logins/passwords.ts';
+import type { Passwords } from '../authn/passwords.ts';
 import { AuthFault } from './auth-fault.ts';
 import {
   fullRole,

@@ -10,10 +10,10 @@ import { expect } from './file-finding.ts';
 
 const ALL = Uint8Array.of(0);
 const STATE_OPTIONS = {
-  cluster: { cluster: 1n, local: 1n, learnersMax: 1 },
+  cluster: { cluster: 1n, local: 1n, maxLearners: 1 },
   leaseTtlSMin: 2,
   compactionBatchLimit: 100,
-  batchOperationsMax: 1000,
+  backendBatchLimit: 1000,
 };
 
 /** Closes the backend if it does not throw. */

@@ -177,7 +177,7 @@ it('HashKV: random writes, compactions and crashes around it -> the model agrees
       async (commands) => {
         const harness = await StoreHarness.open({
           store: { compactionBatchLimit: 2, sliceKeysMax: 1 },
-          buffer: { batchOperationsMax: 20, batchBytesMax: 2000, keptBytesMax: 600 },
+          buffer: { backendBatchLimit: 20, batchBytesMax: 2000, keptBytesMax: 600 },
         });
         const run = new Run(harness, seen);
         for (const step of commands) await run.do(step);

@@ -416,7 +416,7 @@ it('store: random entries, reads, compactions and crashes -> the model agrees (M
         const harness = await StoreHarness.open({
           valueBytesMax: VALUE_BYTES_TINY,
           store: { compactionBatchLimit: 2, sliceKeysMax: 2 },
-          buffer: { batchOperationsMax: 20, batchBytesMax: 2000, keptBytesMax: 600 },
+          buffer: { backendBatchLimit: 20, batchBytesMax: 2000, keptBytesMax: 600 },
         });
         const run = new Run(harness, seen);
         for (const step of commands) await run.do(step);

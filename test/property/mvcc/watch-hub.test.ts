@@ -136,7 +136,7 @@ class Run {
         this.#write(one.keys, one.isDelete);
         break;
       case 'burst':
-        this.#bench.hub.gather(() =>
+        this.#bench.hub.coalesce(() =>
           one.keys.forEach((key, at) => this.#write([key], at % 3 === 2)),
         );
         break;

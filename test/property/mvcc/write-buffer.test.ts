@@ -163,7 +163,7 @@ class Run {
 
 async function bufferOn(backend: MemoryBackend): Promise<WriteBuffer> {
   return new WriteBuffer(await loadMeta(backend), backend, {
-    batchOperationsMax: 1000,
+    backendBatchLimit: 1000,
     batchBytesMax: 100_000,
     keptBytesMax: KEPT_BYTES,
   });

@@ -47,11 +47,11 @@ class AuthSimulation {
     this.#random = random;
     this.#draws = new AuthDraws(random.fork());
     const snapshots = {
-      entries: 20 + random.below(100),
-      catchUpEntries: 1 + random.below(15),
+      snapshotCount: 20 + random.below(100),
+      snapshotCatchupEntries: 1 + random.below(15),
       logBytesMax: 1 << 20,
-      segmentsMax: 2,
-      snapshotsMax: 2,
+      maxWals: 2,
+      maxSnapshots: 2,
     };
     this.#cluster = new SimCluster(
       random.fork(),
@@ -62,7 +62,7 @@ class AuthSimulation {
           electionTicks: 5,
           preVote: true,
           replication: {},
-          isReconfigurationStrict: true,
+          strictReconfigCheck: true,
           snapshots,
         },
       },

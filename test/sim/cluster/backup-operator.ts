@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { concatBytes, copyBytes } from '../../../src/base/bytes.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
-import { catalogOf } from '../../../src/server/care/backup/catalog.ts';
-import { decodeManifest, RESTORED_FROM } from '../../../src/server/care/backup/manifest.ts';
-import type { BackupStore } from '../../../src/server/care/backup/store.ts';
-import { CareError } from '../../../src/server/care/chore.ts';
-import type { BackupConfig } from '../../../src/server/config/care-config.ts';
+import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
+import { catalogOf } from '../../../src/server/backup/archive/catalog.ts';
+import { decodeManifest, RESTORED_FROM } from '../../../src/server/backup/archive/manifest.ts';
+import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
+import { writeRestoredMember } from '../../../src/server/backup/restore/restored-member.ts';
 import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import { writeRestoredMember } from '../../../src/server/rescue/restored-member.ts';
+import type { BackupConfig } from '../../../src/server/config/self-healing-config.ts';
 import { forceNewCluster } from '../../../src/server/storage/force-new-cluster.ts';
 import { BackedUpMember, type BackupSettings, type Files } from '../../support/backed-up-member.ts';
 import { RecordingLogger } from '../../support/recording-logger.ts';
@@ -67,11 +67,11 @@ export class BackupOperator {
   openStore(time: ProcessTime): BackupStore {
     const store = memoryStore(this.files, async () => {
       await new Promise<void>((resolve) => time.after(this.#random.below(40), resolve));
-      if (this.#random.chance(this.#failsPermille)) throw new CareError('BACKUP_STORE', 'away');
+      if (this.#random.chance(this.#failsPermille)) throw new BackupError('BACKUP_STORE', 'away');
     });
     const allow = (call: string, name: string): void => {
       if (this.#denied?.test(`${call} ${name}`) === true)
-        throw new CareError('BACKUP_STORE', `${call} ${name}: denied`);
+        throw new BackupError('BACKUP_STORE', `${call} ${name}: denied`);
     };
     return {
       ...store,
@@ -124,7 +124,7 @@ export class BackupOperator {
     if ((await done.catch(unlessExplained)) !== true) return;
     await this.#runBeside('drills', disks, {
       restoredFrom: decodeManifest(disks.files.readFile(`/data/member/${RESTORED_FROM}`)),
-      retentionMs: this.#random.pick([1, 0]),
+      backupRetentionMs: this.#random.pick([1, 0]),
     });
   }
 
@@ -142,7 +142,7 @@ export class BackupOperator {
     const skews = new Set(chosen.map(({ host }) => host.time.skew));
     const ms = this.#random.pick([YEAR_MS, YEAR_MS, -YEAR_MS, 3_600_000]);
     for (const skew of skews) skew.wallOffsetMs += ms;
-    await this.#cluster.pass(500 + this.#random.below(this.#config.snapshotMs));
+    await this.#cluster.pass(500 + this.#random.below(this.#config.backupIntervalMs));
     for (const skew of skews) skew.wallOffsetMs -= ms;
   }
 
@@ -171,15 +171,17 @@ export class BackupOperator {
   /** To be called when all members serve, and nobody writes. */
   async check(): Promise<void> {
     const cluster = this.#cluster;
-    const { snapshotMs, logMs } = this.#config;
+    const { backupIntervalMs, backupLogIntervalMs } = this.#config;
     const newest = cluster.monitor.revisions.at(-1)?.revision ?? 1;
     this.#failsPermille = 0;
     // The leader lists all segments at every 30th check.
-    await cluster.pass(this.#hasLostFiles ? snapshotMs + 35 * logMs : 3 * logMs);
+    await cluster.pass(
+      this.#hasLostFiles ? backupIntervalMs + 35 * backupLogIntervalMs : 3 * backupLogIntervalMs,
+    );
     const isSaved = (): boolean =>
-      cluster.leaders[0]?.care?.backups?.log.series?.base !== undefined &&
-      cluster.leaders[0].member?.concerns.backup === undefined &&
-      cluster.leaders[0].care.backups.log.unsavedMs() === 0;
+      cluster.leaders[0]?.selfHealing?.backups?.log.series?.base !== undefined &&
+      cluster.leaders[0].member?.conditions.backup === undefined &&
+      cluster.leaders[0].selfHealing.backups.log.unsavedMs() === 0;
     await cluster.run(isSaved, 120_000, 'a backup of the last write');
     const last = this.#ownSpans(this.files).findLast(({ to }) => to === newest);
     assert.deepEqual(
@@ -199,7 +201,7 @@ export class BackupOperator {
   /** Fails the run if a revision within the retention had reached the backup, and is deleted. Returns the others. */
   #checkWindow() {
     const cluster = this.#cluster;
-    const sinceMs = cluster.time.nowMs - this.#config.retentionMs / CLOCK_RATE_MAX;
+    const sinceMs = cluster.time.nowMs - this.#config.backupRetentionMs / CLOCK_RATE_MAX;
     const last = cluster.monitor.revisions.at(-1)?.revision ?? 1;
     const first = this.#timeline.find(({ ms }) => ms >= sinceMs)?.revision ?? last;
     const [kept, saved] = [this.#ownSpans(this.files), this.#ownSpans(this.#undeleted)];
@@ -247,7 +249,7 @@ export class BackupOperator {
     sim.scheduler.skew.wallOffsetMs = cluster.time.nowMs;
     const member = await BackedUpMember.start(sim, this.files, {
       ...this.#config,
-      snapshotMs: 900,
+      backupIntervalMs: 900,
       ...settings,
       begin: (opened, log) => forceNewCluster(opened, ['http://localhost:2380'], log),
     });
@@ -267,6 +269,7 @@ function seriesOf(name: string): string {
 
 /** A restore may refuse, or report that files are lost. */
 function unlessExplained(error: unknown): undefined {
-  if (error instanceof CareError && !error.message.includes('leads to revision')) return undefined;
+  if (error instanceof BackupError && !error.message.includes('leads to revision'))
+    return undefined;
   throw error;
 }

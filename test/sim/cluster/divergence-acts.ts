@@ -136,7 +136,7 @@ async function correctByHand(context: OperatorContext, victim: Victim): Promise<
     const { member } = machine;
     if (member === undefined || (await cluster.settled(readValue(member, victim))) !== victim.to)
       continue;
-    if (member.concerns.state?.includes('being replaced') === true) continue;
+    if (member.conditions.state?.includes('being replaced') === true) continue;
     figures.add('states corrected by hand', 1);
     await alter(context, machine, { ...victim, from: victim.to, to: victim.from });
     context.switchOn(machine);

@@ -2,9 +2,10 @@
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { PutRequest } from '../../../src/pb/index.ts';
-import { CareError, proposed } from '../../../src/server/care/chore.ts';
-import type { CareConfig } from '../../../src/server/config/care-config.ts';
+import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
+import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import type { Member } from '../../../src/server/member/member.ts';
+import { propose } from '../../../src/server/member/tasks/async-calls.ts';
 import type { ProcessTime } from '../process-time.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import { BackupOperator } from './backup-operator.ts';
@@ -17,19 +18,19 @@ import type { SimulationOptions } from './simulation.ts';
 const BACKUP = {
   place: { folder: '' },
   recipients: [],
-  snapshotMs: 4000,
-  logMs: 300,
-  retentionMs: 15_000,
+  backupIntervalMs: 4000,
+  backupLogIntervalMs: 300,
+  backupRetentionMs: 15_000,
 };
-const CARE: CareConfig = {
+const SELF_HEALING: SelfHealingConfig = {
   backup: BACKUP,
-  reclaimRetentionMs: undefined,
-  promotesLearners: true,
-  absentMemberMs: 0,
-  repairIntervalMs: 4000,
-  slowDiskMs: 0,
+  autoReclaimRetentionMs: undefined,
+  autoPromoteLearners: true,
+  absentMemberTimeMs: 0,
+  autoRepairIntervalMs: 4000,
+  slowDiskThresholdMs: 0,
   limitsFile: '',
-  reloads: false,
+  autoReload: false,
 };
 const HEALED_MS = 120_000;
 
@@ -52,15 +53,15 @@ export class OperatorContext {
   constructor({ seed, members: founders, print }: SimulationOptions) {
     const random = new SeededRandom(seed);
     const snapshots = {
-      entries: 10 + random.below(60),
-      catchUpEntries: 5,
+      snapshotCount: 10 + random.below(60),
+      snapshotCatchupEntries: 5,
       logBytesMax: 1 << 20,
-      segmentsMax: 2,
-      snapshotsMax: 2,
+      maxWals: 2,
+      maxSnapshots: 2,
     };
-    const members = { electionTicks: 10, preVote: true, isReconfigurationStrict: true, snapshots };
-    const care = {
-      config: CARE,
+    const members = { electionTicks: 10, preVote: true, strictReconfigCheck: true, snapshots };
+    const selfHealing = {
+      config: SELF_HEALING,
       openStore: (time: ProcessTime) => this.backup.openStore(time),
     };
     const events = {
@@ -71,7 +72,7 @@ export class OperatorContext {
     this.random = random;
     this.cluster = new SimCluster(
       random.fork(),
-      { founders: founders ?? random.pick([3, 3, 3, 5]), members, care },
+      { founders: founders ?? random.pick([3, 3, 3, 5]), members, selfHealing },
       { print, events },
     );
     this.faults = this.#newFaults();
@@ -85,9 +86,9 @@ export class OperatorContext {
   /** Puts through any member, which has to serve clients. */
   async put(key: string, value: string): Promise<void> {
     const member = servingMember(this.random.pick(this.cluster.machines));
-    if (member === undefined) throw new CareError('CARE_REFUSED', 'it does not serve');
+    if (member === undefined) throw new BackupError('BACKUP_REJECTED', 'it does not serve');
     const request = PutRequest.create({ key: fromLatin1(key), value: fromLatin1(value) });
-    await proposed(member, 'put', request);
+    await propose(member, 'put', request);
     this.acknowledged.set(key, value);
   }
 
@@ -135,5 +136,5 @@ export class OperatorContext {
 
 /** The machine's member, if it serves clients. */
 export function servingMember({ member, isPublished }: SimMachine): Member | undefined {
-  return isPublished && member?.concerns.state === undefined ? member : undefined;
+  return isPublished && member?.conditions.state === undefined ? member : undefined;
 }

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { AlarmType } from '../../../src/pb/index.ts';
-import { reconfigured } from '../../../src/server/care/chore.ts';
+import { reconfigure } from '../../../src/server/member/tasks/async-calls.ts';
 import { contentOf } from '../../support/restored.ts';
 import { BACKUP_ACTS } from './backup-acts.ts';
 import { checkSame, recovered } from './convergence.ts';
@@ -80,7 +80,7 @@ async function recover(context: OperatorContext): Promise<void> {
     if (leader === undefined || missing === undefined) return;
     const { reconfiguration } = leader;
     figures.add('members added by the operator', 1);
-    reconfigured((done) =>
+    reconfigure((done) =>
       reconfiguration.add(reconfiguration.newMember([missing.peerUrl], false), done),
     ).catch(() => undefined);
   });

@@ -15,18 +15,18 @@ import { promisesSettled, SimTime } from '../sim-time.ts';
 import { type PrintLine, SimTrace } from '../sim-trace.ts';
 import { PromiseMonitor } from './promise-monitor.ts';
 import { SafetyMonitor } from './safety-monitor.ts';
-import { type SimCare, SimMachine } from './sim-machine.ts';
+import { SimMachine, type SimSelfHealing } from './sim-machine.ts';
 import { SimulationError } from './simulation-error.ts';
 
 /** What runs draw of the options of all members. */
 type DrawnOptions = Pick<
   MemberOptions,
-  'snapshots' | 'electionTicks' | 'preVote' | 'replication' | 'isReconfigurationStrict'
+  'snapshots' | 'electionTicks' | 'preVote' | 'replication' | 'strictReconfigCheck'
 > &
   Partial<
     Pick<
       MemberOptions,
-      'corruptCheckIntervalMs' | 'compactHashCheckIntervalMs' | 'leaseCheckpoints' | 'quotaBytes'
+      'corruptCheckTimeMs' | 'compactHashCheckTimeMs' | 'leaseCheckpoints' | 'quotaBackendBytes'
     >
   >;
 
@@ -35,7 +35,7 @@ export interface SimClusterOptions {
   /** Connection threads of each member. */
   readonly threads?: number | undefined;
   readonly members: DrawnOptions;
-  readonly care?: SimCare;
+  readonly selfHealing?: SimSelfHealing;
 }
 
 export interface SimClusterEvents {
@@ -186,7 +186,7 @@ export class SimCluster {
       network: this.network,
       host,
       threads: this.#options.threads,
-      care: this.#options.care,
+      selfHealing: this.#options.selfHealing,
       control: this.control,
       random: this.random.fork(),
       options: this.#memberOptions(host.name),
@@ -226,7 +226,7 @@ export class SimCluster {
       ...OPTIONS_DEFAULT,
       ...this.#options.members,
       attributes: { name, clientURLs: [`http://${name}:2379`] },
-      learnersMax: 2,
+      maxLearners: 2,
     };
   }
 
@@ -274,7 +274,7 @@ async function configOf(machine: SimMachine, { initial, state }: InitialCluster)
     initialCluster: initial,
     initialClusterState: state,
     initialAdvertisePeerUrls: [parseMemberUrl(machine.peerUrl)],
-    learnersMax: 2,
+    maxLearners: 2,
   };
 }
 

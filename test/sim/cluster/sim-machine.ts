@@ -8,25 +8,25 @@ import { CodedError } from '../../../src/base/coded-error.ts';
 import { FileError, type FileErrorCode } from '../../../src/base/ports/file-system.ts';
 import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Entry, Message } from '../../../src/pb/index.ts';
-import type { BackupStore } from '../../../src/server/care/backup/store.ts';
-import { entriesBeforeSnapshot } from '../../../src/server/care/backup/stored-entries.ts';
-import { Care } from '../../../src/server/care/care.ts';
-import { CareError } from '../../../src/server/care/chore.ts';
-import { Provenance } from '../../../src/server/care/provenance.ts';
-import { Rejoin } from '../../../src/server/care/rejoin.ts';
-import { checkStart } from '../../../src/server/care/start-check.ts';
-import type { StateRepairPorts } from '../../../src/server/care/state-repair.ts';
-import type { CareConfig } from '../../../src/server/config/care-config.ts';
+import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
+import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
+import { entriesBeforeSnapshot } from '../../../src/server/backup/archive/stored-entries.ts';
 import type { Config } from '../../../src/server/config/config.ts';
+import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
-import { askVersionsOf } from '../../../src/server/member/duties/version-monitor.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import {
   type MemberOptions,
   type PeerEnds,
   requestTimeoutOf,
 } from '../../../src/server/member/member-options.ts';
+import { askVersionsOf } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
+import { Provenance } from '../../../src/server/self-healing/provenance.ts';
+import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
+import { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
+import { checkStart } from '../../../src/server/self-healing/start-check.ts';
+import type { StateRepairPorts } from '../../../src/server/self-healing/state-repair.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from '../../../src/server/storage/bootstrap-plan.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
@@ -34,7 +34,7 @@ import { type LogCommand, type WalBatch, walExists } from '../../../src/wal/inde
 import { memoryGrowingFiles } from '../../support/server/snapshots.ts';
 import { type BeginLog, type ClusterPorts, MemberProcess } from '../member-process.ts';
 import { PowerLossError } from '../memory-file-system.ts';
-import { PeerQuestions } from '../network/peer-questions.ts';
+import { PeerRpc } from '../network/peer-rpc.ts';
 import type { Host, SimNetwork } from '../network/sim-network.ts';
 import { SimPeerTransport } from '../network/sim-peer-transport.ts';
 import type { ProcessTime } from '../process-time.ts';
@@ -61,8 +61,8 @@ export interface MachineEvents {
 }
 
 /** For members that look after themselves. */
-export interface SimCare {
-  readonly config: CareConfig;
+export interface SimSelfHealing {
+  readonly config: SelfHealingConfig;
   readonly openStore: (time: ProcessTime) => BackupStore;
 }
 
@@ -78,7 +78,7 @@ type Origin = Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
 const MOUNT_POINT = '/data';
 
 export interface MachinePorts {
-  readonly care?: SimCare | undefined;
+  readonly selfHealing?: SimSelfHealing | undefined;
   readonly network: SimNetwork;
   readonly host: Host;
   /** What goes on when nothing runs here. */
@@ -144,8 +144,8 @@ export class SimMachine {
     return defined(this.#process, 'a process runs');
   }
 
-  get care(): Care | undefined {
-    return this.host.care;
+  get selfHealing(): SelfHealing | undefined {
+    return this.host.selfHealing;
   }
 
   /** It serves clients. */
@@ -196,7 +196,7 @@ export class SimMachine {
     const stopping = async (): Promise<void> => {
       await member.handOver();
       process.calls.endAll();
-      if (this.care !== undefined) await this.care.stop();
+      if (this.selfHealing !== undefined) await this.selfHealing.stop();
       await this.host.transport?.stop();
       await member.stop();
     };
@@ -259,17 +259,17 @@ export class SimMachine {
 
   async #start(process: MemberProcess): Promise<void> {
     const { network, host, options, events } = this.#ports;
-    if ((this.#ports.care?.config.repairIntervalMs ?? 0) > 0) await this.#openRejoin();
+    if ((this.#ports.selfHealing?.config.autoRepairIntervalMs ?? 0) > 0) await this.#openRejoin();
     const opened = await process.open();
     if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
-    const questions = new PeerQuestions(network, host, requestTimeoutOf(options));
+    const questions = new PeerRpc(network, host, requestTimeoutOf(options));
     const provenance = new Provenance(this.disks.files, '/data/member', opened);
     const origin = { provenance, mountPoints: [MOUNT_POINT], nonces: host.rejoin?.nonces ?? [] };
     const others = plan?.others ?? [];
     const repair = this.#repairHooks(opened, questions, { ...origin, others });
     const disk = { files: this.disks.files, logger: this.#logger() };
-    const older = this.#ports.care === undefined ? [] : entriesBeforeSnapshot(opened, disk);
+    const older = this.#ports.selfHealing === undefined ? [] : entriesBeforeSnapshot(opened, disk);
     let storage = opened;
     const begin: BeginLog = async (found, log) => {
       storage = plan === undefined ? found : await bootstrap(found, plan, log);
@@ -294,16 +294,16 @@ export class SimMachine {
         return member.cluster.storageVersion;
       },
     });
-    host.care = this.#careOf(process, questions, origin);
+    host.selfHealing = this.#selfHealingOf(process, questions, origin);
     await this.#serve(process, [...older, ...storage.entries]);
   }
 
   async #serve(process: MemberProcess, entries: readonly Entry[]): Promise<void> {
     const { host } = this;
     const { member } = process;
-    host.care?.backups?.log.remember(entries);
+    host.selfHealing?.backups?.log.remember(entries);
     await member.published;
-    if (host.care !== undefined) await host.care.start();
+    if (host.selfHealing !== undefined) await host.selfHealing.start();
     this.#isPublished = true;
     this.#note('serves');
     const onHandlerError = (error: unknown): void => member.fatal(error);
@@ -313,13 +313,13 @@ export class SimMachine {
   /** What the server plugs into a member with auto-repair. */
   #repairHooks(
     { meta }: OpenedStorage,
-    questions: PeerQuestions,
+    questions: PeerRpc,
     origin: Origin & Pick<BootstrapPlan, 'others'>,
   ) {
     const { time, rejoin } = this.host;
     if (rejoin === undefined) return undefined;
     const logger = this.#logger();
-    const asking = { ask: questions.askText, askPeers: askPeersOver(questions, logger) };
+    const asking = { callPeer: questions.askText, askPeers: askPeersOver(questions, logger) };
     const inspect: ClusterPorts['inspect'] = async (state) => {
       await checkStart(
         { ...state, appliedIndex: meta.consistentIndex, clock: time },
@@ -333,25 +333,25 @@ export class SimMachine {
     return { inspect, guard };
   }
 
-  #careOf(
+  #selfHealingOf(
     { member, log, calls }: MemberProcess,
-    questions: PeerQuestions,
+    questions: PeerRpc,
     origin: Origin,
-  ): Care | undefined {
-    const { care, host } = this.#ports;
+  ): SelfHealing | undefined {
+    const { selfHealing, host } = this.#ports;
     const logger = this.#logger();
     return (
-      care &&
-      new Care(care.config, {
+      selfHealing &&
+      new SelfHealing(selfHealing.config, {
         ...origin,
         member,
         logger,
         peers: defined(host.transport, 'it is connected'),
-        ask: questions.askText,
+        callPeer: questions.askText,
         askPeers: askPeersOver(questions, logger),
         scheduler: host.time,
         syncs: log.syncs,
-        openStore: () => care.openStore(host.time),
+        openStore: () => selfHealing.openStore(host.time),
         random: this.#ports.random.fork(),
         restoredFrom: () => undefined,
         putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
@@ -365,7 +365,7 @@ export class SimMachine {
     const { member, cluster } = opened;
     const onSaveError = (error: unknown): void => {
       if (error instanceof PowerLossError) this.#ends(process, error);
-      else if (!(error instanceof FileError || error instanceof CareError))
+      else if (!(error instanceof FileError || error instanceof BackupError))
         this.#ports.events.failed('a bad snapshot came', error);
     };
     const transport = new SimPeerTransport(
@@ -389,7 +389,7 @@ export class SimMachine {
 
   #bootstrapPorts() {
     const { network, host, options } = this.#ports;
-    const remote = new PeerQuestions(network, host, requestTimeoutOf(options));
+    const remote = new PeerRpc(network, host, requestTimeoutOf(options));
     const discover = (): Promise<never> => Promise.reject(new TypeError('nobody asks for it'));
     return { names: NO_NAMES, remote, discover };
   }

@@ -52,7 +52,7 @@ const TROUBLE_MS_MAX = 13_000;
  */
 const VALUE_BYTES = Array.from({ length: 60 }, (_, draw) => 8 + draw * (draw % 2 === 0 ? 1 : 25));
 /** Often: what is written meanwhile must not count as a difference. */
-const COMPARING = { corruptCheckIntervalMs: 300, compactHashCheckIntervalMs: 400 };
+const COMPARING = { corruptCheckTimeMs: 300, compactHashCheckTimeMs: 400 };
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -83,13 +83,13 @@ class Simulation {
         electionTicks: 3 + random.below(8),
         preVote: random.chance(600),
         replication: replicationOf(random),
-        isReconfigurationStrict: random.chance(500),
+        strictReconfigCheck: random.chance(500),
         snapshots: {
-          entries: 5 + random.below(60),
-          catchUpEntries: 1 + random.below(15),
+          snapshotCount: 5 + random.below(60),
+          snapshotCatchupEntries: 1 + random.below(15),
           logBytesMax: 1 << 20,
-          segmentsMax: 2,
-          snapshotsMax: 2,
+          maxWals: 2,
+          maxSnapshots: 2,
         },
       },
     };

@@ -3,9 +3,10 @@
  * and may be cut. What arrives does so in a task of the receiver: one that is paused gets it
  * later, one that has ended never.
  */
-import type { Care } from '../../../src/server/care/care.ts';
-import type { Rejoin } from '../../../src/server/care/rejoin.ts';
+
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
+import type { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
+import type { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { SimTrace } from '../sim-trace.ts';
@@ -21,7 +22,7 @@ export class Host {
   /** Undefined while nothing listens. */
   transport: SimPeerTransport | undefined;
   services: PeerServices | undefined;
-  care: Care | undefined;
+  selfHealing: SelfHealing | undefined;
   /** With auto-repair: responds to peers until the member runs. */
   rejoin: Rejoin | undefined;
   serving: ServingMember | undefined;
@@ -36,7 +37,7 @@ export class Host {
   close(): void {
     this.transport = undefined;
     this.services = undefined;
-    this.care = undefined;
+    this.selfHealing = undefined;
     this.rejoin = undefined;
     this.serving = undefined;
   }

@@ -81,7 +81,7 @@ export class FakeServer {
   constructor(table: ServiceTable) {
     this.server = new GrpcServer(
       table,
-      { requestBytesMax: REQUEST_BYTES_MAX },
+      { maxRequestBytes: REQUEST_BYTES_MAX },
       {
         clock: this.time,
         scheduler: this.time,

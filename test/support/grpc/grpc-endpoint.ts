@@ -14,7 +14,7 @@ import { HTTP2_OPTIONS } from '../http2/http2-options.ts';
 const REAL_TIME: Http2ServerPorts = { clock: realClock, scheduler: realScheduler };
 
 export interface EndpointOptions {
-  readonly requestBytesMax?: number;
+  readonly maxRequestBytes?: number;
   readonly http2?: Partial<Http2Options>;
   /** Gets the requests that are not gRPC. */
   readonly http?: HttpServer;
@@ -30,11 +30,11 @@ export class GrpcEndpoint {
   readonly #http: HttpServer;
 
   constructor(table: ServiceTable, options: EndpointOptions = {}) {
-    const { requestBytesMax = 1024, http = createHttpServer(), time = REAL_TIME } = options;
+    const { maxRequestBytes = 1024, http = createHttpServer(), time = REAL_TIME } = options;
     this.#http = http;
-    const concurrentStreamsMax = 2 ** 32 - 1;
+    const maxConcurrentStreams = 2 ** 32 - 1;
     this.#http2 = new Http2Server(
-      { ...HTTP2_OPTIONS, concurrentStreamsMax, ...options.http2 },
+      { ...HTTP2_OPTIONS, maxConcurrentStreams, ...options.http2 },
       time,
     );
     const ports = {
@@ -43,7 +43,7 @@ export class GrpcEndpoint {
       counters: this.counters,
       onHandlerError: (error: unknown, path: string) => void this.escaped.push({ error, path }),
     };
-    this.#grpc = new GrpcServer(table, { requestBytesMax }, ports);
+    this.#grpc = new GrpcServer(table, { maxRequestBytes }, ports);
   }
 
   get connectionCount(): number {

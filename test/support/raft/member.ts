@@ -158,15 +158,15 @@ export class Member {
 
   /** Carries out everything there is to do. */
   settle(): void {
-    for (let round = 0; this.raft.hasReady() || this.#hasDuties; round++) {
+    for (let round = 0; this.raft.hasReady() || this.#hasTasks; round++) {
       assert.ok(round < 100_000, 'a member without input comes to rest');
       if (this.raft.hasReady()) this.take();
       while (this.writes.length > 0) this.sync();
-      while (this.#hasDuties) this.apply();
+      while (this.#hasTasks) this.apply();
     }
   }
 
-  get #hasDuties(): boolean {
+  get #hasTasks(): boolean {
     return this.writes.length > 0 || this.batches.length > 0 || this.snapshot !== undefined;
   }
 

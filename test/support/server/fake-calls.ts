@@ -1,8 +1,8 @@
 /** Calls without a transport: what a handler did with them, and what the client does next. */
 import { concatBytes } from '../../../src/base/bytes.ts';
 import type { BidiCall, RpcFailure, ServerStreamCall, UnaryCall } from '../../../src/grpc/index.ts';
+import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
-import { type MessageRun, messagesOf } from '../../../src/grpc/message-run.ts';
 
 class FakeCall {
   readonly timeoutMs: number | undefined = undefined;
@@ -123,7 +123,7 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
     this.#deliver();
   }
 
-  sendRun(run: MessageRun): boolean {
+  sendMany(run: MessageBatch): boolean {
     return [...messagesOf(run)].map((message) => this.send(message)).every(Boolean);
   }
 
@@ -177,7 +177,7 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
   }
 }
 
-export function runOf(messages: readonly Uint8Array[]): MessageRun {
+export function runOf(messages: readonly Uint8Array[]): MessageBatch {
   const frames = concatBytes(messages.map((message) => framedMessage(0, message)));
   return { frames, count: messages.length };
 }

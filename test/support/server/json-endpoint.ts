@@ -28,7 +28,7 @@ export class JsonEndpoint {
 
   private constructor(table: ServiceTable, options: JsonEndpointOptions) {
     const { corsOrigins = [], hostWhitelist = [] } = options;
-    const limits = { requestBytesMax: REQUEST_BYTES_MAX };
+    const limits = { maxRequestBytes: REQUEST_BYTES_MAX };
     this.#grpc = new GrpcServer(table, limits, {
       clock: realClock,
       scheduler: realScheduler,

@@ -3,8 +3,8 @@
 import type { ServiceTable } from '../../../src/grpc/index.ts';
 import { Callers } from '../../../src/server/api/callers.ts';
 import { ClientRequests } from '../../../src/server/api/client-requests.ts';
-import { Limits } from '../../../src/server/api/limits/limits.ts';
 import { OpenCalls } from '../../../src/server/api/open-calls.ts';
+import { RateLimiter } from '../../../src/server/api/rate-limit/rate-limiter.ts';
 import {
   type ServiceOptions,
   type ServicePorts,
@@ -15,20 +15,20 @@ import { RecordingLogger } from '../recording-logger.ts';
 
 export const SERVICE_OPTIONS: ServiceOptions = {
   trustsCommonNames: true,
-  txnOpsMax: 128,
-  requestBytesMax: 1_572_864,
+  maxTxnOps: 128,
+  maxRequestBytes: 1_572_864,
   fastLeaseKeepAlive: true,
-  progressIntervalMs: 600_000,
+  watchProgressNotifyIntervalMs: 600_000,
 };
 
 export function simServices(
   ports: Pick<ServicePorts, 'member' | 'scheduler' | 'random'> & Partial<ServicePorts>,
   overrides: Partial<ServiceOptions> = {},
-): { table: ServiceTable; limits: Limits } {
+): { table: ServiceTable; limits: RateLimiter } {
   const { member, scheduler, random, streams, calls = new OpenCalls() } = ports;
   const options = { ...SERVICE_OPTIONS, ...overrides };
   const callers = new Callers(options, member);
-  const limits = new Limits({ member, scheduler, callers, logger: new RecordingLogger() });
+  const limits = new RateLimiter({ member, scheduler, callers, logger: new RecordingLogger() });
   const own = { limits, passwords: PLAIN_PASSWORDS, requests: new ClientRequests() };
   return {
     limits,

@@ -1,12 +1,12 @@
 /** Keys and users of etcd's first API over HTTP, on a tree that no cluster has to agree to. */
 import assert from 'node:assert/strict';
+import type { Passwords } from '../../../src/server/authn/passwords.ts';
 import { Cluster } from '../../../src/server/cluster/cluster.ts';
 import { clusterId, memberId } from '../../../src/server/cluster/ids.ts';
 import { AuthHandler } from '../../../src/server/http/v2/auth-handler.ts';
 import { V2Callers } from '../../../src/server/http/v2/caller.ts';
 import { KeysHandler } from '../../../src/server/http/v2/keys-handler.ts';
 import { V2Api } from '../../../src/server/http/v2/v2-api.ts';
-import type { Passwords } from '../../../src/server/logins/passwords.ts';
 import { TreeAuth } from '../../../src/server/v2/tree-auth.ts';
 import { ServedHttp } from '../server/served-http.ts';
 import { LocalTree } from './local-tree.ts';

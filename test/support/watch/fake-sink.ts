@@ -1,5 +1,5 @@
 import { latin1 } from '../../../src/base/bytes.ts';
-import { type MessageRun, messagesOf } from '../../../src/grpc/message-run.ts';
+import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
 import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
 
@@ -22,7 +22,7 @@ export interface ResponseText {
 export class FakeSink implements ResponseSink {
   room: number;
   readonly responses: Uint8Array[] = [];
-  readonly runs: MessageRun[] = [];
+  readonly runs: MessageBatch[] = [];
   #held = 0;
 
   constructor(room: number = Number.POSITIVE_INFINITY) {
@@ -34,7 +34,7 @@ export class FakeSink implements ResponseSink {
     return ++this.#held < this.room;
   }
 
-  sendRun(run: MessageRun): boolean {
+  sendMany(run: MessageBatch): boolean {
     this.runs.push(run);
     return [...messagesOf(run)].map((response) => this.send(response)).every(Boolean);
   }

@@ -301,7 +301,7 @@ describe('runs over a relay', () => {
     const messages = [1, 2, 3].map((byte) => new Uint8Array(1000).fill(byte));
     const last = Uint8Array.of(4);
     const run = runOf(messages);
-    for (const call of served) call.sendRun?.(run);
+    for (const call of served) call.sendMany?.(run);
     for (const call of served) call.send(last);
     relay.settle();
     for (const call of calls) assert.deepEqual(call.take(), [...messages, last]);

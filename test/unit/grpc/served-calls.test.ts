@@ -248,7 +248,7 @@ describe('GRPC-I3: sending', () => {
         return [stream.headers, stream.body, events, server.counters.take()];
       };
       assert.deepEqual(
-        play((call) => call.sendRun?.(runOf(messages))),
+        play((call) => call.sendMany?.(runOf(messages))),
         play((call) => messages.map((message) => call.send?.(message)).at(-1)),
       );
     });

@@ -275,7 +275,7 @@ describe('http2 connection: H2-I6 floods', () => {
   }
 
   it('SETTINGS that change the windows of 99 000 streams -> count for 100', () => {
-    const peer = new TestPeer({ concurrentStreamsMax: 200_000 });
+    const peer = new TestPeer({ maxConcurrentStreams: 200_000 });
     peer.connection.receive(HELLO);
     for (let at = 0; at < 99_000; at++) peer.connection.receive(headers(2 * at + 1, GET, 'end'));
     const burst = Math.floor((FLOOD_LIMITS.settings.burstMax - 1) / 100);
@@ -302,7 +302,7 @@ describe('http2 connection: H2-I6 floods', () => {
   });
 
   it('RECENT_RESETS_MAX -> older ones are forgotten', () => {
-    const peer = TestPeer.greeted({ concurrentStreamsMax: 1 });
+    const peer = TestPeer.greeted({ maxConcurrentStreams: 1 });
     peer.send(opened);
     for (let at = 1; at <= RECENT_RESETS_MAX + 1; at++)
       peer.send(headers(2 * at + 1, POST, 'open'));

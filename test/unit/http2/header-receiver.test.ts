@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FrameFlag, FrameType } from '../../../src/http2/frame.ts';
+import { KNOWN_BLOCK_BYTES_MAX } from '../../../src/http2/header-block-cache.ts';
 import {
   CONTINUATION_FRAMES_MAX,
   HEADER_BLOCK_BYTES_MAX,
   HEADER_LIST_BYTES_MAX,
 } from '../../../src/http2/header-receiver.ts';
 import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
-import { KNOWN_BLOCK_BYTES_MAX } from '../../../src/http2/known-heads.ts';
 import { STREAMS_MAX } from '../../../src/http2/shared.ts';
 import {
   data,
@@ -202,7 +202,7 @@ describe('http2 requests: H2-I6 limits', () => {
   });
 
   it('more streams than allowed -> REFUSED_STREAM until one ends', () => {
-    const peer = TestPeer.greeted({ concurrentStreamsMax: 2 });
+    const peer = TestPeer.greeted({ maxConcurrentStreams: 2 });
     peer.send(headers(1, POST, 'open'), headers(3, POST, 'open'), headers(5, POST, 'open'));
     assert.deepEqual(peer.read(), ['RST_STREAM 5 REFUSED_STREAM']);
     peer.send(data(5, new Uint8Array(9), 'end'), reset(1), headers(7, GET, 'end'));
@@ -211,7 +211,7 @@ describe('http2 requests: H2-I6 limits', () => {
   });
 
   it('STREAMS_MAX holds whatever the options say', () => {
-    const peer = TestPeer.greeted({ concurrentStreamsMax: 0xffff_ffff });
+    const peer = TestPeer.greeted({ maxConcurrentStreams: 0xffff_ffff });
     const request = headers(1, GET, 'end').subarray(9);
     for (let id = 1; id < 2 * STREAMS_MAX; id += 2) {
       const flags = FrameFlag.END_HEADERS | FrameFlag.END_STREAM;

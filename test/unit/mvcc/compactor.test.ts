@@ -106,7 +106,7 @@ describe('compaction: what goes', () => {
   it('removals fill batches: at the bound of the write buffer it waits for a flush', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 5 },
-      buffer: { batchOperationsMax: 20, batchBytesMax: 1 << 20, keptBytesMax: 1 },
+      buffer: { backendBatchLimit: 20, batchBytesMax: 1 << 20, keptBytesMax: 1 },
     });
     for (let i = 0; i < 100; i++) harness.put('a', '');
     const { backend, buffer } = harness.now;
@@ -209,7 +209,7 @@ describe('compaction: interrupted', () => {
   it('a failing disk -> reported as fatal, who waits gets an error', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 1 },
-      buffer: { batchOperationsMax: 2, batchBytesMax: 1 << 20, keptBytesMax: 1 },
+      buffer: { backendBatchLimit: 2, batchBytesMax: 1 << 20, keptBytesMax: 1 },
     });
     for (let i = 0; i < 10; i++) harness.put('a', '');
     await harness.now.buffer.flush();

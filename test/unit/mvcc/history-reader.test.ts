@@ -8,7 +8,7 @@ import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness
 function forgetful(): Promise<StoreHarness> {
   return StoreHarness.open({
     valueBytesMax: VALUE_BYTES_TINY,
-    buffer: { batchOperationsMax: 1000, batchBytesMax: 1 << 20, keptBytesMax: 1 },
+    buffer: { backendBatchLimit: 1000, batchBytesMax: 1 << 20, keptBytesMax: 1 },
   });
 }
 

@@ -40,7 +40,7 @@ describe('key-sizes', () => {
     const value = (i: number): string => 'v'.repeat(100 + i);
     const harness = await StoreHarness.open({
       valueBytesMax: VALUE_BYTES_TINY,
-      buffer: { batchOperationsMax: 5, batchBytesMax: 1 << 20, keptBytesMax: 1 },
+      buffer: { backendBatchLimit: 5, batchBytesMax: 1 << 20, keptBytesMax: 1 },
     });
     for (let i = 0; i < 50; i++) harness.put(`k${10 + i}`, value(i));
     await harness.now.buffer.flush();

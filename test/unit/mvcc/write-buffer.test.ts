@@ -223,7 +223,7 @@ describe('write buffer: rows in memory', () => {
   test('flushed rows beyond KEPT_BYTES_MAX -> the oldest batch is dropped (WB-I6)', async () => {
     assert.equal(KEPT_BYTES_MAX, 8 * 1024 * 1024);
     const { buffer } = await opened(undefined, {
-      batchOperationsMax: BATCH_OPERATIONS_MAX,
+      backendBatchLimit: BATCH_OPERATIONS_MAX,
       batchBytesMax: BATCH_BYTES_MAX,
       keptBytesMax: 30_000,
     });
@@ -317,7 +317,7 @@ describe('write buffer: pin', () => {
 });
 
 describe('write buffer: bounds', () => {
-  const bounds = { batchOperationsMax: 3, batchBytesMax: 1000, keptBytesMax: KEPT_BYTES_MAX };
+  const bounds = { backendBatchLimit: 3, batchBytesMax: 1000, keptBytesMax: KEPT_BYTES_MAX };
 
   test('BATCH_OPERATIONS_MAX operations -> isFull', async () => {
     assert.equal(BATCH_OPERATIONS_MAX, 10_000);

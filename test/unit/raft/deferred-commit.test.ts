@@ -11,7 +11,7 @@ const { MsgApp, MsgAppResp, MsgProp, MsgReadIndex, MsgReadIndexResp, MsgHeartbea
 
 function leaderOf(defersCommit: boolean): Member {
   const leader = new Network(3, { defersCommit }).elect(1n);
-  leader.raft.tellCommit();
+  leader.raft.broadcastCommit();
   leader.sent();
   return leader;
 }
@@ -31,7 +31,7 @@ describe('a leader that may keep the commit index back', () => {
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
     assert.equal(leader.raft.commitIndex, 2);
     assert.deepEqual(told(leader.sent()), []);
-    assert.equal(leader.raft.owesCommit, true);
+    assert.equal(leader.raft.hasUnsentCommit, true);
   });
 
   it('the next append takes it along -> nothing is owed for it', () => {
@@ -48,18 +48,18 @@ describe('a leader that may keep the commit index back', () => {
         [3n, 2],
       ],
     );
-    assert.equal(leader.raft.owesCommit, false);
+    assert.equal(leader.raft.hasUnsentCommit, false);
   });
 
-  it('tellCommit -> all that lack it are told, once', () => {
+  it('broadcastCommit -> all that lack it are told, once', () => {
     const leader = leaderOf(true);
     leader.raft.propose([payload('a')]);
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
-    leader.raft.tellCommit();
-    leader.raft.tellCommit();
+    leader.raft.broadcastCommit();
+    leader.raft.broadcastCommit();
     assert.deepEqual(told(leader.sent()), ['2: 2', '3: 2']);
-    assert.equal(leader.raft.owesCommit, false);
+    assert.equal(leader.raft.hasUnsentCommit, false);
   });
 
   it('an entry that a member has proposed -> that one is told at once', () => {

@@ -223,8 +223,8 @@ test('wal writer: WAL-I7 purge -> the newest stay, and all that the newest snaps
   writer.purge(1);
   assert.equal(count(), all, 'without a snapshot, every entry is needed');
   writer.saveSnapshot(walSnapshot(250));
-  for (const segmentsMax of [0, all, all + 1, all + 9]) {
-    writer.purge(segmentsMax);
+  for (const maxWals of [0, all, all + 1, all + 9]) {
+    writer.purge(maxWals);
     assert.equal(count(), all);
   }
   writer.purge(5);

@@ -15,8 +15,8 @@ import {
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
+import type { Borrower, Lender } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
-import type { Borrower, Lender } from '../borrowing-thread.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import type { ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import type { OpenRead } from './open-reads.ts';

@@ -1,8 +1,8 @@
 import type { Session } from '../../client/session.ts';
 import { hexId } from '../../cluster/member.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
-import { memberProbe } from '../../rescue/member-probe.ts';
-import { replaceMember } from '../../rescue/replace-member.ts';
+import { memberProbe } from '../../member-replace/member-probe.ts';
+import { replaceMember } from '../../member-replace/replace-member.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 

@@ -2,29 +2,29 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import type { Moment } from '../../care/backup/catalog.ts';
-import { parseIdentities } from '../../care/backup/encryption.ts';
-import { loadCatalog } from '../../care/backup/manifest.ts';
-import { backupPlace } from '../../config/backup-url.ts';
-import { ownHash } from '../../member/corruption/peer-hashes.ts';
-import type { MemberState } from '../../member/state/member-state.ts';
-import { checkFree } from '../../offline/write-data-dir.ts';
-import { openStore } from '../../platform/stores/open-store.ts';
-import { keysUnder } from '../../rescue/differences.ts';
-import { PastState } from '../../rescue/past-state.ts';
+import type { Moment } from '../../backup/archive/catalog.ts';
+import { parseIdentities } from '../../backup/archive/encryption.ts';
+import { loadCatalog } from '../../backup/archive/manifest.ts';
+import { keysUnder } from '../../backup/restore/differences.ts';
+import { PointInTimeState } from '../../backup/restore/point-in-time-state.ts';
 import {
   historyText,
   momentText,
   planRestore,
   type RestorePlan,
   selectHistories,
-} from '../../rescue/restore-plan.ts';
-import { warnOfPlan } from '../../rescue/restore-warnings.ts';
-import { writeRestoredMember } from '../../rescue/restored-member.ts';
+} from '../../backup/restore/restore-plan.ts';
+import { warnOfPlan } from '../../backup/restore/restore-warnings.ts';
+import { writeRestoredMember } from '../../backup/restore/restored-member.ts';
+import { openStore } from '../../backup/stores/open-store.ts';
+import { backupLocation } from '../../config/backup-url.ts';
+import { ownHash } from '../../member/corruption/peer-hashes.ts';
+import type { MemberState } from '../../member/state/member-state.ts';
+import { checkFree } from '../../offline/write-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
-import { BRING_BACK_FLAGS, bringBack } from './bring-back.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { BRING_BACK_FLAGS, restoreKeys } from './restore-keys.ts';
 import { targetOf } from './restore-target.ts';
 import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
 
@@ -83,7 +83,7 @@ async function run(call: CommandCall): Promise<void> {
   const folder = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
   const use = await useOf(call, folder);
   const identities = await readIdentities(call);
-  const backup = openStore(backupPlace(flags.text('backup-url')));
+  const backup = openStore(backupLocation(flags.text('backup-url')));
   try {
     const all = await loadCatalog(backup);
     const histories = selectHistories(all, request.series);
@@ -91,7 +91,7 @@ async function run(call: CommandCall): Promise<void> {
       return print(histories.map((history) => `${historyText(history)}\n`).join(''));
     const plan = planRestore(all, request);
     warnOfPlan(plan, histories, logger);
-    const past = new PastState(plan, { ...ports, backup, identities, logger });
+    const past = new PointInTimeState(plan, { ...ports, backup, identities, logger });
     await past.lend(folder, async (state, moment) => {
       const { hash } = await ownHash(state.store);
       print(
@@ -137,5 +137,5 @@ function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {
     if (found instanceof MvccError) throw found;
     return found;
   });
-  return withSession(call, (session) => bringBack(call, session, prefix, past));
+  return withSession(call, (session) => restoreKeys(call, session, prefix, past));
 }

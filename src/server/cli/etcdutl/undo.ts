@@ -1,14 +1,14 @@
 import { messageOf } from '../../../base/error-text.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
+import { historyOf, type ReadHistory } from '../../backup/restore/key-history.ts';
+import { type Change, lastChanges } from '../../backup/restore/last-changes.ts';
+import { retryRateLimited, withRateLimitRetry } from '../../backup/restore/rate-limit-retry.ts';
+import { type RevisionRange, Undo } from '../../backup/restore/undo.ts';
 import type { Session } from '../../client/session.ts';
-import { historyOf, type ReadHistory } from '../../rescue/history.ts';
-import { type Change, lastChanges } from '../../rescue/last-changes.ts';
-import { retryRateLimited, withRateLimitRetry } from '../../rescue/rate-limit-retry.ts';
-import { type RevisionRange, Undo } from '../../rescue/undo.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
-import { BRING_BACK_FLAGS, type FateCounts, printWriteBack } from './bring-back.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { BRING_BACK_FLAGS, type FateCounts, printWriteBack } from './restore-keys.ts';
 import { undoCommandLine } from './undo-command-line.ts';
 
 const FROM_BACKUP = 'a backup may have it: etcdutl-ts restore --prefix';

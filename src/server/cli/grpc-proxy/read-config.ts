@@ -31,10 +31,10 @@ export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
     points: pointsOf(flags, tls !== undefined),
     tls,
     cluster: clusterConfig(flags),
-    concurrentStreamsMax: flags.number('max-concurrent-streams'),
-    keepAliveMinTimeMs: flags.ms('grpc-keepalive-min-time'),
-    keepAliveIntervalMs: flags.ms('grpc-keepalive-interval'),
-    keepAliveTimeoutMs: flags.ms('grpc-keepalive-timeout'),
+    maxConcurrentStreams: flags.number('max-concurrent-streams'),
+    grpcKeepaliveMinTimeMs: flags.ms('grpc-keepalive-min-time'),
+    grpcKeepaliveIntervalMs: flags.ms('grpc-keepalive-interval'),
+    grpcKeepaliveTimeoutMs: flags.ms('grpc-keepalive-timeout'),
     proxy: {
       namespace: flags.text('namespace'),
       isOrdered: flags.isSet('experimental-serializable-ordering'),
@@ -147,7 +147,7 @@ function clusterConfig(flags: CommandFlagValues): ClusterConfig {
             timeoutMs: flags.ms('dial-keepalive-timeout'),
             withoutCalls: flags.isSet('permit-without-stream'),
           },
-    requestBytesMax: flags.number('max-send-bytes'),
+    maxRequestBytes: flags.number('max-send-bytes'),
     answerBytesMax: flags.number('max-recv-bytes'),
   };
 }

@@ -22,7 +22,7 @@ const JSON_BYTES_FACTOR = 4;
 
 export interface JsonGatewayOptions {
   /** `--max-request-bytes`. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
 }
 
 /** A request for a call, whether over HTTP or a WebSocket. */
@@ -48,12 +48,12 @@ export class JsonGateway {
   readonly #upgrades: WebSocketUpgrades;
 
   constructor(
-    { requestBytesMax }: JsonGatewayOptions,
+    { maxRequestBytes }: JsonGatewayOptions,
     grpc: Pick<GrpcServer, 'accept'>,
     face: GatewayFace = { routes: ROUTES, callerOf },
   ) {
     this.#face = face;
-    this.#valueBytesMax = JSON_BYTES_FACTOR * messageBytesMax(requestBytesMax);
+    this.#valueBytesMax = JSON_BYTES_FACTOR * messageBytesMax(maxRequestBytes);
     this.#grpc = grpc;
     this.#upgrades = new WebSocketUpgrades({ messageBytesMax: this.#valueBytesMax });
   }

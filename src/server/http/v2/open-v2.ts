@@ -5,7 +5,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import { Replica, type Row } from '../../../v2/index.ts';
 import { rpcFailure } from '../../api/rpc-errors.ts';
-import type { Passwords } from '../../logins/passwords.ts';
+import type { Passwords } from '../../authn/passwords.ts';
 import type { Member } from '../../member/member.ts';
 import type { MemberView } from '../../member/member-view.ts';
 import { ReplicatedTree } from '../../v2/replicated-tree.ts';
@@ -28,7 +28,7 @@ export interface V2Options {
     };
   readonly logger: Logger;
   /** Keys that a real etcd had in this member's directory; the cluster takes them in first. */
-  readonly waitingTree: readonly Row[];
+  readonly pendingV2Rows: readonly Row[];
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly peers: StatsPorts['peers'];
@@ -44,13 +44,13 @@ export interface OpenedV2 {
 }
 
 export function openV2(options: V2Options): OpenedV2 {
-  const { member, clock, scheduler, logger, peers, passwords, waitingTree } = options;
+  const { member, clock, scheduler, logger, peers, passwords, pendingV2Rows } = options;
   const empty = (): Replica => new Replica([KEYS_DIRECTORY]);
-  const settled = (): void => member.forgetWaiting(waitingTree);
+  const settled = (): void => member.forgetWaiting(pendingV2Rows);
   const former =
-    waitingTree.length === 0
+    pendingV2Rows.length === 0
       ? undefined
-      : new TreeImport(waitingTree, { member, scheduler, logger, settled });
+      : new TreeImport(pendingV2Rows, { member, scheduler, logger, settled });
   const tree = new ReplicatedTree({ member, clock, scheduler, empty, former });
   tree.start();
   const failureText = (error: Error): string => rpcFailure(error).message;

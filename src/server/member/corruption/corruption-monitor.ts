@@ -13,9 +13,9 @@ import { periodicCheck } from './periodic-check.ts';
 
 export interface CorruptionMonitorOptions {
   /** Time between two comparisons of the whole state; unless positive there are none. */
-  readonly corruptCheckIntervalMs: number;
+  readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of compactions; 0: there are none. */
-  readonly compactHashCheckIntervalMs: number;
+  readonly compactHashCheckTimeMs: number;
   readonly requestTimeoutMs: number;
 }
 
@@ -51,18 +51,18 @@ export class CorruptionMonitor {
   start(): void {
     const { remoteHashes, logger } = this.#ports;
     if (remoteHashes === undefined) return;
-    const { corruptCheckIntervalMs, compactHashCheckIntervalMs, requestTimeoutMs } = this.#options;
+    const { corruptCheckTimeMs, compactHashCheckTimeMs, requestTimeoutMs } = this.#options;
     const checks = this.#checkPorts(askPeersOver(remoteHashes, logger));
-    if (corruptCheckIntervalMs > 0) {
+    if (corruptCheckTimeMs > 0) {
       logger.info('enabled corruption checking', {
         'local-member-id': hexId(this.#member.cluster.localId),
-        interval: goDurationText(corruptCheckIntervalMs),
+        interval: goDurationText(corruptCheckTimeMs),
       });
-      this.#repeat(corruptCheckIntervalMs, () => periodicCheck(checks));
+      this.#repeat(corruptCheckTimeMs, () => periodicCheck(checks));
     }
-    if (compactHashCheckIntervalMs > 0) {
+    if (compactHashCheckTimeMs > 0) {
       const compactions = new CompactionCheck(requestTimeoutMs, checks);
-      this.#repeat(compactHashCheckIntervalMs, () => compactions.run());
+      this.#repeat(compactHashCheckTimeMs, () => compactions.run());
     }
   }
 

@@ -28,7 +28,7 @@ export interface PeerHash {
 }
 
 /** The question for a member's hash. */
-export interface HashQuestion {
+export interface HashRequest {
   /** Cluster of the member that asks; members of another cluster refuse. */
   readonly cluster: ClusterId;
   /** Revision up to which rows are to be hashed. */
@@ -43,7 +43,7 @@ export interface RemoteHashes {
    * Asks the member behind a peer URL. Rejects with {@link CorruptionError} when the member answers
    * without a hash, with anything else when there is no answer.
    */
-  hashAt(peerURL: string, asked: HashQuestion): Promise<PeerHash>;
+  hashAt(peerURL: string, asked: HashRequest): Promise<PeerHash>;
 }
 
 /** The outcome of asking one member. */
@@ -62,7 +62,7 @@ export interface PeerReply {
 export type AskPeers = (
   cluster: Pick<Cluster, 'id' | 'localId' | 'members'>,
   revision: Revision,
-  patience?: Pick<HashQuestion, 'moreMs'>,
+  patience?: Pick<HashRequest, 'moreMs'>,
 ) => Promise<readonly PeerReply[]>;
 
 export function askPeersOver(remote: RemoteHashes, logger: Logger): AskPeers {

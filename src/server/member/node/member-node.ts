@@ -18,12 +18,13 @@ import {
 import { NO_MEMBER, type Raft, type Ready, type SoftState } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { HeartbeatPace } from '../peers/heartbeat-pace.ts';
-import { CommitNews } from './commit-news.ts';
+import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
+import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
-import { LateMessages } from './late-messages.ts';
+import { LocalProposals } from './local-proposals.ts';
 import { MembershipCommit } from './membership-commit.ts';
-import { OwnEntries } from './own-entries.ts';
+import { MessagesAfterPersist } from './messages-after-persist.ts';
+import { PendingProposals, type WaitingRequest } from './pending-proposals.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
 import {
   AppliedReads,
@@ -32,8 +33,7 @@ import {
   readContextId,
   type WaitingRead,
 } from './reads.ts';
-import { StateRenewal } from './state-renewal.ts';
-import { WaitingEntries, type WaitingRequest } from './waiting-entries.ts';
+import { StateResync } from './state-resync.ts';
 
 /**
  * Time that one turn may spend on applying entries and on reads, before other events get theirs.
@@ -65,16 +65,16 @@ export class MemberNode {
   leaderSinceMs = 0;
   /** Monotonic time since when the leader is known. */
   leaderKnownSinceMs = 0;
-  readonly renewal: StateRenewal;
+  readonly renewal: StateResync;
   readonly #ports: MemberNodePorts;
   readonly #requestTimeoutMs: number;
   readonly #reads: LinearizableReads;
   readonly #appliedReads = new AppliedReads();
-  readonly #waiting = new WaitingEntries();
-  readonly #own = new OwnEntries();
-  readonly #late: LateMessages;
-  readonly #heartbeats: HeartbeatPace;
-  readonly #commitNews: CommitNews;
+  readonly #waiting = new PendingProposals();
+  readonly #own = new LocalProposals();
+  readonly #late: MessagesAfterPersist;
+  readonly #heartbeats: LateHeartbeatDetector;
+  readonly #commitBroadcast: CommitBroadcastTimer;
   readonly #membership: MembershipCommit;
   /** Messages that have come since the last turn. The next turn takes all of them. */
   #received: Message[] = [];
@@ -97,10 +97,10 @@ export class MemberNode {
     this.#requestTimeoutMs = options.requestTimeoutMs;
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, ports.logger);
-    this.renewal = new StateRenewal({ ...ports, wake: () => this.wake() });
-    this.#late = new LateMessages(ports.transport);
-    this.#heartbeats = new HeartbeatPace(options.tickMs, ports);
-    this.#commitNews = new CommitNews({ ...ports, wake: () => this.wake() });
+    this.renewal = new StateResync({ ...ports, wake: () => this.wake() });
+    this.#late = new MessagesAfterPersist(ports.transport);
+    this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
+    this.#commitBroadcast = new CommitBroadcastTimer({ ...ports, wake: () => this.wake() });
   }
 
   get id(): MemberId {
@@ -228,10 +228,10 @@ export class MemberNode {
    * Has the others told, as leader, what is committed. To be called while an entry is applied: they
    * hear of it before its answer leaves.
    */
-  tellCommit(): void {
+  broadcastCommit(): void {
     const { raft } = this.#ports;
-    if (!raft.owesCommit) return;
-    raft.tellCommit();
+    if (!raft.hasUnsentCommit) return;
+    raft.broadcastCommit();
     this.#hasNews = true;
   }
 
@@ -327,7 +327,7 @@ export class MemberNode {
   #advance(): void {
     const { raft } = this.#ports;
     while (this.#hasReady) this.#handle(raft.ready());
-    this.#commitNews.look();
+    this.#commitBroadcast.look();
     this.#applySlice();
     this.renewal.look();
     if (this.#hasNews) {
@@ -460,9 +460,9 @@ export class MemberNode {
    * it leaves the rest to the next turn, so that other events get theirs.
    */
   #applySlice(): void {
-    const { raft, clock, gather } = this.#ports;
+    const { raft, clock, coalesce } = this.#ports;
     const startMs = clock.monotonicMs();
-    if (this.#committed.length > 0) gather(() => this.#applyCommitted(startMs));
+    if (this.#committed.length > 0) coalesce(() => this.#applyCommitted(startMs));
     if (this.#committedAt === this.#committed.length) {
       this.#committed = [];
       this.#committedAt = 0;

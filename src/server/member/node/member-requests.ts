@@ -14,8 +14,8 @@ import type {
   ConfChangeProposals,
   ProposedChange,
 } from './conf-change-proposals.ts';
+import { OwnRequest } from './local-proposals.ts';
 import type { MemberNode } from './member-node.ts';
-import { OwnRequest } from './own-entries.ts';
 import { type ProposalOptions, Proposals } from './proposals.ts';
 import type { WaitingRead } from './reads.ts';
 import type { RequestIds } from './request-ids.ts';
@@ -49,7 +49,7 @@ export class MemberRequests {
     this.#waiters = new Waiters(options.requestTimeoutMs);
     const proposing = { ...ports, target: ports.raft, waiters: this.#waiters };
     this.proposals = new Proposals(options, proposing);
-    this.#own = new Proposals({ ...options, requestBytesMax: Number.MAX_SAFE_INTEGER }, proposing);
+    this.#own = new Proposals({ ...options, maxRequestBytes: Number.MAX_SAFE_INTEGER }, proposing);
   }
 
   /** Number of writes that wait for their outcome. */

@@ -37,7 +37,7 @@ export interface SnapshotInstaller {
 
 export interface MemberNodePorts {
   /** Runs the applying of several entries, whose events may reach watchers together. */
-  readonly gather: (apply: () => void) => void;
+  readonly coalesce: (apply: () => void) => void;
   readonly raft: Raft;
   readonly log: LogWriter;
   /** The state that entries are applied to now; another one when a snapshot was installed. */
@@ -61,5 +61,5 @@ export interface MemberNodePorts {
 
 export interface MemberNodeOptions {
   readonly requestTimeoutMs: number;
-  readonly tickMs: number;
+  readonly heartbeatIntervalMs: number;
 }

@@ -8,10 +8,10 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import { encodedEntry } from '../../apply/entry-data.ts';
 import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { OwnRequest } from './own-entries.ts';
+import { OwnRequest } from './local-proposals.ts';
+import type { WaitingRequest } from './pending-proposals.ts';
 import type { RequestIds } from './request-ids.ts';
 import type { Waiters } from './waiters.ts';
-import type { WaitingRequest } from './waiting-entries.ts';
 
 /**
  * Committed entries that may wait to be applied; beyond, new requests are turned away, as in etcd.
@@ -50,7 +50,7 @@ export interface ProposalTarget {
 
 export interface ProposalOptions {
   /** Size of the largest entry that a request may make. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /** Whether UNAPPLIED_REVOCATIONS_MAX counts. */
   readonly priorityRequest: boolean;
 }
@@ -129,7 +129,7 @@ export class Proposals {
     if (isBusy) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const id = ids.next();
     const data = encodedEntry({ ID: id, username, authRevision }, kind, request);
-    if (data.length <= this.#options.requestBytesMax) return { id, data: this.#entries.copy(data) };
+    if (data.length <= this.#options.maxRequestBytes) return { id, data: this.#entries.copy(data) };
     return new ServerError('SERVER_REQUEST_TOO_LARGE', 'request is too large');
   }
 

@@ -46,7 +46,7 @@ export type LeaderAnswer<T> =
   | { readonly value: T; readonly error?: undefined }
   | { readonly value?: undefined; readonly error: Error };
 
-export interface LeaderQuestion<T> {
+export interface LeaderRequest<T> {
   /**
    * Answers as the leader. Throws LEASE_NOT_PRIMARY when this member has begun to lead, but has not
    * applied all entries of former terms: the question is then asked again.
@@ -66,7 +66,7 @@ export interface LeaderQuestion<T> {
   readonly there: (leader: LeaderRequests, peerURLs: readonly string[]) => Promise<T>;
 }
 
-export interface LeaderDeskPorts {
+export interface LeaderRequestHandlerPorts {
   readonly raft: { readonly isLeader: boolean; readonly leader: MemberId };
   readonly member: { readonly cluster: Cluster };
   readonly clock: Clock;
@@ -80,12 +80,12 @@ export interface LeaderDeskPorts {
 }
 
 /** Takes questions for the leader, whoever that is. */
-export class LeaderDesk {
-  readonly #ports: LeaderDeskPorts;
+export class LeaderRequestHandler {
+  readonly #ports: LeaderRequestHandlerPorts;
   readonly #timeoutMs: number;
   #isStopped = false;
 
-  constructor(options: { readonly requestTimeoutMs: number }, ports: LeaderDeskPorts) {
+  constructor(options: { readonly requestTimeoutMs: number }, ports: LeaderRequestHandlerPorts) {
     this.#timeoutMs = options.requestTimeoutMs;
     this.#ports = ports;
   }
@@ -95,7 +95,7 @@ export class LeaderDesk {
    * over, that is SERVER_NO_LEADER if no leader is known and the last try asked nobody, else
    * SERVER_TIMEOUT.
    */
-  ask<T>(question: LeaderQuestion<T>, done: (answer: LeaderAnswer<T>) => void): void {
+  ask<T>(question: LeaderRequest<T>, done: (answer: LeaderAnswer<T>) => void): void {
     const deadlineMs = this.#ports.clock.monotonicMs() + this.#timeoutMs;
     this.#try(question, done, { deadlineMs, wasAsked: false });
   }
@@ -106,7 +106,7 @@ export class LeaderDesk {
   }
 
   #try<T>(
-    question: LeaderQuestion<T>,
+    question: LeaderRequest<T>,
     done: (answer: LeaderAnswer<T>) => void,
     { deadlineMs, wasAsked }: Progress,
   ): void {
@@ -146,7 +146,7 @@ export class LeaderDesk {
       : new ServerError('SERVER_TIMEOUT', 'request timed out');
   }
 
-  #askThere<T>(question: LeaderQuestion<T>, { done, again }: Ways<T>): void {
+  #askThere<T>(question: LeaderRequest<T>, { done, again }: Ways<T>): void {
     const { raft, member, requests, scheduler } = this.#ports;
     const { cluster } = member;
     const leader = cluster.member(raft.leader);

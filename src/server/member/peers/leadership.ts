@@ -24,8 +24,8 @@ export class Leadership {
   /** Whether there was a longer pause since a majority confirmed the last time that it leads. */
   #isDoubtful = false;
 
-  constructor(options: { readonly tickMs: number }, ports: LeadershipPorts) {
-    this.#missingMsMax = TICKS_MISSING_MAX * options.tickMs;
+  constructor(options: { readonly heartbeatIntervalMs: number }, ports: LeadershipPorts) {
+    this.#missingMsMax = TICKS_MISSING_MAX * options.heartbeatIntervalMs;
     this.#ports = ports;
     this.#tickedMs = ports.clock.monotonicMs();
   }

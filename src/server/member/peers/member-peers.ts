@@ -14,7 +14,7 @@ import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import type { WaitingRead } from '../node/reads.ts';
 import { timeoutError } from '../node/timeout-error.ts';
-import { LeaderDesk, type LeaderRequests } from './leader-requests.ts';
+import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
 import type { Leadership } from './leadership.ts';
 import { PeerLinks } from './peer-links.ts';
@@ -39,7 +39,7 @@ export interface MemberPeersPorts {
 }
 
 export class MemberPeers {
-  readonly atLeader: LeaderDesk;
+  readonly atLeader: LeaderRequestHandler;
   /** Has the leader promote a learner; undefined for a member that can ask nobody. */
   readonly promoteAtLeader: ((id: MemberId, done: ReconfigurationDone) => void) | undefined;
   readonly #electionTimeoutMs: number;
@@ -60,7 +60,7 @@ export class MemberPeers {
     this.#ports = ports;
     const whenApplied = (read: WaitingRead): void => owner.whenApplied(read);
     const member = owner;
-    this.atLeader = new LeaderDesk(options, {
+    this.atLeader = new LeaderRequestHandler(options, {
       ...ports,
       member,
       raft,

@@ -107,7 +107,7 @@ export class CurrentState {
 
   /** Keeps `member/snap/db` fresh from now on, if the member is to. */
   startCopies(): void {
-    this.#copies.start(this.#options.databaseIntervalMs);
+    this.#copies.start(this.#options.writeDbIntervalMs);
   }
 
   /** Stops everything that the state does by itself: flushes, and reading history for watchers. */
@@ -129,13 +129,13 @@ export class CurrentState {
   }
 
   #newMachine(state: MemberState, snapshotIndex: LogIndex): StateMachine {
-    const { batchIntervalMs, snapshots } = this.#options;
+    const { backendBatchIntervalMs, snapshots } = this.#options;
     const onApplied = (entry: Entry): void => {
       this.catchUp.kick();
       this.#ports.onApplied(entry);
     };
     return new StateMachine(
-      { batchIntervalMs, snapshots, snapshotIndex },
+      { backendBatchIntervalMs, snapshots, snapshotIndex },
       { ...this.#ports, state, onApplied },
     );
   }

@@ -16,18 +16,18 @@ import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 
 export interface LogSnapshotOptions {
   /** Applied entries between two snapshots. */
-  readonly entries: number;
+  readonly snapshotCount: number;
   /** Entries before a snapshot that stay in memory, for members that lag behind. */
-  readonly catchUpEntries: number;
+  readonly snapshotCatchupEntries: number;
   /**
    * When the log in memory has grown by so many bytes, a snapshot is due, however few entries they
    * are. Half as many are kept then; all, while a member is being sent the state.
    */
   readonly logBytesMax: number;
   /** Log files to keep on disk, 0 for all. */
-  readonly segmentsMax: number;
+  readonly maxWals: number;
   /** .snap files to keep on disk, 0 for all. */
-  readonly snapshotsMax: number;
+  readonly maxSnapshots: number;
 }
 
 export interface LogSnapshotPorts {
@@ -75,9 +75,9 @@ export class LogSnapshots {
   isDue(applied: LogIndex): boolean {
     if (this.#isRunning) return false;
     if (this.#isForced) return applied !== this.#lastIndex;
-    const { entries, logBytesMax } = this.#options;
+    const { snapshotCount, logBytesMax } = this.#options;
     const grownBytes = this.#ports.raft.logBytes - this.#lastLogBytes;
-    return applied - this.#lastIndex > entries || grownBytes > logBytesMax;
+    return applied - this.#lastIndex > snapshotCount || grownBytes > logBytesMax;
   }
 
   /** Makes a snapshot of the state as it is at `point`, which is now. */
@@ -95,8 +95,8 @@ export class LogSnapshots {
 
   /** Removes files that are not needed any more. */
   purge(): void {
-    const { segmentsMax, snapshotsMax } = this.#options;
-    this.#ports.log.purge({ segmentsMax, snapshotsMax }, (error) => {
+    const { maxWals, maxSnapshots } = this.#options;
+    this.#ports.log.purge({ maxWals, maxSnapshots }, (error) => {
       if (error !== undefined) this.#ports.fatal(error);
     });
   }
@@ -125,8 +125,8 @@ export class LogSnapshots {
    */
   #compactTo(index: LogIndex, isForced: boolean): LogIndex {
     const { raft } = this.#ports;
-    const { catchUpEntries, logBytesMax } = this.#options;
-    const tailBase = Math.max(index - catchUpEntries, raft.tailBase(logBytesMax / 2));
+    const { snapshotCatchupEntries, logBytesMax } = this.#options;
+    const tailBase = Math.max(index - snapshotCatchupEntries, raft.tailBase(logBytesMax / 2));
     // A member that is being sent the state needs the entries after it: else it had to be sent
     // another.
     const awaited = Math.max(raft.awaitedAfter, raft.tailBase(logBytesMax));

@@ -44,7 +44,7 @@ export interface MemberStateOptions {
   readonly leaseTtlSMin: number;
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly compactionBatchLimit: number;
-  readonly batchOperationsMax: number;
+  readonly backendBatchLimit: number;
 }
 
 export interface MemberStatePorts {
@@ -82,7 +82,7 @@ export async function restoreMemberState(
 ): Promise<MemberState> {
   const { backend, logger, hub, former } = ports;
   const buffer = new WriteBuffer(meta, backend, {
-    batchOperationsMax: options.batchOperationsMax,
+    backendBatchLimit: options.backendBatchLimit,
     batchBytesMax: BATCH_BYTES_MAX,
     keptBytesMax: KEPT_BYTES_MAX,
   });

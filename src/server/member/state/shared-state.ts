@@ -120,7 +120,7 @@ export class SharedState implements MemberStatus {
   }
 
   get isRepairing(): boolean {
-    return this.#member.concerns.state !== undefined;
+    return this.#member.conditions.state !== undefined;
   }
 
   hasSpaceFor(cost: number): boolean {

@@ -20,7 +20,7 @@ import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
 import type { MemberState } from './member-state.ts';
 
 export interface StateMachineOptions {
-  readonly batchIntervalMs: number;
+  readonly backendBatchIntervalMs: number;
   readonly snapshots: LogSnapshotOptions;
   /** Index of the newest log snapshot on disk, 0 without one. */
   readonly snapshotIndex: LogIndex;
@@ -58,7 +58,7 @@ export class StateMachine implements EntrySink {
     this.state = ports.state;
     this.#ports = ports;
     this.#applier = new Applier({ ...ports, buffer });
-    this.#flusher = new BackendFlusher(options.batchIntervalMs, { ...ports, buffer, fatal });
+    this.#flusher = new BackendFlusher(options.backendBatchIntervalMs, { ...ports, buffer, fatal });
     this.#snapshots = new LogSnapshots(options.snapshots, options.snapshotIndex, {
       ...ports,
       buffer,

@@ -47,13 +47,13 @@ export function stateRestorer(
   ports: StateRestorerPorts,
 ): RestoreState {
   const { scheduler } = ports;
-  const tokens = new SimpleTokens({ ttlMs: options.tokenTtlMs }, ports.clock);
+  const tokens = new SimpleTokens({ ttlMs: options.authTokenTtlMs }, ports.clock);
   const stateOptions: MemberStateOptions = {
-    cluster: { cluster, local: member, learnersMax: options.learnersMax },
+    cluster: { cluster, local: member, maxLearners: options.maxLearners },
     leaseTtlSMin: leaseTtlSMin(options),
     leaseCheckpoints: options.leaseCheckpoints,
     compactionBatchLimit: options.compactionBatchLimit,
-    batchOperationsMax: options.batchOperationsMax,
+    backendBatchLimit: options.backendBatchLimit,
   };
   return ({ backend, meta }, former) =>
     restoreMemberState(stateOptions, meta, {
@@ -63,20 +63,20 @@ export function stateRestorer(
       tokens,
       yieldTurn: () => new Promise((resolve) => scheduler.defer(resolve)),
       compactionPause: () =>
-        new Promise((resolve) => scheduler.after(options.compactionPauseMs, resolve)),
+        new Promise((resolve) => scheduler.after(options.compactionSleepIntervalMs, resolve)),
     });
 }
 
 /** The watch hub of a member. It asks for the `term` with each response. */
 export function watchHubOf(
-  { requestBytesMax }: MemberOptions,
+  { maxRequestBytes }: MemberOptions,
   { cluster, member }: MemberIdentity,
   { term, observer }: { readonly term: () => Term; readonly observer: DeliveryObserver },
 ): WatchHub {
   return new WatchHub({
     // Without a spread: that takes V8 a microsecond, and there is a header for each response.
     header: () => ({ clusterId: cluster, memberId: member, raftTerm: term() }),
-    fragmentBytesMin: requestBytesMax + REQUEST_OVERHEAD_BYTES,
+    fragmentBytesMin: maxRequestBytes + REQUEST_OVERHEAD_BYTES,
     observer,
   });
 }

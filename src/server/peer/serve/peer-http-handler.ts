@@ -4,11 +4,11 @@ import { InvariantError } from '../../../base/assert.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import { allowMethod, answerVersion, sendText } from '../../http/answers.ts';
 import { requestUrl } from '../../http/routes.ts';
-import { OWN_PREFIX } from '../questions/http-own-questions.ts';
+import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
+import { serveExtensionRpc } from './extension-rpc.ts';
 import { answerHashKv } from './hash-kv.ts';
 import { answerLeaseKeepAlive, answerLeaseTimeToLive } from './leases.ts';
 import { answerDowngradeEnabled, answerMembers, answerPromote, PROMOTE_PREFIX } from './members.ts';
-import { answerOwnQuestion } from './own-question.ts';
 import type { PeerCall, PeerHandlerPorts } from './peer-call.ts';
 import { answerMessage, answerStream, STREAM_PREFIX } from './raft-messages.ts';
 import { answerSnapshot } from './raft-snapshot.ts';
@@ -69,7 +69,7 @@ function handlerOf(path: string): PeerCallHandler {
   if (handler !== undefined) return handler;
   if (path.startsWith(STREAM_PREFIX)) return answerStream;
   if (path.startsWith(PROMOTE_PREFIX)) return answerPromote;
-  if (path.startsWith(OWN_PREFIX)) return answerOwnQuestion;
+  if (path.startsWith(EXTENSION_PREFIX)) return serveExtensionRpc;
   return ({ response }) => sendText(response, 404, '404 page not found\n');
 }
 

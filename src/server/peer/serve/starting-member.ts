@@ -1,7 +1,7 @@
 /** The peer port of a member with auto-repair that does not take part in raft yet. */
 import type { RequestListener } from 'node:http';
 import { sendText } from '../../http/answers.ts';
-import { OWN_PREFIX } from '../questions/http-own-questions.ts';
+import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 
 /** Responds to `report` with what `report` returns, if anything, and to all else with 503. */
 export function startingMemberHandler(report: () => string | undefined): RequestListener {
@@ -9,7 +9,7 @@ export function startingMemberHandler(report: () => string | undefined): Request
     request.resume();
     // The next request has to reach the handler of the running member.
     response.setHeader('Connection', 'close');
-    const text = request.url === `${OWN_PREFIX}report` ? report() : undefined;
+    const text = request.url === `${EXTENSION_PREFIX}report` ? report() : undefined;
     if (text === undefined) sendText(response, 503, 'the member is starting\n');
     else sendText(response, 200, text);
   };

@@ -6,7 +6,7 @@ import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { checkSpace } from '../disk-space.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
-import { measuredFiles } from './measured-files.ts';
+import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
 /** How many groups of commands are carried out between two turns of the thread's event loop. */
@@ -20,7 +20,7 @@ let hasFailed = false;
 const session = guard(() => {
   const logger = forwardingLogger();
   const ports = { meters: new WalMeters(meters), logger };
-  const files = measuredFiles(new NodeFileSystem(data), data.snapshotDirectory, ports);
+  const files = instrumentedFileSystem(new NodeFileSystem(data), data.snapshotDirectory, ports);
   return new LogSession({ ...data, files, logger, checkSpace });
 });
 serve();

@@ -18,7 +18,7 @@ import { NodeFileSystem } from '../node-file-system.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
 import { DiskPace, InlineAppends } from './inline-appends.ts';
-import { measuredFiles } from './measured-files.ts';
+import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
 export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent' | 'tail'> {
@@ -68,7 +68,10 @@ export class WalThread implements LogWriter {
       directory: options.position.directory,
       segmentBytes: options.segmentBytes,
       tail,
-      files: measuredFiles(new NodeFileSystem(rest), options.snapshotDirectory, { meters, logger }),
+      files: instrumentedFileSystem(new NodeFileSystem(rest), options.snapshotDirectory, {
+        meters,
+        logger,
+      }),
       meters,
       pace,
     });

@@ -12,7 +12,7 @@ import { httpServer } from '../../net/http-server.ts';
 import { ListeningPorts } from '../../net/listening-ports.ts';
 import { PeerTls } from '../../net/tls/peer-tls.ts';
 import { ServerTls } from '../../net/tls/server-tls.ts';
-import { HttpRemoteCluster } from '../../peer/questions/http-remote-cluster.ts';
+import { HttpRemoteCluster } from '../../peer/rpc/http-remote-cluster.ts';
 import { dnsResolver } from '../../platform/dns-resolver.ts';
 import type { NamedLogger } from '../../platform/logging/logger.ts';
 import { NodeFileSystem } from '../../platform/node-file-system.ts';

@@ -113,7 +113,7 @@ describe('member changes', () => {
   });
 
   it('two changes in one turn -> one after the other', async () => {
-    const sim = await started({ learnersMax: 3 });
+    const sim = await started({ maxLearners: 3 });
     const calls = ['http://b:1', 'http://c:1', 'http://d:1'].map((url) => add(sim, true, url));
     await sim.until(() => calls.every(({ isOver }) => isOver));
     assert.deepEqual(
@@ -153,7 +153,7 @@ describe('member changes', () => {
   });
 
   it('not strict: the last voter -> refused all the same', async () => {
-    const sim = await started({ isReconfigurationStrict: false });
+    const sim = await started({ strictReconfigCheck: false });
     await learnerOf(sim);
     await refused(
       sim,

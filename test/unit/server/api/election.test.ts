@@ -14,6 +14,7 @@ import {
 } from '../../../../src/pb/index.ts';
 import { LOCAL_RESPONSES_MAX } from '../../../../src/server/api/local-watch.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import type { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import {
   campaign,
   contenders,
@@ -21,8 +22,7 @@ import {
   memberWithLeases,
   refused,
   settle,
-} from '../../../support/server/contests.ts';
-import type { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+} from '../../../support/server/lock-queues.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 
 const ELECTION = '/v3electionpb.Election/';

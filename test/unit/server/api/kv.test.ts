@@ -43,7 +43,7 @@ describe('kv service', () => {
   });
 
   it('a read that cannot be served within the request time-out -> Unavailable; a serializable one is', async () => {
-    const sim = await started({ batchOperationsMax: 5 });
+    const sim = await started({ backendBatchLimit: 5 });
     sim.holdsCommits = true;
     const { raft } = sim.member;
     while (raft.appliedIndex === raft.committedIndex) {
@@ -68,7 +68,7 @@ describe('kv service', () => {
   });
 
   it('larger than max-request-bytes -> InvalidArgument', async () => {
-    const sim = await started({ requestBytesMax: 1000 });
+    const sim = await started({ maxRequestBytes: 1000 });
     const write = put(sim, 'a', 'x'.repeat(1000));
     assert.deepEqual(write.failure, {
       code: 'InvalidArgument',

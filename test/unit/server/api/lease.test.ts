@@ -180,7 +180,7 @@ describe('keep-alive stream', () => {
   });
 
   it('API-I4: KEEP_ALIVES_WAITING_MAX wait to be applied -> the client is held back, then all are answered in order', async () => {
-    const sim = await started(1, { batchOperationsMax: 5 });
+    const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 100);
     await holdApplying(sim);
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
@@ -210,7 +210,7 @@ describe('keep-alive stream', () => {
   });
 
   it('not applied within a second -> the stream ends with the text of etcd', async () => {
-    const sim = await started(1, { batchOperationsMax: 5 });
+    const sim = await started(1, { backendBatchLimit: 5 });
     await holdApplying(sim);
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.receive(keepAlive(7n));
@@ -222,7 +222,7 @@ describe('keep-alive stream', () => {
   });
 
   it('FastLeaseKeepAlive: entries wait to be applied -> a known lease does not; without it, it does', async () => {
-    const sim = await started(1, { batchOperationsMax: 5 });
+    const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 10);
     await holdApplying(sim);
     const opened = (fastLeaseKeepAlive: boolean): FakeBidiCall => {

@@ -10,7 +10,10 @@ import {
   SortTarget,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { ALLOWANCES_MAX, HELD_REFUSALS_MAX } from '../../../../src/server/api/limits/limits.ts';
+import {
+  HELD_REFUSALS_MAX,
+  TOKEN_BUCKETS_MAX,
+} from '../../../../src/server/api/rate-limit/rate-limiter.ts';
 import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
 import { readLimits } from '../../../../src/server/config/limits-file.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
@@ -120,7 +123,7 @@ describe('limits', () => {
 
   it('callers and held refusals are bounded', async () => {
     const { sim, ask, served } = await limitedBy('common-name: "*", requests-per-second: 1');
-    for (let at = 0; at <= ALLOWANCES_MAX; at++) served(1, keys('none'), String(at));
+    for (let at = 0; at <= TOKEN_BUCKETS_MAX; at++) served(1, keys('none'), String(at));
     assert.equal(served(HELD_REFUSALS_MAX, keys('none'), '0'), 1);
     const [held, beyond] = [0, 1].map(() => ask(KVService.methods.Range, keys('none'), '0'));
     await sim.until(() => beyond?.isOver === true);

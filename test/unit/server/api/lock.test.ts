@@ -8,6 +8,7 @@ import {
   UnlockResponse,
 } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import {
   contenders,
   deleted,
@@ -16,8 +17,7 @@ import {
   refused,
   settle,
   unlock,
-} from '../../../support/server/contests.ts';
-import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+} from '../../../support/server/lock-queues.ts';
 import { answered, written } from '../../../support/server/requests.ts';
 
 async function started(leases: number): Promise<SimMember> {

@@ -107,7 +107,7 @@ describe('range stream', () => {
   });
 
   it('long values -> chunks of about the bytes that a request may have', async () => {
-    const sim = await withKeys(40, 'v'.repeat(900), { requestBytesMax: 5000 });
+    const sim = await withKeys(40, 'v'.repeat(900), { maxRequestBytes: 5000 });
     await written(sim, 'k120', 'v'.repeat(4900));
     assert.deepEqual(rowsIn(await chunksOf(sim, rangeStream(sim))), [10, 10, 10, 5, 5]);
     await sim.stop();
@@ -181,7 +181,7 @@ describe('range stream', () => {
   });
 
   it('the member lags behind -> a linearizable stream waits, a serializable one does not', async () => {
-    const sim = await withKeys(1, 'v', { batchOperationsMax: 5 });
+    const sim = await withKeys(1, 'v', { backendBatchLimit: 5 });
     sim.holdsCommits = true;
     const { raft } = sim.member;
     while (raft.appliedIndex === raft.committedIndex) {

@@ -35,7 +35,7 @@ function send(table: ServiceTable, bytes: Uint8Array, call = new FakeUnaryCall()
 
 function withThread(sim: SimMember) {
   const { member, scheduler, random } = sim;
-  const options = { hasV2: true };
+  const options = { enableV2: true };
   const { table: main, limits } = simServices({ member, scheduler, random }, options);
   const { table, requests } = new SimThreads(1, member, main, {
     time: scheduler,

@@ -12,7 +12,7 @@ import {
   PermissionCache,
 } from '../../../../src/server/api/relayed/permission-cache.ts';
 import type { ServiceOptions } from '../../../../src/server/api/service-table.ts';
-import { NO_LOGINS, type SignedTokens } from '../../../../src/server/logins/signed-tokens.ts';
+import { NO_LOGINS, type SignedTokens } from '../../../../src/server/authn/signed-tokens.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { SimThreads } from '../../../sim/sim-threads.ts';
 import { usersMember } from '../../../support/auth/sim-users.ts';

@@ -41,7 +41,7 @@ describe('etcd-ts grpc-proxy', () => {
   });
 
   it('no flags -> what etcd does by default', () => {
-    const { points, tls, cluster, proxy, concurrentStreamsMax } = configOf();
+    const { points, tls, cluster, proxy, maxConcurrentStreams } = configOf();
     assert.deepEqual(
       points.map(({ url, serves, plain }) => [url.text, serves, plain]),
       [['http://127.0.0.1:23790', 'all', true]],
@@ -49,8 +49,8 @@ describe('etcd-ts grpc-proxy', () => {
     assert.equal(tls, undefined);
     assert.deepEqual(cluster.endpoints, ['127.0.0.1:2379']);
     assert.deepEqual([cluster.tls, cluster.keepAlive, cluster.discovery], Array(3).fill(undefined));
-    assert.deepEqual([cluster.requestBytesMax, cluster.answerBytesMax], [1_572_864, 2 ** 31 - 1]);
-    assert.equal(concurrentStreamsMax, 2 ** 32 - 1);
+    assert.deepEqual([cluster.maxRequestBytes, cluster.answerBytesMax], [1_572_864, 2 ** 31 - 1]);
+    assert.equal(maxConcurrentStreams, 2 ** 32 - 1);
     assert.deepEqual(proxy, {
       namespace: '',
       isOrdered: false,

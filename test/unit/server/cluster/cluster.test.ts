@@ -117,7 +117,7 @@ describe('cluster', () => {
   }
 
   it('MEMBERSHIP-I5: one learner too many -> refused', () => {
-    const cluster = new Cluster({ ...IDS, learnersMax: 2 }, NO_WRITER);
+    const cluster = new Cluster({ ...IDS, maxLearners: 2 }, NO_WRITER);
     cluster.add(member(1n, { isLearner: true }));
     cluster.add(member(2n, { isLearner: true }));
     cluster.checkLearners();

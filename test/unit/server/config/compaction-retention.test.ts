@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compactionRetention } from '../../../../src/server/config/compaction-retention.ts';
+import { autoCompactionRetention } from '../../../../src/server/config/compaction-retention.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -21,7 +21,7 @@ describe('compaction-retention', () => {
   ];
   for (const [mode, retention, expected] of good) {
     it(`${mode} '${retention}' -> ${JSON.stringify(expected) ?? 'off'}`, () =>
-      assert.deepEqual(compactionRetention(mode, retention), expected));
+      assert.deepEqual(autoCompactionRetention(mode, retention), expected));
   }
 
   const bad: readonly (readonly [string, string, string])[] = [
@@ -43,7 +43,7 @@ describe('compaction-retention', () => {
   ];
   for (const [mode, retention, message] of bad) {
     it(`${mode} '${retention}' -> refused`, () =>
-      assert.throws(() => compactionRetention(mode, retention), {
+      assert.throws(() => autoCompactionRetention(mode, retention), {
         code: 'CONFIG_INVALID',
         message,
       }));

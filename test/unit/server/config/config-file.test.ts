@@ -170,7 +170,7 @@ describe('config-file: precedence', () => {
       files,
     });
     assert.equal(config.name, 'of-file');
-    assert.equal(config.txnOperationsMax, 128);
+    assert.equal(config.maxTxnOps, 128);
     assert.deepEqual(config.flagsSet, ['name']);
     assert.equal(notices[0]?.level, 'warn');
     assert.deepEqual(notices[0]?.fields, {

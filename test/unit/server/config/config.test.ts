@@ -48,16 +48,16 @@ describe('config', () => {
       initialElectionTickAdvance: true,
       preVote: true,
       strictReconfigCheck: true,
-      learnersMax: 1,
-      startDefragmentBytes: 0,
-      downgradeCheckIntervalMs: 5000,
-      corruptCheckIntervalMs: 0,
-      compactHashCheckIntervalMs: 0,
+      maxLearners: 1,
+      bootstrapDefragThresholdBytes: 0,
+      downgradeCheckTimeMs: 5000,
+      corruptCheckTimeMs: 0,
+      compactHashCheckTimeMs: 0,
       initialCorruptCheck: false,
       warningApplyDurationMs: 100,
       warningUnaryRequestDurationMs: 300,
       hasExtensiveMetrics: false,
-      hasV2: false,
+      enableV2: false,
       v2Proxy: {
         mode: 'off',
         isFallback: false,
@@ -67,7 +67,7 @@ describe('config', () => {
         writeTimeoutMs: 5000,
         readTimeoutMs: 0,
       },
-      hasJsonGateway: true,
+      enableGrpcGateway: true,
       corsOrigins: [],
       hostWhitelist: [],
       gatedFeatures: [
@@ -78,45 +78,45 @@ describe('config', () => {
         { name: 'LeaseCheckpointPersist', stage: 'alpha', isEnabled: false },
         { name: 'PriorityRequest', stage: 'alpha', isEnabled: false },
       ],
-      hasProfiles: false,
+      enablePprof: false,
       dropsV2Content: false,
       snapshotCount: 10_000,
-      snapshotCatchUpEntries: 5_000,
-      walFilesMax: 5,
-      snapshotFilesMax: 5,
+      snapshotCatchupEntries: 5_000,
+      maxWals: 5,
+      maxSnapshots: 5,
       backendBatchIntervalMs: 100,
-      backendBatchOperationsMax: 10_000,
+      backendBatchLimit: 10_000,
       unsafeNoFsync: false,
       quotaBackendBytes: 2_147_483_648,
-      compactionRetention: undefined,
+      autoCompactionRetention: undefined,
       compactionBatchLimit: 1_000,
       compactionSleepIntervalMs: 10,
-      databaseStopMsMax: 7_000,
-      databaseIntervalMs: 0,
-      txnOperationsMax: 128,
-      requestBytesMax: 1_572_864,
+      writeDbAtStopTimeoutMs: 7_000,
+      writeDbIntervalMs: 0,
+      maxTxnOps: 128,
+      maxRequestBytes: 1_572_864,
       fastLeaseKeepAlive: true,
       priorityRequest: false,
       leaseCheckpoints: undefined,
-      concurrentStreamsMax: 4_294_967_295,
+      maxConcurrentStreams: 4_294_967_295,
       bcryptCost: 10,
       connectionThreads: 'auto',
       console: { access: 'auto', label: '', origins: [], urls: [] },
-      care: {
-        absentMemberMs: 0,
+      selfHealing: {
+        absentMemberTimeMs: 0,
         backup: undefined,
         limitsFile: '',
-        promotesLearners: false,
-        reclaimRetentionMs: undefined,
-        reloads: false,
-        repairIntervalMs: 0,
-        slowDiskMs: 0,
+        autoPromoteLearners: false,
+        autoReclaimRetentionMs: undefined,
+        autoReload: false,
+        autoRepairIntervalMs: 0,
+        slowDiskThresholdMs: 0,
       },
       tokens: { kind: 'simple' },
       authTokenTtlMs: 300_000,
-      keepAliveMinTimeMs: 5_000,
-      keepAliveIntervalMs: 7_200_000,
-      keepAliveTimeoutMs: 20_000,
+      grpcKeepaliveMinTimeMs: 5_000,
+      grpcKeepaliveIntervalMs: 7_200_000,
+      grpcKeepaliveTimeoutMs: 20_000,
       watchProgressNotifyIntervalMs: 600_000,
       logLevel: 'info',
       logFormat: 'json',
@@ -172,12 +172,12 @@ describe('config', () => {
     ];
     for (const line of each) {
       const { config } = await load({ argv: line.split(' ') });
-      assert.equal(config.corruptCheckIntervalMs, 3000);
-      assert.equal(config.compactHashCheckIntervalMs, 5000);
+      assert.equal(config.corruptCheckTimeMs, 3000);
+      assert.equal(config.compactHashCheckTimeMs, 5000);
       assert.equal(config.initialCorruptCheck, true);
     }
     const { config } = await load({ argv: ['--compact-hash-check-time=5s'] });
-    assert.equal(config.compactHashCheckIntervalMs, 0, 'its gate is closed');
+    assert.equal(config.compactHashCheckTimeMs, 0, 'its gate is closed');
   });
 
   it('FastLeaseKeepAlive -> on, but for who turns it off', async () => {

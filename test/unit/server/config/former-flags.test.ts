@@ -67,7 +67,7 @@ describe('former-flags: environment', () => {
     const { config, notices } = await load({ env: PACKAGE_DEFAULTS });
     const deprecated = '--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.';
     assert.deepEqual(warningsOf(notices), [deprecated]);
-    assert.equal(config.hasV2, true);
+    assert.equal(config.enableV2, true);
     assert.equal(config.v2Proxy.mode, 'off');
     assert.equal(config.v2Proxy.isFallback, false);
     assert.equal(config.snapshotCount, 100_000);
@@ -201,7 +201,7 @@ log-output: default
 
   it('a file of 3.3 is read by the same table', async () => {
     const { config, notices } = await loadYaml(YAML);
-    assert.equal(config.hasV2, true);
+    assert.equal(config.enableV2, true);
     assert.equal(config.logLevel, 'debug');
     assert.equal(config.clientTls?.clientCertAuth, true);
     assert.deepEqual(config.logOutputs, ['stderr']);

@@ -22,7 +22,7 @@ import {
   HITS_MAX,
   search,
 } from '../../../../src/server/console/key-walks.ts';
-import { gainedQuantile } from '../../../../src/server/meters/gained-counts.ts';
+import { deltaQuantile } from '../../../../src/server/meters/histogram-delta.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
@@ -67,7 +67,7 @@ describe("the console's view of keys", () => {
       assert.ifError,
     );
     const table = new Map(new KeyMethods(sim.member, new ChangeNotes()).entries(methods));
-    sim.member.concerns.state = 'differs';
+    sim.member.conditions.state = 'differs';
     for (const name of ['Children', 'Search', 'Page', 'History'] as const) {
       const call = new FakeUnaryCall();
       unaryHandler(table, ConsoleService.methods[name].path)(call, EMPTY_BYTES);
@@ -158,7 +158,7 @@ describe("the console's view of keys", () => {
   });
 
   it('a quantile is one of what was gained', () => {
-    assert.equal(gainedQuantile(0.5, [1, 2], [100, 100, 100], [100, 110, 110]), 1.5);
-    assert.equal(gainedQuantile(0.5, [1, 2], [5, 5, 5], [5, 5, 5]), 0);
+    assert.equal(deltaQuantile(0.5, [1, 2], [100, 100, 100], [100, 110, 110]), 1.5);
+    assert.equal(deltaQuantile(0.5, [1, 2], [5, 5, 5], [5, 5, 5]), 0);
   });
 });

@@ -104,7 +104,7 @@ describe('member: bugs', () => {
 
   it('MEMBER-I3: an entry applied in part -> never on disk, applied whole by the next start', async () => {
     // Each entry asks for a flush. It begins after the turn, and so after the entry that fails.
-    const sim = new SimMember(1, { batchOperationsMax: 1 });
+    const sim = new SimMember(1, { backendBatchLimit: 1 });
     await sim.start();
     const grant = LeaseGrantRequest.create({ ID: 7n, TTL: 60 });
     const call = sim.unary('/etcdserverpb.Lease/LeaseGrant', LeaseGrantRequest, grant);

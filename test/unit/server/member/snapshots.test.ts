@@ -6,11 +6,11 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { put, written } from '../../../support/server/requests.ts';
 
 const SNAPSHOTS = {
-  entries: 10,
-  catchUpEntries: 3,
+  snapshotCount: 10,
+  snapshotCatchupEntries: 3,
   logBytesMax: 1 << 20,
-  segmentsMax: 2,
-  snapshotsMax: 2,
+  maxWals: 2,
+  maxSnapshots: 2,
 };
 const FOLDER = '/data/member/snap';
 
@@ -67,7 +67,7 @@ describe('member: raft snapshots', () => {
 
   it('few entries but logBytesMax of them -> one is made, and the log in memory is cut', async () => {
     const logBytesMax = 100_000;
-    const options = { ...SNAPSHOTS, entries: 1000, catchUpEntries: 500, logBytesMax };
+    const options = { ...SNAPSHOTS, snapshotCount: 1000, snapshotCatchupEntries: 500, logBytesMax };
     const sim = new SimMember(1, { snapshots: options });
     await sim.start();
     const value = 'x'.repeat(3000);
@@ -90,9 +90,9 @@ describe('member: raft snapshots', () => {
       if (i % 40 === 0) await sim.pass(31_000);
     }
     await sim.pass(31_000);
-    assert.ok(snapshotsOf(sim).length <= SNAPSHOTS.snapshotsMax);
+    assert.ok(snapshotsOf(sim).length <= SNAPSHOTS.maxSnapshots);
     const segments = sim.files.list('/data/member/wal').filter((name) => name.endsWith('.wal'));
-    assert.ok(segments.length <= SNAPSHOTS.segmentsMax);
+    assert.ok(segments.length <= SNAPSHOTS.maxWals);
     sim.crash('power');
     await sim.start();
     assert.equal(sim.member.store.currentRevision, 401);

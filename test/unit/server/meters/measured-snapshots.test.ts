@@ -16,7 +16,7 @@ async function* body(): AsyncGenerator<Uint8Array, void, undefined> {
 describe('measured snapshots', () => {
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
-  const options = { clock, slowMs: 100, onSlowApply: () => undefined };
+  const options = { clock, warningApplyDurationMs: 100, onSlowApply: () => undefined };
   const takes = (ms: number): Promise<void> => {
     nowMs += ms;
     return Promise.resolve();

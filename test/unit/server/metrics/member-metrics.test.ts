@@ -28,7 +28,7 @@ import { answered, put, range, written } from '../../../support/server/requests.
 type Page = Map<string, Family>;
 
 async function withMember(use: (sim: SimMember, scrape: () => Promise<Page>) => Promise<void>) {
-  const sim = new SimMember(1, { quotaBytes: 123_456_789 });
+  const sim = new SimMember(1, { quotaBackendBytes: 123_456_789 });
   await sim.start();
   const page = memberMetrics({
     member: sim.member,

@@ -17,10 +17,10 @@ import { alice, as, authority, server } from '../../../support/tls/secured-liste
 import { TlsFiles } from '../../../support/tls/tls-files.ts';
 
 const FLAGS = {
-  concurrentStreamsMax: 7,
-  keepAliveMinTimeMs: 1000,
-  keepAliveIntervalMs: 60_000,
-  keepAliveTimeoutMs: 3000,
+  maxConcurrentStreams: 7,
+  grpcKeepaliveMinTimeMs: 1000,
+  grpcKeepaliveIntervalMs: 60_000,
+  grpcKeepaliveTimeoutMs: 3000,
 };
 
 function portOf({ addresses: [address] }: ListeningPort): number {
@@ -85,7 +85,7 @@ describe('ListeningPorts', () => {
 describe('http2Options', () => {
   it('flags as they are', () => {
     assert.deepEqual(http2Options(FLAGS), {
-      concurrentStreamsMax: 7,
+      maxConcurrentStreams: 7,
       pingMinIntervalMs: 1000,
       keepaliveIntervalMs: 60_000,
       keepaliveTimeoutMs: 3000,
@@ -93,10 +93,10 @@ describe('http2Options', () => {
   });
 
   it('no least time between pings -> the default of grpc-go', () => {
-    assert.equal(http2Options({ ...FLAGS, keepAliveMinTimeMs: 0 }).pingMinIntervalMs, 300_000);
+    assert.equal(http2Options({ ...FLAGS, grpcKeepaliveMinTimeMs: 0 }).pingMinIntervalMs, 300_000);
   });
 
-  for (const zero of ['keepAliveIntervalMs', 'keepAliveTimeoutMs'] as const) {
+  for (const zero of ['grpcKeepaliveIntervalMs', 'grpcKeepaliveTimeoutMs'] as const) {
     it(`${zero} 0 -> interval and timeout both by default`, () => {
       const { keepaliveIntervalMs, keepaliveTimeoutMs } = http2Options({ ...FLAGS, [zero]: 0 });
       assert.deepEqual([keepaliveIntervalMs, keepaliveTimeoutMs], [7_200_000, 20_000]);

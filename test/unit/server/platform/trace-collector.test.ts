@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import { sendTraces } from '../../../../src/server/platform/trace-collector.ts';
-import { encodedSpans } from '../../../../src/server/records/otlp.ts';
+import { encodedSpans } from '../../../../src/server/request-log/otlp.ts';
 import { freePort } from '../../../support/processes.ts';
 import { TraceCollector } from '../../../support/trace-collector.ts';
 

@@ -159,7 +159,7 @@ describe('open storage', () => {
   });
 
   it('STORAGE-I3: a log that begins behind the backend -> refused', async () => {
-    const sim = new SimMember(1, { snapshots: { ...SNAPSHOTS, entries: 5 } });
+    const sim = new SimMember(1, { snapshots: { ...SNAPSHOTS, snapshotCount: 5 } });
     await sim.start();
     for (let i = 0; i < 20; i++) await written(sim, 'a', String(i));
     await sim.pass(1000);
@@ -220,9 +220,9 @@ describe('open storage', () => {
 });
 
 const SNAPSHOTS = {
-  entries: 30,
-  catchUpEntries: 10,
+  snapshotCount: 30,
+  snapshotCatchupEntries: 10,
   logBytesMax: 1 << 20,
-  segmentsMax: 2,
-  snapshotsMax: 2,
+  maxWals: 2,
+  maxSnapshots: 2,
 };

@@ -31,11 +31,11 @@ import { written } from '../../../support/server/requests.ts';
 /** Options with which a member writes no .snap file: the log tells everything. */
 const NO_SNAPSHOTS = {
   snapshots: {
-    entries: 10_000,
-    catchUpEntries: 10,
+    snapshotCount: 10_000,
+    snapshotCatchupEntries: 10,
     logBytesMax: 1 << 30,
-    segmentsMax: 9,
-    snapshotsMax: 9,
+    maxWals: 9,
+    maxSnapshots: 9,
   },
 };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { describe, it } from 'node:test';
-import { HeldTotal } from '../../../../src/http2/index.ts';
+import { MemoryBudget } from '../../../../src/http2/index.ts';
 import {
   AUTO_THREADS_MAX,
   threadsFor,
@@ -31,8 +31,8 @@ describe('connection threads', () => {
   });
 
   it('the bytes that they hold for connections are one total', () => {
-    const core = new HeldTotal();
-    const thread = new HeldTotal(core.memory, 32);
+    const core = new MemoryBudget();
+    const thread = new MemoryBudget(core.memory, 32);
     core.add(5);
     thread.add(7);
     assert.deepEqual([core.bytes, thread.bytes], [12, 12]);

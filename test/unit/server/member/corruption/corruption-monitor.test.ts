@@ -58,8 +58,8 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
   const said = { ...floor, hash, currentRevision: revision, hashRevision: revision };
   const monitor = new CorruptionMonitor(
     {
-      corruptCheckIntervalMs: intervals.state ?? 0,
-      compactHashCheckIntervalMs: intervals.compactions ?? 0,
+      corruptCheckTimeMs: intervals.state ?? 0,
+      compactHashCheckTimeMs: intervals.compactions ?? 0,
       requestTimeoutMs: 7000,
     },
     member as unknown as MonitoredMember,

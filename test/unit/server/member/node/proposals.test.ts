@@ -42,7 +42,7 @@ function setUp({ priorityRequest = false } = {}) {
   const waiters = new Waiters<Outcome>(1000);
   const ids = new RequestIds(0xabcdn, 1);
   const proposals = new Proposals(
-    { requestBytesMax: 100, priorityRequest },
+    { maxRequestBytes: 100, priorityRequest },
     { target, waiters, ids, clock },
   );
   const outcomes: Outcome[] = [];
@@ -147,12 +147,12 @@ describe('member node: proposals that raft does not take', () => {
     );
     let nowMs = 0;
     const node = new MemberNode(
-      { requestTimeoutMs: 7000, tickMs: 100 },
+      { requestTimeoutMs: 7000, heartbeatIntervalMs: 100 },
       {
         raft,
         log: { pending: 0 } as never,
         entries: () => ({ apply: () => undefined, hasRoom: true }),
-        gather: (apply) => apply(),
+        coalesce: (apply) => apply(),
         states: undefined,
         transport: { send: () => undefined },
         ids: new RequestIds(1n, 0),

@@ -6,8 +6,8 @@ import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
   type LeaderAnswer,
-  LeaderDesk,
-  type LeaderQuestion,
+  type LeaderRequest,
+  LeaderRequestHandler,
   type LeaderRequests,
 } from '../../../../../src/server/member/peers/leader-requests.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -26,7 +26,7 @@ function follower() {
   }
   const raft = { isLeader: false, leader: 2n };
   const leads = { confirmed: true };
-  const desk = new LeaderDesk(
+  const desk = new LeaderRequestHandler(
     { requestTimeoutMs: 1000 },
     {
       raft,
@@ -45,7 +45,7 @@ function follower() {
   const done = ({ value, error }: LeaderAnswer<string>): void => {
     answers.push(error instanceof CodedError ? String(error.code) : String(value));
   };
-  const ask = (question: LeaderQuestion<string>): void => desk.ask(question, done);
+  const ask = (question: LeaderRequest<string>): void => desk.ask(question, done);
   /** Lets time pass. Every 10 ms Node gets a turn, in which promises of answers settle. */
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;

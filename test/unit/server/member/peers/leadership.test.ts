@@ -10,7 +10,7 @@ function setUp() {
   const raft = { isLeader: true };
   const reads: WaitingRead[] = [];
   const leadership = new Leadership(
-    { tickMs: 100 },
+    { heartbeatIntervalMs: 100 },
     {
       raft,
       clock: { monotonicMs: () => nowMs, wallMs: () => 0 },

@@ -8,11 +8,11 @@ import {
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 const OPTIONS = {
-  entries: 100,
-  catchUpEntries: 50,
+  snapshotCount: 100,
+  snapshotCatchupEntries: 50,
   logBytesMax: 1 << 20,
-  segmentsMax: 0,
-  snapshotsMax: 0,
+  maxWals: 0,
+  maxSnapshots: 0,
 };
 
 /** Log snapshots after every 100 entries, with the indexes to which the log was cut. */

@@ -30,8 +30,8 @@ const NO_SPACE = {
 };
 const LARGE = 'x'.repeat(10_000);
 
-async function started(quotaBytes = QUOTA): Promise<SimMember> {
-  const sim = new SimMember(1, { quotaBytes });
+async function started(quotaBackendBytes = QUOTA): Promise<SimMember> {
+  const sim = new SimMember(1, { quotaBackendBytes });
   await sim.start();
   return sim;
 }

@@ -74,11 +74,11 @@ describe('backup', () => {
   it('MIGRATE-I5: without a snapshot -> the whole log, but for who is in the cluster', async () => {
     const sim = await busyMember(4, {
       snapshots: {
-        entries: 10_000,
-        catchUpEntries: 10,
+        snapshotCount: 10_000,
+        snapshotCatchupEntries: 10,
         logBytesMax: 1 << 30,
-        segmentsMax: 2,
-        snapshotsMax: 2,
+        maxWals: 2,
+        maxSnapshots: 2,
       },
     });
     await sim.stop();

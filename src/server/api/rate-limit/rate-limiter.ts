@@ -1,0 +1,158 @@
+/** Holds calls against the rules of `--limits-file`, and refuses those of a caller who is over one. */
+import type { Identity } from '../../../auth/index.ts';
+import { CodedError } from '../../../base/coded-error.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import type { BidiCall, Call } from '../../../grpc/index.ts';
+import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
+import { keyRefusal } from '../../apply/key-permissions.ts';
+import type { LimitRule } from '../../config/limits-file.ts';
+import type { Member } from '../../member/member.ts';
+import type { PendingCall } from '../admission-checks.ts';
+import { type Callers, certifiedName } from '../callers.ts';
+import { operationOf } from '../decoded-request.ts';
+import { isRange, type Keys, keysOf, keysVisited, touches } from './request-cost.ts';
+import { type Excess, TokenBucket } from './token-bucket.ts';
+
+/** A refusal is held back at least so long: a client that asks again at once would else cost more than one that is served. */
+const HOLD_MS = 250;
+const GOLDEN_RATIO = 0.618;
+export const HELD_REFUSALS_MAX = 10_000;
+/** Callers that one rule tells apart; beyond it the one that came first begins anew. */
+export const TOKEN_BUCKETS_MAX = 10_000;
+const REMINDER_MS = 10_000;
+
+export interface RateLimiterPorts {
+  readonly member: Member;
+  readonly callers: Callers;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+interface Limit {
+  readonly rule: LimitRule;
+  readonly span: KeySpan | undefined;
+  readonly buckets: Map<string, TokenBucket>;
+  refusals: number;
+  toldMs: number;
+}
+
+export class RateLimiter {
+  readonly #ports: RateLimiterPorts;
+  #limits = new Map<string, Limit>();
+  #held = 0;
+
+  constructor(ports: RateLimiterPorts) {
+    this.#ports = ports;
+  }
+
+  /** Refused calls by the name of the rule. */
+  get refusals(): Record<string, number> {
+    return Object.fromEntries([...this.#limits].map(([name, { refusals }]) => [name, refusals]));
+  }
+
+  /** Puts these rules in the place of all former ones; nobody has used anything under them. */
+  use(rules: readonly LimitRule[]): void {
+    const limitOf = (rule: LimitRule): Limit => ({
+      rule,
+      span: rule.prefix === undefined ? undefined : prefixSpan(utf8Bytes(rule.prefix)),
+      buckets: new Map(),
+      refusals: this.#limits.get(rule.name)?.refusals ?? 0,
+      toldMs: -Infinity,
+    });
+    this.#limits = new Map(rules.map((rule) => [rule.name, limitOf(rule)]));
+    this.#ports.member.shared.reloaded({ hasRateLimits: rules.length > 0 });
+  }
+
+  /** Charges the call to the rules that match it and resumes it, or rejects it. */
+  enforce(pending: PendingCall): void {
+    const { call, method, resume } = pending;
+    // Verifying a token may be asynchronous, and no message may arrive before the handler listens.
+    const stream = method.requestStream ? (call as BidiCall) : undefined;
+    stream?.pause();
+    this.#ports.callers.find(call, (identity) => {
+      if (call.cancelled) return;
+      if (!(identity instanceof CodedError) && !this.#admits(pending, identity)) return;
+      resume();
+      stream?.resume();
+    });
+  }
+
+  #admits({ call, method, request }: PendingCall, identity: Identity): boolean {
+    const { member } = this.#ports;
+    const wanted = operationOf(method, request);
+    // Whoever may not use a prefix does not use up its limit, either.
+    const keys =
+      wanted === undefined || keyRefusal(wanted, identity, member) !== undefined
+        ? []
+        : keysOf(wanted);
+    const ranges = keys.filter(isRange);
+    const nowMs = member.clock.monotonicMs();
+    const buckets: TokenBucket[] = [];
+    for (const limit of this.#limits.values()) {
+      const bucket = bucketOf(limit, identity.username, certifiedName(call) ?? '', keys);
+      const excess = bucket?.excess(nowMs, ranges.length > 0);
+      if (excess !== undefined) return this.#refuse(call, limit, excess);
+      if (bucket !== undefined) buckets.push(bucket);
+    }
+    if (buckets.length === 0) return true;
+    const amounts = {
+      requests: () => 1,
+      bytes: () => request.length,
+      'range-keys': () => ranges.reduce((sum, range) => sum + keysVisited(range, member.store), 0),
+    };
+    for (const bucket of buckets) bucket.spend(nowMs, (measure) => amounts[measure]());
+    call.charge = (bytes) => {
+      for (const one of buckets)
+        one.spend(member.clock.monotonicMs(), (measure) => (measure === 'bytes' ? bytes : 0));
+    };
+    return true;
+  }
+
+  #refuse(call: Call, limit: Limit, { measure, perSecond, waitMs }: Excess): false {
+    const { member, scheduler, logger } = this.#ports;
+    const reason = `${limit.rule.name} allows ${perSecond} ${measure} a second`;
+    // Times differ, or the refused would come back all at once.
+    const spreadMs = HOLD_MS * (1 + ((limit.refusals * GOLDEN_RATIO) % 1));
+    const holdMs =
+      this.#held < HELD_REFUSALS_MAX ? Math.min(spreadMs, (call.timeoutMs ?? Infinity) / 2) : 0;
+    const message = `etcdserver: too many requests: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`;
+    limit.refusals++;
+    if (member.clock.monotonicMs() >= limit.toldMs + REMINDER_MS) {
+      limit.toldMs = member.clock.monotonicMs();
+      logger.warn('refusing calls that are over a limit', {
+        reason,
+        user: call.user,
+        remote: call.peer,
+        refusals: limit.refusals,
+      });
+    }
+    this.#held++;
+    scheduler.after(holdMs, () => {
+      this.#held--;
+      call.fail({ code: 'ResourceExhausted', message });
+    });
+    return false;
+  }
+}
+
+/** Undefined when the rule does not hold for this call. */
+function bucketOf(
+  { rule, span, buckets }: Limit,
+  user: string,
+  name: string,
+  keys: readonly Keys[],
+): TokenBucket | undefined {
+  if (!matches(rule.user, user) || !matches(rule.commonName, name)) return undefined;
+  if (span !== undefined && !keys.some((some) => touches(some, span))) return undefined;
+  const caller = `${rule.user === '*' ? user : ''}\0${rule.commonName === '*' ? name : ''}`;
+  const bucket = buckets.get(caller) ?? new TokenBucket(rule);
+  buckets.set(caller, bucket);
+  if (buckets.size > TOKEN_BUCKETS_MAX) buckets.delete(buckets.keys().next().value ?? '');
+  return bucket;
+}
+
+function matches(wanted: string | undefined, name: string): boolean {
+  return wanted === undefined || wanted === name || (wanted === '*' && name !== '');
+}

@@ -1,0 +1,98 @@
+/** The backups of a member: runs the log, the snapshots and the retention, and reports their failures. */
+import { messageOf } from '../../../base/error-text.ts';
+import type { BackupLocation } from '../../config/backup-url.ts';
+import type { BackupConfig } from '../../config/self-healing-config.ts';
+import type { PeriodicTask } from '../../member/tasks/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/tasks/task-ports.ts';
+import { LogArchive } from './log-archive.ts';
+import type { OpenSeriesPorts } from './open-series.ts';
+import { Pruning } from './pruning.ts';
+import { SnapshotArchive, type StateWitness } from './snapshot-archive.ts';
+import type { BackupStore } from './store.ts';
+
+const CHECK_INTERVAL_MS = 100;
+/** The pause after a failure doubles up to this. Each attempt of the retention reads a whole snapshot. */
+const RETRY_MS = { log: 5000, snapshot: 60_000, retention: 3_600_000 };
+/** Time that a member which stops gives its last segment. */
+const CLOSING_MS = 3000;
+
+type Part = keyof typeof RETRY_MS;
+
+export interface BackupPorts extends Omit<OpenSeriesPorts, 'store'> {
+  readonly openStore: (place: BackupLocation) => BackupStore;
+}
+
+export class Backups {
+  readonly log: LogArchive;
+  /** Separate, so that the log waits for no snapshot, and no snapshot for a deletion. */
+  readonly tasks: readonly PeriodicTask[];
+  readonly failures = { log: 0, snapshot: 0, retention: 0 };
+  readonly #snapshots: SnapshotArchive;
+  readonly #pruning: Pruning;
+  readonly #store: BackupStore;
+  readonly #ports: TaskPorts;
+  readonly #trouble = new Map<Part, string>();
+
+  /** `witness` is given when auto-repair is on. */
+  constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
+    const store = ports.openStore(config.place);
+    const log = new LogArchive(config.backupLogIntervalMs, {
+      ...ports,
+      store,
+      recipients: config.recipients,
+    });
+    this.#ports = ports;
+    this.#store = store;
+    this.log = log;
+    this.#snapshots = new SnapshotArchive(config, { ...ports, store, log, witness });
+    this.#pruning = new Pruning(config.backupRetentionMs, { ...ports, store, log, witness });
+    this.tasks = [
+      this.#task('log', log),
+      this.#task('snapshot', this.#snapshots),
+      ...(config.backupRetentionMs > 0 ? [this.#task('retention', this.#pruning)] : []),
+    ];
+  }
+
+  async close(): Promise<void> {
+    const { scheduler, logger } = this.#ports;
+    this.#snapshots.close();
+    this.#pruning.close();
+    await new Promise<void>((resolve, reject) => {
+      const timer = scheduler.after(CLOSING_MS, () => {
+        logger.warn('stopping before the last writes are in the backup', {
+          'waited-ms': CLOSING_MS,
+        });
+        resolve();
+      });
+      this.log
+        .close()
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
+    }).catch((error: unknown) => logger.warn('failed to back up the log', { error }));
+    this.#store.close();
+  }
+
+  #task(part: Part, work: { run(): Promise<void> }): PeriodicTask {
+    const isRetention = part === 'retention';
+    const subject = isRetention ? 'the retention of the backup' : `the backup of the ${part}`;
+    const task = {
+      purpose: isRetention ? 'remove old files of the backup' : `back up the ${part}`,
+      intervalMs: CHECK_INTERVAL_MS,
+      run: async (): Promise<void> => {
+        try {
+          await work.run();
+          this.#trouble.delete(part);
+          task.intervalMs = CHECK_INTERVAL_MS;
+        } catch (error) {
+          this.failures[part]++;
+          this.#trouble.set(part, `${subject} fails: ${messageOf(error)}`);
+          task.intervalMs = Math.min((isRetention ? 8 : 2) * task.intervalMs, RETRY_MS[part]);
+          throw error;
+        } finally {
+          this.#ports.member.conditions.backup = [...this.#trouble.values()][0];
+        }
+      },
+    };
+    return task;
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * A log segment: a line that names the format, a line of JSON (the header), the records, and the SHA-256 of all that.
+ * A record is the time, revision and length of an entry, and the entry. Only the records are ever encrypted, so that
+ * members, which have no private key, can follow the chain. Format 1 has no header.
+ */
+import { createHash } from 'node:crypto';
+import {
+  concatBytes,
+  equalBytes,
+  fromLatin1,
+  latin1,
+  readU32Be,
+  readU64Be,
+  writeU32Be,
+  writeU64Be,
+} from '../../../base/bytes.ts';
+import { Entry, EntryType } from '../../../pb/index.ts';
+import { decodeEntry, isLogin } from '../../apply/entry-data.ts';
+import { BackupError } from './backup-error.ts';
+import type { Moment } from './catalog.ts';
+import { decrypt, encrypt } from './encryption.ts';
+import { type BackupStore, checked, gather, hex, SEAL_BYTES, sealed } from './store.ts';
+
+/** Its revision is 0 where that is not known: for an entry that was applied before the member's start. */
+export interface ArchivedEntry extends Moment {
+  readonly entry: Entry;
+}
+
+export interface SegmentHeader {
+  /** The name that the file was written under. */
+  readonly name: string;
+  /** Hash of the segment that ends right before this one; empty if there is none. */
+  readonly previous: string;
+  /** {@link fingerprintOf} the last entry. */
+  readonly last: string;
+  readonly isEncrypted: boolean;
+}
+
+export interface Segment {
+  readonly header: SegmentHeader;
+  readonly hash: string;
+  readonly body: Uint8Array;
+}
+
+const FORMAT_1 = fromLatin1('etcd-ts log 1\n');
+const FORMAT_2 = fromLatin1('etcd-ts log 2\n');
+const RECORD_HEAD_BYTES = 20;
+const NEWLINE = 10;
+
+/**
+ * Distinguishes an entry from those of other histories. Beside encrypted records it covers the request's ID in place
+ * of its content, since a digest of the content would let a reader test guesses of a secret.
+ */
+export function fingerprintOf(entry: Entry, isEncrypted: boolean): string {
+  const { index, term, type, data = new Uint8Array() } = entry;
+  const identity =
+    isEncrypted && type === EntryType.EntryNormal && data.length > 0
+      ? (decodeEntry(data)?.id ?? 0n).toString(16)
+      : createHash('sha256').update(data).digest('hex');
+  return `${index}/${term}/${identity}`;
+}
+
+/** The whole file. */
+export async function encodeSegment(
+  { name, previous }: Pick<SegmentHeader, 'name' | 'previous'>,
+  entries: readonly ArchivedEntry[],
+  recipients: readonly string[],
+): Promise<Uint8Array> {
+  const isEncrypted = recipients.length > 0;
+  const last = fingerprintOf((entries.at(-1) as ArchivedEntry).entry, isEncrypted);
+  const header: SegmentHeader = { name, previous, last, isEncrypted };
+  const body = await gather(encrypt([encodeRecords(entries)], recipients));
+  return gather(sealed([FORMAT_2, fromLatin1(`${JSON.stringify(header)}\n`), body]));
+}
+
+export function hashOf(file: Uint8Array): string {
+  return hex(file.subarray(-SEAL_BYTES));
+}
+
+function encodeRecords(entries: readonly ArchivedEntry[]): Uint8Array {
+  const parts: Uint8Array[] = [];
+  for (const { atMs, revision, entry } of entries) {
+    const [head, bytes] = [new Uint8Array(RECORD_HEAD_BYTES), Entry.encode(withoutToken(entry))];
+    writeU64Be(head, 0, atMs);
+    writeU64Be(head, 8, revision);
+    writeU32Be(head, 16, bytes.length);
+    parts.push(head, bytes);
+  }
+  return concatBytes(parts);
+}
+
+/** A login holds a valid token and changes nothing that is stored, so an empty entry takes its index. */
+function withoutToken(entry: Entry): Entry {
+  const { index, term, type, data } = entry;
+  const hasToken = type === EntryType.EntryNormal && data !== undefined && isLogin(data);
+  return hasToken ? Entry.create({ index, term }) : entry;
+}
+
+/** Rejects with BACKUP_DAMAGED, BACKUP_MISSING and BACKUP_STORE. */
+export async function readSegment(store: BackupStore, name: string): Promise<Segment> {
+  const file = await gather(checked(store.read(name), name));
+  const [format, rest] = [
+    file.subarray(0, FORMAT_2.length),
+    file.subarray(FORMAT_2.length, -SEAL_BYTES),
+  ];
+  const hash = hashOf(file);
+  if (equalBytes(format, FORMAT_1)) {
+    const entry = decodeRecords(rest).at(-1)?.entry;
+    const last = entry === undefined ? '' : fingerprintOf(entry, false);
+    return { header: { name, previous: '', last, isEncrypted: false }, hash, body: rest };
+  }
+  if (!equalBytes(format, FORMAT_2))
+    throw new BackupError('BACKUP_DAMAGED', `${name} has a format that this version does not know`);
+  const headerBytes = rest.indexOf(NEWLINE) + 1;
+  const header = JSON.parse(latin1(rest.subarray(0, headerBytes))) as SegmentHeader;
+  if (header.name !== name)
+    throw new BackupError('BACKUP_DAMAGED', `${name} was written as ${header.name}`);
+  return { header, hash, body: rest.subarray(headerBytes) };
+}
+
+/** Rejects as {@link decrypt} does. */
+export async function entriesOf(
+  { header, body }: Segment,
+  identities: readonly string[],
+): Promise<ArchivedEntry[]> {
+  return decodeRecords(
+    header.isEncrypted ? await gather(decrypt([body], identities, header.name)) : body,
+  );
+}
+
+function decodeRecords(bytes: Uint8Array): ArchivedEntry[] {
+  const entries: ArchivedEntry[] = [];
+  for (let at = 0; at + RECORD_HEAD_BYTES <= bytes.length; ) {
+    const end = at + RECORD_HEAD_BYTES + readU32Be(bytes, at + 16);
+    const entry = Entry.decode(bytes.subarray(at + RECORD_HEAD_BYTES, end));
+    entries.push({
+      entry,
+      index: entry.index,
+      atMs: readU64Be(bytes, at),
+      revision: readU64Be(bytes, at + 8),
+    });
+    at = end;
+  }
+  return entries;
+}

@@ -1,0 +1,177 @@
+/** The leader's snapshots in the backup: when one is due, its upload and its verification. */
+import { createHash, type Hash } from 'node:crypto';
+import { humanBytes } from '../../../base/human-bytes.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import type { BackupConfig } from '../../config/self-healing-config.ts';
+import type { TaskPorts } from '../../member/tasks/task-ports.ts';
+import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
+import { BackupError } from './backup-error.ts';
+import { isEncrypted, recordName, type SnapshotFile, snapshotName } from './catalog.ts';
+import { encrypt } from './encryption.ts';
+import type { LogArchive } from './log-archive.ts';
+import type { SeriesWriter } from './series-writer.ts';
+import { type BackupStore, type Chunks, isLost, sealed, verify } from './store.ts';
+
+/** A snapshot that can be neither verified nor removed blocks the next one for an interval, and at least this long. */
+const UNVERIFIED_MS = 600_000;
+
+/** What backups need of auto-repair. */
+export interface StateWitness {
+  /** Rejects unless a majority of voters has this member's hash. */
+  confirmState(): Promise<void>;
+  /** How often this member has sent its state to repair another. */
+  readonly statesSent: number;
+}
+
+export interface SnapshotArchivePorts extends TaskPorts {
+  readonly store: BackupStore;
+  readonly log: LogArchive;
+  readonly witness: StateWitness | undefined;
+}
+
+/** A snapshot that may be in the store, and has not been verified. */
+interface Unverified {
+  readonly file: SnapshotFile;
+  readonly series: SeriesWriter;
+  readonly sha256: string;
+  readonly sizeBytes: number;
+  readonly statesSent: number;
+  /** Monotonic time from which it is abandoned, and another one taken. */
+  readonly expiresMs: number;
+}
+
+export class SnapshotArchive {
+  readonly #config: BackupConfig;
+  readonly #ports: SnapshotArchivePorts;
+  #unverified: Unverified | undefined;
+  /** The witness's count when the last verified snapshot was taken. */
+  #statesSent = 0;
+  #isClosing = false;
+
+  constructor(config: BackupConfig, ports: SnapshotArchivePorts) {
+    this.#config = config;
+    this.#ports = ports;
+  }
+
+  async run(): Promise<void> {
+    const { log, member } = this.#ports;
+    const { series } = log;
+    if (series === undefined) return;
+    if (this.#unverified !== undefined && member.clock.monotonicMs() >= this.#unverified.expiresMs)
+      this.#unverified = undefined;
+    if (this.#unverified === undefined && this.#isDue(series)) await this.#take(series);
+    if (this.#unverified !== undefined) await this.#verify(this.#unverified);
+  }
+
+  close(): void {
+    this.#isClosing = true;
+  }
+
+  #isDue({ base, uptimeMs }: SeriesWriter): boolean {
+    const { witness } = this.#ports;
+    const { backupIntervalMs, recipients } = this.#config;
+    if (base === undefined || uptimeMs >= base.uptimeMs + backupIntervalMs) return true;
+    if (recipients.length > 0 && !isEncrypted(base)) return true;
+    if (witness === undefined) return false;
+    return base.verification !== 'confirmed' || witness.statesSent !== this.#statesSent;
+  }
+
+  async #take(series: SeriesWriter): Promise<void> {
+    const { member, log, witness } = this.#ports;
+    const { store } = member;
+    const statesSent = witness?.statesSent ?? 0;
+    const { state, revision } = await this.#pinState();
+    try {
+      const stamp = {
+        index: state.facts.index,
+        revision,
+        atMs: Math.ceil(member.clock.wallMs()),
+        uptimeMs: series.uptimeMs,
+      };
+      // A snapshot is never ahead of the segments, by which a restarted cluster recognizes the series.
+      await log.flush();
+      await witness?.confirmState();
+      // A compaction in between could have removed a diverged value from the hash, but not from the snapshot.
+      if (witness !== undefined && (member.store !== store || store.compactRevision > revision))
+        throw new BackupError(
+          'BACKUP_REJECTED',
+          'the state was compacted while its hash was compared',
+        );
+      const file: SnapshotFile = {
+        ...stamp,
+        name: snapshotName(series.name, stamp, this.#config.recipients.length > 0),
+        verification: witness === undefined ? 'verified' : 'confirmed',
+      };
+      await this.#upload(state, { file, series, statesSent });
+    } finally {
+      await state.close();
+    }
+  }
+
+  async #pinState(): Promise<{ state: StateSnapshot; revision: number }> {
+    const { member, log } = this.#ports;
+    return log.keepingEntries(async () => {
+      const state = await member.stateSnapshot();
+      // A revision later than the true one only keeps a restore from beginning here.
+      const known = log.recent.at(state.facts.index)?.revision ?? 0;
+      return { state, revision: known > 0 ? known : member.store.currentRevision };
+    });
+  }
+
+  async #upload(
+    state: StateSnapshot,
+    snapshot: Pick<Unverified, 'file' | 'series' | 'statesSent'>,
+  ): Promise<void> {
+    const { member, store } = this.#ports;
+    const { recipients, backupIntervalMs } = this.#config;
+    const plain = sealed(this.#whileOpen(snapshot.series, state.chunks()));
+    // From its last byte on the file may be in the store, even if the response is lost.
+    const noteUnverified = (hash: Hash): void => {
+      const expiresMs = member.clock.monotonicMs() + Math.max(backupIntervalMs, UNVERIFIED_MS);
+      const sha256 = hash.digest('hex');
+      this.#unverified = { ...snapshot, sha256, sizeBytes: state.sizeBytes, expiresMs };
+    };
+    await store.write(snapshot.file.name, hashing(encrypt(plain, recipients), noteUnverified));
+  }
+
+  /** The next leader takes a snapshot of its own, and a member that stops must not wait for this one. */
+  async *#whileOpen(series: SeriesWriter, chunks: Chunks): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      if (this.#isClosing || this.#ports.log.series !== series)
+        throw new BackupError('BACKUP_REJECTED', 'this member no longer writes that series');
+      yield chunk;
+    }
+  }
+
+  /** While this fails no other snapshot is uploaded, so that unusable ones do not pile up. */
+  async #verify({ file, series, sha256, sizeBytes, statesSent }: Unverified): Promise<void> {
+    const { store, log, logger } = this.#ports;
+    try {
+      await verify(store, file.name, sha256);
+    } catch (error) {
+      if (!isLost(error)) throw error;
+      if ((await store.list(file.name)).includes(file.name)) await store.remove(file.name);
+      this.#unverified = undefined;
+      throw error;
+    }
+    const fileName = file.name.slice(series.name.length + 1);
+    await store.write(recordName(file), [utf8Bytes(`${sha256}  ${fileName}\n`)]);
+    this.#unverified = undefined;
+    this.#statesSent = statesSent;
+    series.base = file;
+    if (log.series === series) log.saved();
+    logger.info('saved and verified a snapshot in the backup', {
+      name: file.name,
+      size: humanBytes(sizeBytes),
+    });
+  }
+}
+
+async function* hashing(content: Chunks, onEnd: (hash: Hash) => void): AsyncIterable<Uint8Array> {
+  const hash = createHash('sha256');
+  for await (const chunk of content) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  onEnd(hash);
+}

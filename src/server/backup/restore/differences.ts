@@ -1,0 +1,65 @@
+/** Finds how the keys under a prefix differ from those of an earlier moment, page by page. */
+import { compareBytes, equalBytes, keySuccessor } from '../../../base/bytes.ts';
+import { prefixSpan } from '../../../mvcc/index.ts';
+import { KeyValue, RangeRequest, type RangeResponse } from '../../../pb/index.ts';
+
+const PAGE_KEYS = 128;
+
+export type ReadRange = (request: RangeRequest) => Promise<RangeResponse>;
+
+/** A key that was deleted, created, or given another value or lease since. */
+export interface Difference {
+  readonly key: Uint8Array;
+  readonly past: KeyValue | undefined;
+  readonly present: KeyValue | undefined;
+  /** The key has a later change that must not be overwritten. */
+  readonly isConflict?: boolean;
+}
+
+export function rangeOf(prefix: Uint8Array): Pick<RangeRequest, 'key' | 'rangeEnd'> {
+  const open = Uint8Array.of(0);
+  return { key: prefix.length === 0 ? open : prefix, rangeEnd: prefixSpan(prefix).end ?? open };
+}
+
+/** All of one revision; 0 stands for that of the first page. */
+export async function* keysUnder(
+  prefix: Uint8Array,
+  revision: number,
+  read: ReadRange,
+): AsyncGenerator<KeyValue, undefined> {
+  const request = RangeRequest.create({ ...rangeOf(prefix), revision, limit: PAGE_KEYS });
+  for (;;) {
+    const { kvs, more, header } = await read(request);
+    const rows = kvs.map((bytes) => KeyValue.decode(bytes));
+    yield* rows;
+    const last = rows.at(-1);
+    if (!more || last === undefined) return;
+    request.key = keySuccessor(last.key);
+    request.revision ||= header?.revision ?? 0;
+  }
+}
+
+export async function* differences(
+  former: AsyncIterable<KeyValue>,
+  current: AsyncGenerator<KeyValue, undefined>,
+): AsyncIterable<Difference> {
+  let present = (await current.next()).value;
+  async function* createdBefore(end?: Uint8Array): AsyncIterable<Difference> {
+    while (present !== undefined && (end === undefined || compareBytes(present.key, end) < 0)) {
+      yield { key: present.key, past: undefined, present };
+      present = (await current.next()).value;
+    }
+  }
+  for await (const past of former) {
+    const { key, value } = past;
+    yield* createdBefore(key);
+    if (present === undefined || !equalBytes(present.key, key)) {
+      yield { key, past, present: undefined };
+      continue;
+    }
+    if (!equalBytes(present.value, value) || present.lease !== past.lease)
+      yield { key, past, present };
+    present = (await current.next()).value;
+  }
+  yield* createdBefore();
+}

@@ -1,0 +1,192 @@
+/** Builds the state of a moment from a backup, in a directory of its own: a snapshot, and the log after it. */
+import { humanBytes } from '../../../base/human-bytes.ts';
+import type { LogIndex } from '../../../base/ids.ts';
+import type { LogFields, Logger } from '../../../base/ports/logger.ts';
+import { loadMeta, type Store } from '../../../mvcc/index.ts';
+import type { Entry } from '../../../pb/index.ts';
+import type { MemberState } from '../../member/state/member-state.ts';
+import { OfflineState } from '../../offline/offline-state.ts';
+import type { OfflinePorts } from '../../offline/ports.ts';
+import { importSnapshot } from '../../snapshot/import-snapshot.ts';
+import { placeOf } from '../../snapshot/snapshot-facts.ts';
+import { openSnapshot } from '../../snapshot/snapshot-file.ts';
+import { BackupError } from '../archive/backup-error.ts';
+import { endOf, isEncrypted, type Moment, type SnapshotFile } from '../archive/catalog.ts';
+import { decrypt } from '../archive/encryption.ts';
+import { checked, isLost } from '../archive/store.ts';
+import { archivedEntries, type BackupSource } from './archived-log.ts';
+import { momentText, type RestorePlan } from './restore-plan.ts';
+
+const PROGRESS_MS = 2000;
+
+export interface PointInTimeStatePorts
+  extends Pick<OfflinePorts, 'files' | 'openBackend' | 'yieldTurn' | 'clock'>,
+    BackupSource {
+  readonly logger: Logger;
+}
+
+type UseState = (state: MemberState, moment: Moment) => Promise<void>;
+
+export class PointInTimeState {
+  readonly #plan: RestorePlan;
+  readonly #ports: PointInTimeStatePorts;
+  #reached = { index: 0, atMs: 0 };
+  /** The entry that leads beyond the target revision, once one without a recorded revision has shown to. */
+  #stopIndex: LogIndex = Infinity;
+  #toldMs: number;
+
+  constructor(plan: RestorePlan, ports: PointInTimeStatePorts) {
+    this.#plan = plan;
+    this.#ports = ports;
+    this.#toldMs = ports.clock.monotonicMs();
+  }
+
+  /** Lends the state to `use`, with its moment. `folder` is made for it, and removed in the end. */
+  async lend(folder: string, use: UseState): Promise<void> {
+    if (await this.#attempt(folder, use)) return;
+    this.#ports.logger.info('starting over, to stop before the entry of the next revision');
+    await this.#attempt(folder, use);
+  }
+
+  /** Resolves to false, without calling `use`, if an entry has led beyond the target. */
+  async #attempt(folder: string, use: UseState): Promise<boolean> {
+    const { files, openBackend } = this.#ports;
+    files.makeDirectory(`${folder}/state`);
+    const backend = await openBackend(`${folder}/state`, 'create');
+    let offline: OfflineState | undefined;
+    try {
+      const { confState } = await this.#import(`${folder}/base.db`, backend);
+      const stored = { backend, confState, meta: await loadMeta(backend), cluster: 0n, member: 0n };
+      offline = await OfflineState.open(stored, this.#ports);
+      const { store, buffer } = offline.state;
+      const stopIndex = this.#stopIndex;
+      await offline.apply(this.#entries(store));
+      await store.compactionsSettled();
+      if (this.#stopIndex !== stopIndex) return false;
+      await buffer.flush();
+      const { index, atMs } = this.#reached;
+      await use(offline.state, { index, atMs, revision: store.currentRevision });
+      return true;
+    } finally {
+      await offline?.close();
+      await backend.close();
+      files.removeTree(folder);
+    }
+  }
+
+  async #import(path: string, backend: MemberState['backend']) {
+    const { files, yieldTurn } = this.#ports;
+    this.#reached = await this.#fetchBase(path);
+    const snapshot = openSnapshot(files, path);
+    try {
+      const place = placeOf(snapshot.facts);
+      await importSnapshot(snapshot.file, place, {
+        backend,
+        yieldTurn,
+        onProgress: ({ rows }) => this.#tell('reading the snapshot', { rows }),
+      });
+      return place;
+    } finally {
+      snapshot.close();
+      files.remove(path);
+    }
+  }
+
+  /** Takes an older snapshot for one that is corrupt or missing: the log leads on from that one, too. */
+  async #fetchBase(path: string): Promise<SnapshotFile> {
+    const { files, logger } = this.#ports;
+    for (const base of this.#plan.bases) {
+      logger.info('fetching a snapshot', { name: base.name });
+      try {
+        await this.#download(base, path);
+      } catch (error) {
+        if (!isLost(error)) throw error;
+        logger.error('the snapshot is damaged', { error });
+        files.remove(path);
+        continue;
+      }
+      const { snapshots } = this.#plan.history;
+      if (base.verification !== 'confirmed' && snapshots.at(-1)?.verification === 'confirmed') {
+        logger.warn('no majority has confirmed this snapshot: its member may have been diverged', {
+          name: base.name,
+        });
+      }
+      return base;
+    }
+    throw new BackupError('BACKUP_DAMAGED', 'all snapshots before that moment are damaged');
+  }
+
+  async #download(base: SnapshotFile, path: string): Promise<void> {
+    const { files, backup, identities } = this.#ports;
+    const { name } = base;
+    const file = files.open(path, 'create');
+    try {
+      const stored = backup.read(name);
+      const plain = isEncrypted(base) ? decrypt(stored, identities, name) : stored;
+      let bytes = 0;
+      for await (const chunk of checked(plain, name)) {
+        file.write(chunk, bytes);
+        bytes += chunk.length;
+        this.#tell('fetching', { fetched: humanBytes(bytes) });
+      }
+    } finally {
+      file.close();
+    }
+  }
+
+  /**
+   * The entries that belong to the target. Those of a revision are all before the next revision: users, roles and leases
+   * change without one. Each entry is applied to `store` before the next one is asked for.
+   */
+  async *#entries(store: Store): AsyncIterable<Entry> {
+    const { target, history, dueIndex } = this.#plan;
+    try {
+      for await (const next of archivedEntries(
+        history.segments,
+        this.#reached.index,
+        this.#ports,
+      )) {
+        const isBeyond = next.revision > target.revision || next.atMs > target.atMs;
+        if (next.index >= this.#stopIndex || (isBeyond && next.index > dueIndex)) return;
+        yield next.entry;
+        const revision = store.currentRevision;
+        if (next.revision !== 0 && next.revision !== revision) {
+          throw new BackupError(
+            'BACKUP_REJECTED',
+            `entry ${next.index} leads to revision ${revision}, not to ${next.revision}`,
+          );
+        }
+        if (revision > target.revision) {
+          this.#stopIndex = next.index;
+          return;
+        }
+        this.#reached = next;
+        this.#tell('applying the log', { revision });
+      }
+      if (store.currentRevision < (endOf(history)?.revision ?? 0))
+        throw new BackupError('BACKUP_DAMAGED', 'the log ends before the next snapshot');
+    } catch (error) {
+      if (!isLost(error)) throw error;
+      this.#stopAtDefect(error.message, store);
+    }
+  }
+
+  /** Throws BACKUP_DAMAGED unless the keys of the target revision have been reached. */
+  #stopAtDefect(defect: string, { currentRevision: revision }: Store): void {
+    if (revision !== this.#plan.target.revision) {
+      const whole = momentText({ ...this.#reached, revision });
+      throw new BackupError('BACKUP_DAMAGED', `${defect}; the backup is whole up to ${whole}`);
+    }
+    this.#ports.logger.warn(
+      'the log after this revision is lost: users, roles and leases that changed before the next revision may be missing',
+      { revision, error: defect },
+    );
+  }
+
+  #tell(message: string, fields: LogFields): void {
+    const { clock, logger } = this.#ports;
+    if (clock.monotonicMs() < this.#toldMs + PROGRESS_MS) return;
+    this.#toldMs = clock.monotonicMs();
+    logger.info(message, fields);
+  }
+}

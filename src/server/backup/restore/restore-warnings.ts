@@ -1,0 +1,35 @@
+/** What an operator has to know about the history that a restore has chosen. */
+import type { Logger } from '../../../base/ports/logger.ts';
+import { endOf } from '../archive/catalog.ts';
+import type { History } from '../archive/history.ts';
+import { historyText, type RestorePlan } from './restore-plan.ts';
+
+export function warnOfPlan(
+  { target, history, earlier }: RestorePlan,
+  all: readonly History[],
+  logger: Logger,
+): void {
+  const series = historyText(history);
+  if (all.length > 1) logger.info('restoring from this history', { series });
+  if (earlier.length > 0) {
+    logger.warn('earlier histories have that moment, too; --series chooses one of them', {
+      earlier: earlier.map(historyText),
+    });
+  }
+  const unusable = all.filter(
+    ({ snapshots, tip }) => snapshots.length === 0 && tip.number > history.tip.number,
+  );
+  if (unusable.length > 0) {
+    logger.warn('a later history has no snapshot, so its writes cannot be restored', {
+      later: unusable.map(({ tip }) => tip.name),
+    });
+  }
+  if (target.atMs !== Infinity && target.atMs > (endOf(history)?.atMs ?? 0)) {
+    logger.warn(
+      'the series ends before that time: later writes, if there were any, are not in it',
+      {
+        series,
+      },
+    );
+  }
+}

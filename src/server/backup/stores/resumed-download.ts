@@ -1,0 +1,68 @@
+/** Downloads an object, and resumes at the same offset when the response is cut or stalls. */
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { GetObjectCommandInput, GetObjectCommandOutput } from '@aws-sdk/client-s3';
+import { BackupError } from '../archive/backup-error.ts';
+
+/** Responses in a row that may fail without delivering a new byte. */
+const ATTEMPTS = 5;
+const BACKOFF_MS = 100;
+
+type Conditions = Pick<GetObjectCommandInput, 'Range' | 'IfMatch'>;
+
+/** `get` retries by itself until it has a response, so its rejection is final. */
+export async function* download(
+  name: string,
+  get: (conditions: Conditions) => Promise<GetObjectCommandOutput>,
+  silenceMs: number,
+): AsyncIterable<Uint8Array> {
+  let response = await get({});
+  const { ETag, ContentLength } = response;
+  let offset = 0;
+  for (let failures = 0; ; ) {
+    // A server that ignores Range sends no Content-Range, and starts at 0.
+    let position = Number(/^bytes (\d+)-/.exec(response.ContentRange ?? '')?.[1] ?? 0);
+    const body = (response.Body as Readable).on('error', () => undefined);
+    if (response.ETag !== ETag || position > offset) {
+      body.destroy();
+      throw new BackupError(
+        'BACKUP_STORE',
+        `failed to resume ${name}: the response does not continue the previous one`,
+      );
+    }
+    try {
+      for await (const chunk of chunksOf(body, silenceMs)) {
+        const fresh = chunk.subarray(offset - position);
+        position += chunk.length;
+        if (fresh.length === 0) continue;
+        [offset, failures] = [position, 0];
+        yield fresh;
+      }
+      return;
+    } catch (error) {
+      if (offset === ContentLength) return;
+      if (++failures === ATTEMPTS) throw error;
+    }
+    await sleep(BACKOFF_MS * 2 ** (failures - 1));
+    response = await get({ IfMatch: ETag, Range: offset > 0 ? `bytes=${offset}-` : undefined });
+  }
+}
+
+/** The time that the consumer takes for a chunk does not count as silence. */
+async function* chunksOf(body: Readable, silenceMs: number): AsyncIterable<Uint8Array> {
+  const arm = () =>
+    setTimeout(
+      () => body.destroy(new BackupError('BACKUP_STORE', `no data for ${silenceMs} ms`)),
+      silenceMs,
+    );
+  let timer = arm();
+  try {
+    for await (const chunk of body) {
+      clearTimeout(timer);
+      yield chunk as Uint8Array;
+      timer = arm();
+    }
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,79 @@
+/** The part that `undo` and `restore --prefix` share: flags, preview, progress and summary. */
+import { printableBytes } from '../../../base/printable-bytes.ts';
+import { type KeyValue, KVService } from '../../../pb/index.ts';
+import { differences, keysUnder } from '../../backup/restore/differences.ts';
+import { withRateLimitRetry } from '../../backup/restore/rate-limit-retry.ts';
+import { type Fate, WriteBack, type WriteBackOptions } from '../../backup/restore/write-back.ts';
+import type { Session } from '../../client/session.ts';
+import { CommandError, type CommandFlag } from '../cobra/flag.ts';
+import type { CommandCall } from './command.ts';
+
+export const BRING_BACK_FLAGS: readonly CommandFlag[] = [
+  { name: 'apply', type: 'bool', about: 'Write the keys; without it they are only listed' },
+  {
+    name: 'delete-new',
+    type: 'bool',
+    about: 'Delete keys under the prefix that were created since',
+  },
+  {
+    name: 'outlive-leases',
+    type: 'bool',
+    about: 'Bring back keys whose lease has ended, without one',
+  },
+];
+
+const MEANINGS: Readonly<Record<Fate, string>> = {
+  recreate: 'deleted since',
+  revert: 'overwritten since',
+  delete: 'created since',
+  new: 'created since, and kept (see --delete-new)',
+  expired: 'left out, since their lease has ended (see --outlive-leases)',
+  conflict: 'left alone, since they have a later change',
+  failed: 'rejected by the cluster',
+};
+
+export type FateCounts = ReadonlyMap<Fate, number>;
+
+/** Runs a write-back with the options of the flags; prints a line for each key, then the totals. */
+export async function printWriteBack(
+  { flags, print }: Pick<CommandCall, 'flags' | 'print'>,
+  applies: boolean,
+  run: (options: WriteBackOptions) => Promise<void>,
+): Promise<FateCounts> {
+  const counts = new Map<Fate, number>();
+  await run({
+    applies,
+    deletesNew: flags.isSet('delete-new'),
+    outlivesLeases: flags.isSet('outlive-leases'),
+    report: (key, fate, reason) => {
+      counts.set(fate, (counts.get(fate) ?? 0) + 1);
+      print(
+        `${fate.padEnd(8)} ${printableBytes(key)}${reason === undefined ? '' : ` (${reason})`}\n`,
+      );
+    },
+  });
+  for (const [fate, count] of counts) print(`${fate}: ${count}, ${MEANINGS[fate]}\n`);
+  if (counts.size === 0) print('No key differs.\n');
+  if (counts.has('failed'))
+    throw new CommandError('the cluster rejected some keys; the others were processed as listed');
+  return counts;
+}
+
+/** Makes the keys under `prefix` equal to `past`. Rejects with CommandError when some were changed meanwhile, or rejected. */
+export async function restoreKeys(
+  call: CommandCall,
+  session: Session,
+  prefix: Uint8Array,
+  past: AsyncIterable<KeyValue>,
+): Promise<void> {
+  const applies = call.flags.isSet('apply');
+  const cluster = withRateLimitRetry(session, call.ports.pause);
+  const present = keysUnder(prefix, 0, (request) => cluster.call(KVService.methods.Range, request));
+  const counts = await printWriteBack(call, applies, (options) =>
+    new WriteBack(cluster, options).run(differences(past, present)),
+  );
+  if (counts.has('conflict'))
+    throw new CommandError('some keys changed while this ran; run it again to overwrite them');
+  if (counts.size > 0)
+    call.print(applies ? 'Done.\n' : 'Nothing was written: add --apply to do so.\n');
+}

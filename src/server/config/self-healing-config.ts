@@ -1,0 +1,67 @@
+/** The flags with which a cluster looks after itself, checked. A time of 0 switches its part off. */
+import { type BackupLocation, backupLocation } from './backup-url.ts';
+import { ConfigError } from './errors.ts';
+import type { FlagValues } from './flag-table.ts';
+
+export interface BackupConfig {
+  readonly place: BackupLocation;
+  /** age public keys; without any, nothing is encrypted. */
+  readonly recipients: readonly string[];
+  readonly backupIntervalMs: number;
+  readonly backupLogIntervalMs: number;
+  readonly backupRetentionMs: number;
+}
+
+export interface SelfHealingConfig {
+  readonly backup: BackupConfig | undefined;
+  /** History that is kept near the quota; undefined when space is not reclaimed. */
+  readonly autoReclaimRetentionMs: number | undefined;
+  readonly autoPromoteLearners: boolean;
+  readonly absentMemberTimeMs: number;
+  readonly autoRepairIntervalMs: number;
+  readonly slowDiskThresholdMs: number;
+  readonly limitsFile: string;
+  readonly autoReload: boolean;
+}
+
+const LEAST_MS = [
+  ['backup-interval', 1000],
+  ['backup-log-interval', 100],
+  ['backup-retention', 0],
+  ['auto-reclaim-retention', 0],
+  ['absent-member-time', 0],
+  ['auto-repair-interval', 0],
+  ['slow-disk-threshold', 0],
+] as const;
+
+/** Throws CONFIG_INVALID. */
+export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
+  for (const [name, ms] of LEAST_MS) {
+    if (values[name] < ms)
+      throw new ConfigError('CONFIG_INVALID', `--${name} must be at least ${ms}ms`);
+  }
+  // Before the settings are logged.
+  if (values['backup-age-recipients'].some((key) => /SECRET-KEY/i.test(key))) {
+    const text = '--backup-age-recipients takes public keys (age1…), and was given a private key';
+    throw new ConfigError('CONFIG_INVALID', text);
+  }
+  const url = values['backup-url'];
+  const schedule = {
+    backupIntervalMs: values['backup-interval'],
+    backupLogIntervalMs: values['backup-log-interval'],
+    backupRetentionMs: values['backup-retention'],
+    recipients: values['backup-age-recipients'],
+  };
+  return {
+    backup: url === '' ? undefined : { ...schedule, place: backupLocation(url) },
+    autoReclaimRetentionMs: values['auto-reclaim-space']
+      ? values['auto-reclaim-retention']
+      : undefined,
+    autoPromoteLearners: values['auto-promote-learners'],
+    absentMemberTimeMs: values['absent-member-time'],
+    autoRepairIntervalMs: values['auto-repair-interval'],
+    slowDiskThresholdMs: values['slow-disk-threshold'],
+    limitsFile: values['limits-file'],
+    autoReload: values['auto-reload'],
+  };
+}

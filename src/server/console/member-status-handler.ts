@@ -1,0 +1,102 @@
+/** Answers the questions of a console about this member: of its own console, or of another member's. */
+
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import {
+  Author,
+  MemberChoice,
+  MemberFacts,
+  Moment,
+  SeriesRequest,
+  SeriesResponse,
+  type Task,
+} from '../../pb/generated/console.ts';
+import { ETCD_VERSION } from '../cluster/release.ts';
+import { ServerError } from '../cluster/server-error.ts';
+import type { Config } from '../config/config.ts';
+import type { MemberView } from '../member/member-view.ts';
+import { transferLeadership } from '../member/tasks/async-calls.ts';
+import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
+import { deltaQuantile } from '../meters/histogram-delta.ts';
+import type { DiskMeters } from '../metrics/disk-series.ts';
+import { auditedChange } from './audit-search.ts';
+import type { RecordedSeries } from './recorded-series.ts';
+
+export type StatusRpc = 'facts' | 'series' | 'origin' | 'defragment' | 'hand-over';
+
+/** While somebody looks, the disk is judged by its syncs of the last one to two of these. */
+const DISK_PERIOD_MS = 60_000;
+
+export class MemberStatusHandler {
+  /** Undefined in a member without a console of its own. */
+  series: RecordedSeries | undefined;
+  readonly downloads = new Set<Task>();
+  readonly #config: Config;
+  readonly #member: MemberView;
+  readonly #disk: DiskMeters;
+  #syncs = { older: [] as number[], newer: [] as number[], sinceMs: -Infinity };
+
+  constructor(config: Config, member: MemberView, disk: DiskMeters) {
+    this.#config = config;
+    this.#member = member;
+    this.#disk = disk;
+  }
+
+  /** Undefined for a question that is not answered here. */
+  async answer(question: string, body: Uint8Array): Promise<Uint8Array | undefined> {
+    switch (question as StatusRpc) {
+      case 'facts':
+        return MemberFacts.encode(this.#facts());
+      case 'series':
+        return SeriesResponse.encode(
+          this.series?.of(SeriesRequest.decode(body).isDay) ?? SeriesResponse.create(),
+        );
+      case 'origin':
+        return Author.encode(await this.#origin(Moment.decode(body)));
+      case 'defragment':
+        return this.#member.defragment().then(() => EMPTY_BYTES);
+      case 'hand-over':
+        return this.#handOver(MemberChoice.decode(body));
+      default:
+        return undefined;
+    }
+  }
+
+  #facts(): MemberFacts {
+    const { size, quota, raft, store, clock, conditions } = this.#member;
+    const counts = this.#disk.wal.syncSeconds.cumulativeCounts();
+    if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
+      this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
+    }
+    return {
+      version: ETCD_VERSION,
+      size: size.totalBytes,
+      sizeInUse: Math.round(size.inUseBytes),
+      quota: quota.bytes,
+      applied: raft.appliedIndex,
+      syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
+      tasks: [...store.tasks, ...this.downloads],
+      isRepairing: conditions.state !== undefined,
+      isBackupFailing: conditions.backup !== undefined,
+    };
+  }
+
+  async #origin({ revision }: Moment): Promise<Author> {
+    const { auditLog, name } = this.#config;
+    const line = auditLog && (await auditedChange(auditLog.path, revision));
+    if (line === undefined) return Author.create();
+    return Author.create({
+      timeMs: Date.parse(line.ts) || 0,
+      user: line.user ?? '',
+      member: name,
+      address: line.remote,
+    });
+  }
+
+  #handOver({ id }: MemberChoice): Promise<Uint8Array> {
+    const { raft, cluster } = this.#member;
+    if (!raft.isLeader) throw new ServerError('SERVER_NOT_LEADER', 'not leader');
+    if (cluster.member(id)?.isLearner !== false)
+      throw new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee');
+    return transferLeadership(this.#member, id).then(() => EMPTY_BYTES);
+  }
+}

@@ -1,0 +1,91 @@
+/** Asks members, at their client URLs, whether they run and which peers they are connected to. */
+import { RpcError } from '../../grpc/index.ts';
+import { MaintenanceService, type Member } from '../../pb/index.ts';
+import { PeerAgents } from '../client/peer-agents.ts';
+import { requestPeer } from '../client/peer-request.ts';
+import { Session, type SessionOptions } from '../client/session.ts';
+import { hexId } from '../cluster/member.ts';
+
+/** What a member's `/metrics` say about the cluster. */
+export interface PeerView {
+  readonly isLeader: boolean;
+  /** Hex IDs of the peers that the member counts as connected. etcd 3.5 keeps a frozen peer among them. */
+  readonly activePeers: readonly string[];
+  /** Bytes of raft messages received so far, by the hex ID of the sender. */
+  readonly receivedBytes: ReadonlyMap<string, number>;
+  /** Before 3.7, etcd adds a member only while it is connected to all voters. */
+  readonly needsAllVoters: boolean;
+}
+
+export interface MemberProbe {
+  isRunning(member: Member): Promise<boolean>;
+  /** Undefined if the metrics cannot be read, or are another member's. */
+  readPeerView(member: Member): Promise<PeerView | undefined>;
+}
+
+export function memberProbe(options: SessionOptions): MemberProbe {
+  return {
+    isRunning: (member) => isRunning(options, member),
+    readPeerView: (member) => readPeerView(options, member),
+  };
+}
+
+export function parsePeerView(metrics: string, { ID }: Pick<Member, 'ID'>): PeerView | undefined {
+  if (!metrics.includes(`etcd_server_id{server_id="${hexId(ID)}"} 1`)) return undefined;
+  const active = metrics.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".*\} [1-9]/gm);
+  const received = metrics.matchAll(
+    /^etcd_network_peer_received_bytes_total\{From="(\w+)"\} (\S+)/gm,
+  );
+  return {
+    receivedBytes: new Map([...received].map(([, id = '', bytes]) => [id, Number(bytes)])),
+    isLeader: /^etcd_server_is_leader 1$/m.test(metrics),
+    activePeers: [...active].map(([, id = '']) => id),
+    needsAllVoters: /^etcd_server_version\{server_version="3\.[0-6]\./m.test(metrics),
+  };
+}
+
+async function readPeerView(
+  { tls, dialTimeoutMs }: SessionOptions,
+  member: Member,
+): Promise<PeerView | undefined> {
+  const agents = new PeerAgents(tls);
+  try {
+    for (const peerURL of member.clientURLs) {
+      const request = {
+        peerURL,
+        path: '/metrics',
+        method: 'GET',
+        timeoutMs: 2 * dialTimeoutMs,
+      } as const;
+      const response = await requestPeer(request, agents).catch(() => undefined);
+      const view = parsePeerView(response?.body.toString() ?? '', member);
+      if (view !== undefined) return view;
+    }
+    return undefined;
+  } finally {
+    agents.destroy();
+  }
+}
+
+async function isRunning(
+  options: SessionOptions,
+  { ID, clientURLs: endpoints }: Member,
+): Promise<boolean> {
+  if (endpoints.length === 0) return false;
+  const session = new Session({
+    ...options,
+    endpoints,
+    user: undefined,
+    timeoutMs: 2 * options.dialTimeoutMs,
+  });
+  try {
+    return (await session.call(MaintenanceService.methods.Status, {})).header?.memberId === ID;
+  } catch (error) {
+    // One that asks for a login is there, too.
+    return (
+      error instanceof RpcError && error.code !== 'Unavailable' && error.code !== 'DeadlineExceeded'
+    );
+  } finally {
+    session.close();
+  }
+}

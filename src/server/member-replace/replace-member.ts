@@ -1,0 +1,198 @@
+/** Removes a dead member and adds one in its place, through the API of any etcd, unless that would cost the quorum. */
+import { messageOf } from '../../base/error-text.ts';
+import { ClusterService, type Member } from '../../pb/index.ts';
+import type { Session } from '../client/session.ts';
+import { hexId } from '../cluster/member.ts';
+import { RepairError } from '../self-healing/repair-error.ts';
+import type { MemberProbe, PeerView } from './member-probe.ts';
+
+/** A cluster refuses changes for five seconds after one of its members has connected. */
+const TRIES = 10;
+const TRY_MS = 1000;
+/** A member is down if it sends nothing for this long; there are several windows, to outlast an election. */
+const WINDOW_MS = 3000;
+const WINDOWS = 4;
+
+export interface Replacement {
+  /** Name or id of the dead member. */
+  readonly member: string;
+  /** Name of the new member; empty for that of the dead one. */
+  readonly name: string;
+  /** Empty for those of the dead one. */
+  readonly peerURLs: readonly string[];
+}
+
+export interface ReplacePorts {
+  readonly probe: MemberProbe;
+  readonly pause: (ms: number) => Promise<void>;
+}
+
+interface Witness extends PeerView {
+  readonly member: Member;
+  /** Hex IDs of the peers from which the member received messages during the window. */
+  readonly senders: readonly string[];
+}
+
+export interface Replaced {
+  readonly former: Member;
+  readonly added: Member | undefined;
+  readonly others: readonly Member[];
+}
+
+/** Rejects with REPAIR_REJECTED and RpcError. */
+export async function replaceMember(
+  session: Pick<Session, 'call'>,
+  wanted: Replacement,
+  ports: ReplacePorts,
+): Promise<Replaced> {
+  const { pause } = ports;
+  const { MemberList, MemberRemove, MemberAdd } = ClusterService.methods;
+  const { members } = await session.call(MemberList, {});
+  const [former, twin] = members.filter(
+    ({ ID, name }) => wanted.member === name || wanted.member === hexId(ID),
+  );
+  if (former === undefined)
+    throw refused(`${wanted.member} is none of the members: ${namesOf(members)}`);
+  if (twin !== undefined) throw refused(`several members are named ${wanted.member}: give the id`);
+  const others = members.filter((member) => member !== former);
+  const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : former.peerURLs)];
+  const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
+  if (holders.length > 0) throw refused(`${namesOf(holders)} has these peer URLs`);
+  if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
+    throw refused(`another member is named ${wanted.name}`);
+  // Checked before each attempt: the member may come back while the cluster rejects its removal.
+  await retryUnhealthy(async () => {
+    await checkPeerViews(ports, former, members);
+    await session.call(MemberRemove, { ID: former.ID });
+  }, pause);
+  try {
+    const { member } = await retryUnhealthy(
+      () => session.call(MemberAdd, { peerURLs, isLearner: former.isLearner }),
+      pause,
+    );
+    return { former, added: member, others };
+  } catch (error) {
+    const rest = `etcdctl member add ${wanted.member} --peer-urls ${peerURLs.join()}`;
+    throw refused(
+      `${wanted.member} is removed, but no member added (${messageOf(error)}); run: ${rest}`,
+    );
+  }
+}
+
+async function checkQuorum(
+  probe: MemberProbe,
+  former: Member,
+  members: readonly Member[],
+): Promise<Member[]> {
+  const answers = await Promise.all(members.map((member) => probe.isRunning(member)));
+  const dead = members.filter((_, at) => answers[at] !== true);
+  if (!dead.includes(former)) throw refused(`${namesOf([former])} is still running: stop it first`);
+  const voters = votersOf(members);
+  const [alive, quorum] = [
+    voters.filter((voter) => !dead.includes(voter)).length,
+    majorityOf(voters.length),
+  ];
+  if (alive >= quorum) return members.filter((member) => !dead.includes(member));
+  throw refused(
+    `${alive} of ${voters.length} voters answer, and the quorum is ${quorum}; silent: ${namesOf(dead)}. ` +
+      'Start one of them, or restore the cluster from a backup',
+  );
+}
+
+/** Rejects unless the running members show that `former` is down, and that it can be replaced. */
+async function checkPeerViews(
+  { probe, pause }: ReplacePorts,
+  former: Member,
+  members: readonly Member[],
+): Promise<void> {
+  const running = await checkQuorum(probe, former, members);
+  const readViews = () => Promise.all(running.map((member) => probe.readPeerView(member)));
+  let before = await readViews();
+  for (let windows = 1; ; windows++) {
+    await pause(WINDOW_MS);
+    const after = await readViews();
+    const witnesses = running.flatMap(
+      (member, at) => witnessOf(member, before[at], after[at]) ?? [],
+    );
+    const objection = objectToRemoval(former, witnesses) ?? objectToAdd(former, members, witnesses);
+    if (objection === undefined) return;
+    if (windows === WINDOWS) throw refused(`${objection}; nothing was changed`);
+    before = after;
+  }
+}
+
+function witnessOf(member: Member, before?: PeerView, after?: PeerView): Witness | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  const senders = [...after.receivedBytes]
+    .filter(([id, bytes]) => bytes !== before.receivedBytes.get(id))
+    .map(([id]) => id);
+  return { ...after, member, senders, isLeader: before.isLeader && after.isLeader };
+}
+
+function objectToRemoval(former: Member, witnesses: readonly Witness[]): string | undefined {
+  const name = namesOf([former]);
+  const receivers = witnesses.filter(({ senders }) => senders.includes(hexId(former.ID)));
+  if (receivers.length > 0)
+    return `${name} is still running: it sends messages to ${namesOf(receivers.map(({ member }) => member))}. Stop it first`;
+  // Silence proves something only if the window had a heartbeat, to which the other followers responded.
+  const leader = witnesses.find(({ isLeader }) => isLeader);
+  if (
+    leader !== undefined &&
+    witnesses.every((one) => one === leader || leader.senders.includes(hexId(one.member.ID)))
+  )
+    return undefined;
+  return (
+    `failed to confirm that ${name} is down: no other member's /metrics, at its client URL, show a leader that exchanges heartbeats. ` +
+    'If you are sure, use etcdctl member remove and member add'
+  );
+}
+
+/** The rules of `--strict-reconfig-check`, applied to the cluster without `former`. Any member may get the request. */
+function objectToAdd(
+  former: Member,
+  members: readonly Member[],
+  witnesses: readonly Witness[],
+): string | undefined {
+  const voters = votersOf(members).filter((voter) => voter !== former);
+  for (const { member, activePeers, needsAllVoters } of witnesses) {
+    const absent = voters.filter(
+      (voter) => voter !== member && !activePeers.includes(hexId(voter.ID)),
+    );
+    const needed = needsAllVoters
+      ? voters.length
+      : Math.min(voters.length, majorityOf(voters.length + 1));
+    if (voters.length - absent.length < needed)
+      return `the cluster would reject the new member, since ${namesOf([member])} is not connected to ${namesOf(absent)}`;
+  }
+  return undefined;
+}
+
+function votersOf(members: readonly Member[]): Member[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}
+
+function majorityOf(count: number): number {
+  return (count >> 1) + 1;
+}
+
+async function retryUnhealthy<T>(
+  call: () => Promise<T>,
+  pause: (ms: number) => Promise<void>,
+): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await call();
+    } catch (error) {
+      if (tries === TRIES || !messageOf(error).includes('unhealthy cluster')) throw error;
+      await pause(TRY_MS);
+    }
+  }
+}
+
+function namesOf(members: readonly Member[]): string {
+  return members.map(({ name, ID }) => name || hexId(ID)).join(', ');
+}
+
+function refused(reason: string): RepairError {
+  return new RepairError('REPAIR_REJECTED', reason);
+}

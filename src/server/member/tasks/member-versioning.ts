@@ -1,0 +1,96 @@
+/**
+ * Keeps a member and the version of its cluster together. As leader the member decides on the
+ * version; every member checks a new one against its own, and makes a snapshot when the version
+ * changes.
+ */
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { checkServerVersion } from '../../cluster/check-version.ts';
+import { hexId } from '../../cluster/member.ts';
+import {
+  CLUSTER_VERSION_UNSURE,
+  isLower,
+  isSameMinor,
+  minorText,
+  versionText,
+} from '../../cluster/versions.ts';
+import type { MemberView } from '../member-view.ts';
+import { DowngradeMonitor } from './downgrade-monitor.ts';
+import { type AskVersions, NO_VERSIONS, VersionMonitor } from './version-monitor.ts';
+
+export interface MemberVersioningPorts {
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+  readonly askVersions?: AskVersions;
+  /** Called when the version of the cluster is up to date; see {@link VersionMonitorPorts}. */
+  readonly onSettled: () => void;
+  /** Makes a log snapshot, so that no server is sent entries that it does not know. */
+  readonly forceSnapshot: () => void;
+}
+
+export class MemberVersioning {
+  readonly #owner: Pick<MemberView, 'cluster' | 'raft' | 'propose'>;
+  readonly #ports: MemberVersioningPorts;
+  readonly #monitor: VersionMonitor;
+  readonly #downgrades: DowngradeMonitor;
+
+  constructor(
+    options: { readonly downgradeCheckTimeMs: number },
+    owner: Pick<MemberView, 'cluster' | 'raft' | 'propose'>,
+    ports: MemberVersioningPorts,
+  ) {
+    this.#owner = owner;
+    this.#ports = ports;
+    const monitored = { askVersions: NO_VERSIONS, ...ports, member: owner };
+    this.#monitor = new VersionMonitor(monitored);
+    this.#downgrades = new DowngradeMonitor(options.downgradeCheckTimeMs, monitored);
+  }
+
+  start(): void {
+    this.#monitor.start();
+    this.#downgrades.start();
+  }
+
+  stop(): void {
+    this.#monitor.stop();
+    this.#downgrades.stop();
+  }
+
+  /** Looks at the versions of all members now, as leader. */
+  run(): void {
+    this.#monitor.run();
+  }
+
+  /**
+   * To be called when the version of the cluster was set; it was `former` before. Throws
+   * SERVER_START_REFUSED when this server is too old for the new one: the member must stop.
+   */
+  versionSet(former: string | undefined): void {
+    const { version, isAlone } = this.#owner.cluster;
+    this.#logVersion(former);
+    checkServerVersion(version, isAlone);
+    this.#ports.onSettled();
+    // Below a version there may be entries of newer servers. Above it there may be those of 3.5 that
+    // are made as in API v2, on which a server of 3.7 ends when it joins.
+    const isDecided = isLower(versionText(CLUSTER_VERSION_UNSURE), former);
+    if (!isDecided || isSameMinor(version, former)) return;
+    const change = isLower(version, former) ? 'downgrade' : 'upgrade';
+    this.#ports.logger.info(`Cluster version ${change} detected, forcing snapshot`, {
+      'prev-cluster-version': former,
+      'new-cluster-version': version,
+    });
+    this.#ports.forceSnapshot();
+  }
+
+  #logVersion(former: string | undefined): void {
+    const { id, localId, version = '' } = this.#owner.cluster;
+    const ids = { 'cluster-id': hexId(id), 'local-member-id': hexId(localId) };
+    const to = minorText(version);
+    if (former === undefined) {
+      this.#ports.logger.info('set initial cluster version', { ...ids, 'cluster-version': to });
+    } else {
+      const from = minorText(former);
+      this.#ports.logger.info('updated cluster version', { ...ids, from, to });
+    }
+  }
+}

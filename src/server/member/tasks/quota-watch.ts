@@ -1,0 +1,124 @@
+/**
+ * Warns in the log when the state comes near to the quota, while there is still time to do
+ * something. The warning says which keys take the space, and what helps.
+ */
+import { humanBytes } from '../../../base/human-bytes.ts';
+import type { LogFields, Logger } from '../../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import type { MemberView } from '../member-view.ts';
+import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
+
+/** Sizes of the state at which a warning is due, in percent of the quota. */
+export const WARNING_PERCENTS = [80, 95] as const;
+/**
+ * How far the size has to fall below a mark before its warning is due again, in percent of the
+ * quota.
+ */
+const HYSTERESIS_PERCENT = 5;
+/** Time between two looks at the size, which is measured as often. */
+const CHECK_INTERVAL_MS = 5000;
+/** When removed rows take more than this share of the files, the warning advises to defragment. */
+const FREE_SHARE = 0.2;
+/** When history takes more than this share of the rows, the warning advises to compact. */
+const HISTORY_SHARE = 0.2;
+
+type QuotaWatched = Pick<MemberView, 'size' | 'quota'> & {
+  readonly store: Pick<MemberView['store'], 'rowBytes' | 'walkKeySizes'>;
+};
+
+export interface QuotaWatchPorts {
+  readonly member: QuotaWatched;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+export class QuotaWatch {
+  readonly #ports: QuotaWatchPorts;
+  /** Sizes, in percent of the quota, whose warning was given. */
+  readonly #warned = new Set<number>();
+  #timer: Timer | undefined;
+  #isWalking = false;
+  #isStopped = false;
+
+  constructor(ports: QuotaWatchPorts) {
+    this.#ports = ports;
+  }
+
+  start(): void {
+    this.#run();
+    this.#timer = this.#ports.scheduler.every(CHECK_INTERVAL_MS, () => this.#run());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #run(): void {
+    const { quota, size } = this.#ports.member;
+    if (this.#isWalking || quota.bytes < 0) return;
+    const percent = (size.totalBytes / quota.bytes) * 100;
+    let crossed: number | undefined;
+    for (const mark of WARNING_PERCENTS) {
+      if (percent < mark - HYSTERESIS_PERCENT) this.#warned.delete(mark);
+      if (percent < mark || this.#warned.has(mark)) continue;
+      this.#warned.add(mark);
+      crossed = mark;
+    }
+    if (crossed !== undefined) void this.#warn(crossed);
+  }
+
+  async #warn(mark: number): Promise<void> {
+    const { member, logger } = this.#ports;
+    const { store, size, quota } = member;
+    const prefixes = new LargestPrefixes();
+    this.#isWalking = true;
+    try {
+      await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
+    } catch (error) {
+      logger.warn('cannot tell which keys take the space', { error });
+    }
+    this.#isWalking = false;
+    if (this.#isStopped) return;
+    logger.warn(`database size has reached ${mark} % of the quota`, {
+      ...sizeFields(size, quota.bytes),
+      'largest-prefixes': prefixes.largest().map(prefixFields),
+      hint: hint(size, { liveBytes: prefixes.bytes, rowBytes: store.rowBytes }),
+    });
+  }
+}
+
+function sizeFields(
+  { totalBytes, inUseBytes }: MemberView['size'],
+  quotaBackendBytes: number,
+): LogFields {
+  return {
+    'current-db-size-bytes': totalBytes,
+    'current-db-size': humanBytes(totalBytes),
+    'current-db-size-in-use-bytes': inUseBytes,
+    'current-db-size-in-use': humanBytes(inUseBytes),
+    'quota-size-bytes': quotaBackendBytes,
+    'quota-size': humanBytes(quotaBackendBytes),
+  };
+}
+
+function prefixFields(share: PrefixShare): LogFields {
+  const { keys, bytes } = share;
+  return { prefix: prefixText(share), keys, bytes, size: humanBytes(bytes) };
+}
+
+function hint(
+  { totalBytes, inUseBytes }: MemberView['size'],
+  { liveBytes, rowBytes }: { liveBytes: number; rowBytes: number },
+): string {
+  const freeBytes = totalBytes - inUseBytes;
+  if (freeBytes > FREE_SHARE * totalBytes) {
+    return `defragment this member: some ${humanBytes(freeBytes)} belong to removed rows`;
+  }
+  const historyBytes = rowBytes - liveBytes;
+  if (historyBytes > HISTORY_SHARE * rowBytes) {
+    const part = Math.round((historyBytes / rowBytes) * 100);
+    return `compact, then defragment: ${part} % of the data is history (see --auto-compaction-retention)`;
+  }
+  return 'delete keys, then compact and defragment; or raise --quota-backend-bytes on all members';
+}

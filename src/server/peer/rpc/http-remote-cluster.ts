@@ -1,0 +1,56 @@
+/** Asks running members, over their peer port, which cluster they are and of which versions. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
+import { requestPeer } from '../../client/peer-request.ts';
+import { parseMembers } from '../../cluster/member.ts';
+import { ServerError } from '../../cluster/server-error.ts';
+import type { MemberVersions } from '../../cluster/versions.ts';
+import type { FoundCluster, RemoteCluster } from '../../storage/remote-cluster.ts';
+
+interface TextAnswer {
+  readonly body: string;
+  readonly headers: IncomingHttpHeaders;
+}
+
+export class HttpRemoteCluster implements RemoteCluster {
+  /** Makes a connection for each request: there are few, at the start of a member. */
+  readonly #agents: PeerAgents;
+
+  /** `tls` has the settings for `https` URLs. */
+  constructor(tls?: DialTls) {
+    this.#agents = new PeerAgents(tls);
+  }
+
+  async cluster(peerURL: string, timeoutMs: number): Promise<FoundCluster> {
+    const { body, headers } = await this.#get(peerURL, '/members', timeoutMs);
+    const members = parseMembers(body).sort((a, b) => (a.id < b.id ? -1 : 1));
+    const id = headers['x-etcd-cluster-id'];
+    if (members.length === 0 || typeof id !== 'string' || !/^[0-9a-f]{1,16}$/i.test(id)) {
+      throw unusable(`${peerURL} names no cluster`);
+    }
+    return { id: BigInt(`0x${id}`), members };
+  }
+
+  async versions(peerURL: string, timeoutMs: number): Promise<MemberVersions> {
+    const { body } = await this.#get(peerURL, '/version', timeoutMs);
+    const { etcdserver: server, etcdcluster: cluster } = JSON.parse(body) as Record<
+      string,
+      unknown
+    >;
+    if (typeof server !== 'string' || typeof cluster !== 'string') {
+      throw unusable(`${peerURL} tells no versions`);
+    }
+    return { server, cluster };
+  }
+
+  async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextAnswer> {
+    const asked = { peerURL, path, method: 'GET', timeoutMs } as const;
+    const { status, headers, body } = await requestPeer(asked, this.#agents);
+    if (status !== 200) throw unusable(`answered with status ${status}`);
+    return { body: body.toString(), headers };
+  }
+}
+
+function unusable(message: string): ServerError {
+  return new ServerError('SERVER_START_REFUSED', message);
+}

@@ -1,0 +1,29 @@
+/** Saves a diverged state in the data directory before it is replaced. */
+import { open, rm, writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { sealed } from '../backup/archive/store.ts';
+import type { Config } from '../config/config.ts';
+import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import { freePath } from '../storage/free-path.ts';
+import { NodeFileSystem } from './node-file-system.ts';
+
+/** Writes and syncs a snapshot file under a name that no earlier one has; resolves to its path. */
+export async function quarantineState(
+  { dataDir }: Pick<Config, 'dataDir'>,
+  state: Pick<StateSnapshot, 'chunks'>,
+): Promise<string> {
+  const files = new NodeFileSystem();
+  const partial = resolve(dataDir, 'wrong-state.tmp');
+  const file = await open(partial, 'w', 0o600);
+  try {
+    await writeFile(file, sealed(state.chunks()));
+    await file.sync();
+    const path = freePath(files, resolve(dataDir, 'wrong-state'), '.db');
+    files.rename(partial, path);
+    files.syncDirectory(resolve(dataDir));
+    return path;
+  } finally {
+    await file.close();
+    await rm(partial, { force: true });
+  }
+}

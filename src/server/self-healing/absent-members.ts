@@ -1,0 +1,54 @@
+/** Names members that were added and never came, or have not been connected for long. */
+import { goDurationText } from '../../base/go-duration.ts';
+import type { MemberId } from '../../base/ids.ts';
+import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
+import type { TaskPorts } from '../member/tasks/task-ports.ts';
+
+export interface Absence {
+  readonly member: ClusterMember;
+  readonly hasStarted: boolean;
+  readonly ms: number;
+}
+
+export class AbsentMembers implements PeriodicTask {
+  readonly purpose = 'look for absent members';
+  readonly intervalMs = 1000;
+  absent: readonly Absence[] = [];
+  readonly #patienceMs: number;
+  readonly #ports: TaskPorts;
+  #sinceMs = new Map<MemberId, number>();
+
+  constructor(patienceMs: number, ports: TaskPorts) {
+    this.#patienceMs = patienceMs;
+    this.#ports = ports;
+  }
+
+  run(): void {
+    const { peers, logger } = this.#ports;
+    const { cluster, clock, conditions } = this.#ports.member;
+    const nowMs = clock.monotonicMs();
+    const away = cluster.members
+      .filter(({ id }) => id !== cluster.localId && peers.activeSince(id) === undefined)
+      .map((member) => ({
+        member,
+        hasStarted: member.clientURLs.length > 0,
+        ms: nowMs - (this.#sinceMs.get(member.id) ?? nowMs),
+      }));
+    const named = new Set(this.absent.map(({ member }) => member.id));
+    this.#sinceMs = new Map(away.map(({ member, ms }) => [member.id, nowMs - ms]));
+    this.absent = away.filter(({ ms }) => ms >= this.#patienceMs);
+    conditions.members = this.absent.map(textOf).join('; ') || undefined;
+    for (const absence of this.absent.filter(({ member }) => !named.has(member.id))) {
+      const id = hexId(absence.member.id);
+      const hint = `start it, or run: etcdutl-ts member replace ${id}, or: etcdctl member remove ${id}`;
+      logger.warn('a member is absent', { reason: textOf(absence), hint });
+    }
+  }
+}
+
+function textOf({ member, hasStarted, ms }: Absence): string {
+  const time = goDurationText(1000 * Math.floor(ms / 1000));
+  const what = hasStarted ? `has been away for ${time}` : `was added, and has not come in ${time}`;
+  return `member ${nameOf(member)} (${member.peerURLs.join()}) ${what}`;
+}

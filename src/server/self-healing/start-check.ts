@@ -1,0 +1,57 @@
+/**
+ * What a member with auto-repair checks before it takes part in raft: from then on, a leader could
+ * overwrite its log or its state.
+ */
+import type { Logger } from '../../base/ports/logger.ts';
+import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import { ServerError } from '../cluster/server-error.ts';
+import { type ComparedState, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
+import { isOtherHistory, requestReport } from './member-report.ts';
+
+export interface StartCheckPorts extends HashVotePorts {
+  /** The other members, if the state does not name them yet. */
+  readonly others: readonly ClusterMember[];
+  readonly logger: Logger;
+}
+
+/**
+ * Introduces this member to its peers, and records what their hashes say about its state. Resolves
+ * to whether a majority has decided, for this state or against it. Rejects with SERVER_START_REFUSED
+ * if a peer has another history.
+ */
+export async function checkStart(state: ComparedState, ports: StartCheckPorts): Promise<boolean> {
+  const { callPeer, askPeers, provenance, mountPoints, others, logger } = ports;
+  const { id, localId, members } = state.cluster;
+  const peers = members.length === 0 ? others : members.filter((one) => one.id !== localId);
+  const own = { id: hexId(localId), mountPoints };
+  const reports = await Promise.all(peers.map((peer) => requestReport(callPeer, peer, own)));
+  const strangers = peers.filter((_, at) => {
+    const report = reports[at];
+    return typeof report === 'object' && isOtherHistory(report.history, provenance.record.history);
+  });
+  if (strangers.length > 0) {
+    throw new ServerError(
+      'SERVER_START_REFUSED',
+      `failed to join ${strangers.map(nameOf).join(', ')}: the cluster was bootstrapped twice with the same IDs, and this member has the other history; its data is unchanged`,
+    );
+  }
+  if (members.length === 0) return false;
+  const reachable = { id, localId, members: peers.filter((_, at) => reports[at] !== 'silent') };
+  if (reachable.members.length === 0) return false;
+  const vote = await holdHashVote(state, {
+    ...ports,
+    askPeers: (cluster, ...rest) =>
+      askPeers(cluster === state.cluster ? reachable : cluster, ...rest),
+  });
+  if (vote === undefined || vote.isConfirmed) return vote !== undefined;
+  if (vote.donors.length > 0) {
+    provenance.update({ isOutvoted: true, dissenters: [] });
+    return true;
+  }
+  if (vote.dissenters.length > 0) {
+    logger.error('states differ, and no majority agrees: nothing is repaired', voteFields(vote));
+    const dissenters = [...provenance.record.dissenters, ...vote.dissenters.map(hexId)];
+    provenance.update({ dissenters: [...new Set(dissenters)] });
+  }
+  return false;
+}

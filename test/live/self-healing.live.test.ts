@@ -1,0 +1,201 @@
+/** Three members under load heal without a person. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { alterOurs } from '../support/altered-state.ts';
+import { KV } from '../support/grpc-client.ts';
+import type { LiveCluster } from '../support/live-cluster.ts';
+import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
+import { SteadyWriters } from '../support/steady-writers.ts';
+
+type Three = [MemberProcess, MemberProcess, MemberProcess];
+const REPAIR = '--auto-repair-interval=1h';
+
+/** Runs `mishap` under puts through all members but `spared`. */
+async function underLoad(
+  t: TestContext,
+  cluster: LiveCluster,
+  spared: MemberProcess | undefined,
+  mishap: () => Promise<void>,
+) {
+  const clients = cluster.members
+    .filter((member) => member !== spared)
+    .map((member) => cluster.client(member));
+  const writers = new SteadyWriters(clients, 'load/');
+  await sleep(1000);
+  await mishap();
+  await writers.untilResumed(performance.now());
+  await writers.stop();
+  await cluster.equalHash();
+  for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
+  t.diagnostic(writers.figures);
+}
+
+async function flip(member: MemberProcess, to = 'as-rotten!'): Promise<void> {
+  await member.stop();
+  await alterOurs(member.dataDir, { from: 'as-written', to });
+}
+
+describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') }, () => {
+  it('history fills the quota -> NOSPACE comes and goes; live keys do -> it stays, and names them', async (t) => {
+    const cluster = await clusterWith(
+      t,
+      3,
+      '--quota-backend-bytes=16000000',
+      '--auto-reclaim-space',
+      '--auto-reclaim-retention=2s',
+    );
+    const [one] = cluster.members as Three;
+    const fill = (key: (at: number) => string) =>
+      assert.rejects(async () => {
+        for (let at = 0; at < 500; at++)
+          await KV.put(cluster.client(one), Buffer.from(key(at)), Buffer.alloc(1e6, at));
+      }, /space exceeded/);
+    await underLoad(t, cluster, undefined, async () => {
+      await fill(() => '/report');
+      await comes(/cleared NOSPACE/, () => cluster.members.map(({ log }) => log).join());
+    });
+    const lease = (await ctl(one, 'lease', 'grant', '600')).split(' ')[1] ?? '';
+    for (let rounds = 0; rounds < 5 && (await ctl(one, 'alarm', 'list')) === ''; rounds++) {
+      await fill((at) => `/dumps/${rounds}-${at}`);
+      await sleep(4000);
+    }
+    assert.match(
+      await page(one, '/readyz'),
+      /^503 .*\[-\]space failed: NOSPACE: .* largest prefixes: \/dumps\/ 1\d MB/s,
+    );
+    assert.match(
+      await ctl(one, 'endpoint', 'status'),
+      /alarm:NOSPACE.*largest prefixes: \/dumps\//,
+    );
+    assert.match(await page(one, '/metrics'), /etcd_ts_prefix_bytes\{prefix="\/dumps\/"\} 1/);
+    for (const path of ['/livez', '/readyz?exclude=space'])
+      assert.equal(await page(one, path), '200 ok\n');
+    assert.match(await ctl(one, 'lease', 'keep-alive', '--once', lease), /keepalived/);
+    assert.match(await ctl(one, 'del', '--prefix', '/dumps/'), /^1\d\n/);
+    await comes(/^200/, () => page(one, '/readyz'));
+    assert.equal(await ctl(one, 'put', 'k', 'v'), 'OK\n');
+  });
+
+  it('a flipped state -> never served, put aside, replaced; it survives kill -9', async (t) => {
+    const cluster = await clusterWith(t, 3, REPAIR, '--enable-v2');
+    const victim = await cluster.leader();
+    await ctl(victim, 'put', 'k', 'as-written');
+    await fetch(`http://${victim.endpoint}/v2/keys/k?value=as-written`, { method: 'PUT' });
+    await underLoad(t, cluster, victim, async () => {
+      await flip(victim);
+      victim.spawn();
+      await comes(/as-written/, async () => {
+        const seen = await page(victim, '/v2/keys/k');
+        assert.doesNotMatch(seen, /rotten/);
+        return seen;
+      });
+    });
+    assert.match(await page(victim, '/metrics'), /^etcd_ts_state_repairs_total 1$/m);
+    const aside = join(victim.dataDir, 'wrong-state.db');
+    assert.ok(readFileSync(aside).includes('as-rotten!'));
+    assert.match(await utl('snapshot', 'status', aside), /^0 /);
+    await victim.kill();
+    await victim.restart();
+    assert.equal(await ctl(victim, 'get', 'k'), 'k\nas-written\n');
+    assert.doesNotMatch(victim.log, /differs/);
+  });
+
+  it('HEAL-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
+    const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');
+    const [victim, sound, absent] = cluster.members as Three;
+    await ctl(victim, 'put', 'k', 'as-written');
+    await cluster.equalHash();
+    await absent.stop();
+    await flip(victim);
+    victim.spawn();
+    await comes(/no majority agrees/, () => victim.log);
+    await comes(/CORRUPT/, () => ctl(sound, 'alarm', 'list'));
+    await comes(/^503 .*state failed/s, () => page(sound, '/readyz'));
+    assert.match(await page(victim, '/readyz'), /^503 .*state failed/s);
+    assert.doesNotMatch(await ctl(victim, 'get', 'k', '--consistency=s'), /rotten/);
+    assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared CORRUPT/);
+    absent.spawn();
+    await comes(/repaired the state/, () => victim.log);
+    await comes(/^OK/, () => ctl(victim, 'put', 'again', 'v'));
+    for (const member of cluster.members)
+      assert.equal(await ctl(member, 'get', 'k'), 'k\nas-written\n');
+  });
+
+  for (const [what, harm] of Object.entries({ wiped: wipe, damaged: damage })) {
+    it(`the leader's disk is ${what} -> it comes back as a new member, by its old flags`, async (t) => {
+      const cluster = await clusterWith(t, 3, REPAIR);
+      const victim = await cluster.leader();
+      const { id } = await cluster.status(victim);
+      await underLoad(t, cluster, victim, async () => {
+        await victim.kill();
+        harm(victim);
+        await victim.restart();
+      });
+      assert.notEqual((await cluster.status(victim)).id, id);
+      assert.equal((await ctl(victim, 'member', 'list')).match(/ started, .*false/g)?.length, 3);
+      assert.equal(existsSync(join(victim.dataDir, 'member.damaged')), what === 'damaged');
+    });
+  }
+
+  it('without a quorum -> no member is replaced, and damaged data stays where it is', async (t) => {
+    const cluster = await clusterWith(t, 3, REPAIR);
+    const [alive, victim, dead] = cluster.members as Three;
+    const replace = (name: string) =>
+      utl('member', 'replace', name, `--endpoints=${cluster.endpoints}`);
+    assert.match(await replace('m1'), /^1 Error: m1 is still running/);
+    assert.match(await replace('m7'), /^1 Error: m7 is none of the members/);
+    await ctl(victim, 'put', 'load/1', 'v');
+    await Promise.all([victim.stop(), dead.kill()]);
+    damage(victim);
+    victim.spawn();
+    assert.match(await replace('m1'), /^1 Error: 1 of 3 voters answer, and the quorum is 2/);
+    assert.equal(await victim.exited, 1);
+    assert.match(victim.log, /m1 cannot be replaced: .*knows no leader/);
+    assert.deepEqual(readdirSync(victim.dataDir), ['member']);
+    assert.doesNotMatch(alive.log, /configuration change through raft/);
+  });
+
+  it("the leader's syncs take 300 ms -> it hands over, once", async (t) => {
+    const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms');
+    const slow = await cluster.leader();
+    assert.match(slow.log, /measured the disk of the log.*writes a second/);
+    await underLoad(t, cluster, slow, async () => {
+      const syncs = 'fsync,fdatasync';
+      const tracer = spawn(
+        'strace',
+        ['-fp', String(slow.pid), `--trace=${syncs}`, `--inject=${syncs}:delay_enter=300000`],
+        { stdio: 'ignore' },
+      );
+      t.after(() => tracer.kill());
+      await comes(/^etcd_ts_disk_hand_overs_total 1$/m, () => page(slow, '/metrics'));
+      const next = await cluster.leader();
+      await sleep(4000);
+      assert.ok(next !== slow && next === (await cluster.leader()));
+      assert.match(await page(slow, '/health'), /"true","reason":"a sync of the log takes/);
+      tracer.kill();
+    });
+    await comes(/quick again/, async () => (await ctl(slow, 'put', 'k', 'v')) + slow.log);
+  });
+});
+
+function wipe({ dataDir }: MemberProcess): void {
+  rmSync(dataDir, { recursive: true });
+}
+
+/** Flips a bit in each file of the state that has a key of the load. */
+function damage({ dataDir }: MemberProcess): void {
+  const folder = join(dataDir, 'member', 'kv');
+  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) =>
+    one.isFile(),
+  )) {
+    const path = join(entry.parentPath, entry.name);
+    const bytes = readFileSync(path);
+    const at = bytes.indexOf('load/');
+    if (at >= 0) writeFileSync(path, bytes.fill('m', at, at + 1));
+  }
+}

@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { Identity } from '../../../../src/auth/index.ts';
+import {
+  openSignedTokens,
+  TOKENS_SEEN_MAX,
+  WebTokens,
+} from '../../../../src/server/authn/web-tokens.ts';
+import type { WebTokenOptions } from '../../../../src/server/config/token-options.ts';
+import { type KeyFiles, TokenKeys } from '../../../support/auth/token-keys.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+const keys = new TokenKeys();
+const RSA = keys.rsa();
+const USER: Identity = { username: 'ü', revision: 7 };
+
+class Times {
+  nowMs = 1_800_000_000_000;
+  monotonicMs = (): number => this.nowMs;
+  wallMs = (): number => this.nowMs;
+}
+
+function options(files: Partial<KeyFiles>, signMethod = 'RS256'): WebTokenOptions {
+  return {
+    publicKeyPath: '',
+    privateKeyPath: '',
+    signMethod,
+    ttlMs: 60_000,
+    unknown: [],
+    ...files,
+  };
+}
+
+function opened(
+  given: WebTokenOptions,
+  clock = new Times(),
+  logger = new RecordingLogger(),
+): Promise<WebTokens> {
+  return WebTokens.open(given, { clock, logger, readFile });
+}
+
+function found(tokens: WebTokens, token: string): Promise<Identity | undefined> {
+  return new Promise((resolve) => tokens.find(token, resolve));
+}
+
+describe('web tokens', () => {
+  const methods = [
+    ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'].map((name) => [name, RSA] as const),
+    ['ES256', keys.ec('P-256')],
+    ['ES384', keys.ec('P-384')],
+    ['ES512', keys.ec('P-521')],
+    ['EdDSA', keys.ed25519()],
+    ...['HS256', 'HS384', 'HS512'].map((name) => [name, keys.secret()] as const),
+  ] as const;
+  for (const [method, files] of methods) {
+    it(`${method}: signed by one member -> read by another; altered -> by none`, async () => {
+      const token = await (await opened(options(files, method))).sign(USER);
+      const other = await opened(options(files, method));
+      assert.deepEqual(await found(other, token), USER);
+      const [head = '', claims = '', signature = ''] = token.split('.');
+      const others = Buffer.from(JSON.stringify({ username: 'root', revision: 7 }));
+      for (const forged of [
+        `${head}.${others.toString('base64url')}.${signature}`,
+        `${head}.${claims}.`,
+        `${Buffer.from('{"alg":"none"}').toString('base64url')}.${claims}.`,
+        `${head}.${claims}`,
+        '',
+      ]) {
+        assert.equal(await found(other, forged), undefined, forged);
+      }
+    });
+  }
+
+  it('of another method, with the same key -> not good', async () => {
+    const token = await (await opened(options(RSA, 'RS512'))).sign(USER);
+    assert.equal(await found(await opened(options(RSA)), token), undefined);
+  });
+
+  it('after its time -> not good, whether seen before or not', async () => {
+    const clock = new Times();
+    const tokens = await opened(options(RSA), clock);
+    const [seen, unseen] = [await tokens.sign(USER), await tokens.sign({ ...USER, revision: 8 })];
+    assert.deepEqual(await found(tokens, seen), USER);
+    clock.nowMs += 59_000;
+    assert.deepEqual(await found(tokens, seen), USER);
+    clock.nowMs += 1001;
+    for (const token of [seen, unseen]) assert.equal(await found(tokens, token), undefined);
+  });
+
+  it('seen before -> known at once, of the last TOKENS_SEEN_MAX', async () => {
+    const tokens = await opened(options(keys.secret(), 'HS256'));
+    const first = await tokens.sign(USER);
+    const isAtOnce = (): boolean => {
+      let isKnown = false;
+      tokens.find(first, () => (isKnown = true));
+      return isKnown;
+    };
+    assert.equal(isAtOnce(), false);
+    await found(tokens, first);
+    assert.equal(isAtOnce(), true);
+    for (let revision = 1; revision <= TOKENS_SEEN_MAX; revision++) {
+      await found(tokens, await tokens.sign({ username: 'u', revision }));
+    }
+    assert.equal(isAtOnce(), false);
+  });
+
+  it('only the public key -> reads, and signs nothing', async () => {
+    const token = await (await opened(options(RSA))).sign(USER);
+    const reader = await opened(options({ publicKeyPath: RSA.publicKeyPath }));
+    assert.deepEqual(await found(reader, token), USER);
+    await assert.rejects(reader.sign(USER), { code: 'AUTH_VERIFY_ONLY' });
+  });
+
+  it('keys that do not do -> SERVER_START_REFUSED', async () => {
+    const noKey = join(keys.dir, 'no-key');
+    writeFileSync(noKey, 'no key');
+    const other = { ...RSA, publicKeyPath: keys.rsa().publicKeyPath };
+    const cases: readonly (readonly [WebTokenOptions, RegExp])[] = [
+      [options({}), /auth: missing key data/],
+      [options({ publicKeyPath: RSA.publicKeyPath }, 'HS256'), /auth: missing key data/],
+      [options({ privateKeyPath: '/nowhere/key' }), /no such file/],
+      [options({ privateKeyPath: noKey }), /./],
+      [options(other), /auth: public and private keys don't match/],
+      [options(RSA, 'ES256'), /a key of type rsa does not do for ES256/],
+      [options(keys.ec('P-256'), 'ES512'), /./],
+    ];
+    for (const [given, message] of cases) {
+      await assert.rejects(opened(given), { code: 'SERVER_START_REFUSED', message });
+    }
+  });
+
+  it('an option that there is none of -> a warning', async () => {
+    const logger = new RecordingLogger();
+    await opened({ ...options(RSA), unknown: ['color'] }, new Times(), logger);
+    assert.deepEqual(logger.lines, [
+      { level: 'warn', message: 'unknown JWT options', fields: { keys: ['color'] } },
+    ]);
+  });
+
+  it('no tokens at all -> none is good, nobody gets one', async () => {
+    const ports = { clock: new Times(), logger: new RecordingLogger(), readFile };
+    assert.equal(await openSignedTokens({ kind: 'simple' }, ports), undefined);
+    const none = await openSignedTokens({ kind: 'none' }, ports);
+    none?.find('a', (identity) => assert.equal(identity, undefined));
+    await assert.rejects(none?.sign(USER) ?? Promise.resolve(), { code: 'AUTH_FAILED' });
+  });
+});

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { messageOf } from '../../../../src/base/error-text.ts';
+import { Member } from '../../../../src/pb/index.ts';
+import type { Session } from '../../../../src/server/client/session.ts';
+import {
+  type MemberProbe,
+  parsePeerView,
+} from '../../../../src/server/member-replace/member-probe.ts';
+import { replaceMember } from '../../../../src/server/member-replace/replace-member.ts';
+
+interface Scene {
+  /** Members 1 to 5 whose client URL is unreachable. */
+  readonly silent: readonly number[];
+  /** Members without peer connections, after so many pauses. */
+  readonly down: (pauses: number) => readonly number[];
+  /** Members that send nothing, but count as connected. */
+  readonly frozen?: readonly number[];
+  readonly leader?: number;
+  readonly version?: string;
+  readonly name?: string;
+}
+
+/** Replaces m5; resolves to the changes that were requested, and the error. */
+async function replace({
+  silent,
+  down,
+  frozen = [],
+  leader = 1,
+  version = '3.7.0',
+  name = '',
+}: Scene): Promise<string> {
+  const ids = [1, 2, 3, 4, 5];
+  const members = ids.map((id) =>
+    Member.create({ ID: BigInt(id), name: `m${id}`, peerURLs: [`http://m${id}:1`] }),
+  );
+  const log: string[] = [];
+  let pauses = 0;
+  const call = (({ path }: { path: string }) => {
+    if (!path.endsWith('List')) log.push(path.split('/').at(-1) ?? '');
+    return Promise.resolve({ members });
+  }) as Session['call'];
+  const probe: MemberProbe = {
+    isRunning: ({ ID }) => Promise.resolve(!silent.includes(Number(ID))),
+    readPeerView: ({ ID }) => {
+      const lines = [
+        `etcd_server_id{server_id="${ID}"} 1`,
+        `etcd_server_is_leader ${Number(Number(ID) === leader)}`,
+        `etcd_server_version{server_version="${version}"} 1`,
+        ...ids.map(
+          (id) =>
+            `etcd_network_active_peers{Local="${ID}",Remote="${id}"} ${Number(!down(pauses).includes(id))}`,
+        ),
+        ...ids.map(
+          (id) =>
+            `etcd_network_peer_received_bytes_total{From="${id}"} ${[...down(pauses), ...frozen].includes(id) ? 0 : pauses}`,
+        ),
+      ];
+      return Promise.resolve(parsePeerView(lines.join('\n'), { ID }));
+    },
+  };
+  const pause = () => Promise.resolve(void pauses++);
+  await replaceMember({ call }, { member: 'm5', name, peerURLs: [] }, { probe, pause }).catch(
+    (error: unknown) => log.push(messageOf(error)),
+  );
+  return log.join();
+}
+
+describe('member replace', () => {
+  it('REPLACE-I1: an unreachable client URL is no proof that a member is down', async () => {
+    for (const leader of [1, 5])
+      assert.match(
+        await replace({ silent: [5], down: () => [], leader }),
+        /^m5 is still running: it sends messages to m1/,
+      );
+    assert.match(
+      await replace({ silent: [5], down: () => [5], leader: 5 }),
+      /^failed to confirm that m5 is down/,
+    );
+    assert.equal(
+      await replace({ silent: [5], down: (pauses) => (pauses < 2 ? [] : [5]) }),
+      'MemberRemove,MemberAdd',
+    );
+    const connected = { silent: [5], down: () => [] };
+    assert.equal(await replace({ ...connected, frozen: [5] }), 'MemberRemove,MemberAdd');
+    assert.match(await replace({ ...connected, frozen: [2, 3, 4, 5] }), /^failed to confirm/);
+    assert.equal(parsePeerView('etcd_server_id{server_id="2"} 1', { ID: 1n }), undefined);
+  });
+
+  it('REPLACE-I2: nothing is removed if the add would fail', async () => {
+    const scene = { silent: [4, 5], down: () => [4, 5] };
+    assert.equal(await replace(scene), 'MemberRemove,MemberAdd');
+    assert.match(
+      await replace({ ...scene, version: '3.5.16' }),
+      /^the cluster would reject the new member.* m4/,
+    );
+    assert.match(await replace({ ...scene, name: 'm2' }), /^another member is named m2/);
+  });
+});

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MemberView } from '../../../../../src/server/member/member-view.ts';
+import { Publisher } from '../../../../../src/server/member/tasks/publisher.ts';
+import { ManualTime } from '../../../../support/peer/manual-time.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
+
+describe('publisher', () => {
+  it('the leader has not decided the version of a new cluster yet -> a follower waits for it', async () => {
+    const cluster: { id: bigint; localId: bigint; version: string | undefined } = {
+      id: 0xcn,
+      localId: 1n,
+      version: undefined,
+    };
+    const member = {
+      cluster,
+      raft: { isLeader: false },
+      propose: (_kind: string, _request: object, done: (outcome: object) => void) => done({}),
+    } as unknown as MemberView;
+    const logger = new RecordingLogger();
+    const publisher = new Publisher({ requestTimeoutMs: 7000 }, member, {
+      scheduler: new ManualTime(),
+      logger,
+    });
+    let mayServe = false;
+    void publisher.published.then(() => {
+      mayServe = true;
+    });
+    publisher.publish({ name: 'a', clientURLs: ['http://a:1', 'http://a:2'] });
+    publisher.versionSettled();
+    await Promise.resolve();
+    assert.equal(mayServe, false);
+    cluster.version = '3.6.0';
+    publisher.versionSettled();
+    await publisher.published;
+    assert.deepEqual(logger.lines, [
+      {
+        level: 'info',
+        message: 'published local member to cluster through raft',
+        fields: {
+          'local-member-id': '1',
+          'local-member-attributes': '{Name:a ClientURLs:[http://a:1 http://a:2]}',
+          'cluster-id': 'c',
+          'publish-timeout': '7s',
+        },
+      },
+    ]);
+    assert.equal(mayServe, true);
+  });
+});

@@ -1,0 +1,231 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { NOBODY } from '../../../../src/auth/index.ts';
+import { REPEATED_LINES_MAX } from '../../../../src/base/bounded-log.ts';
+import type { EndedCall } from '../../../../src/grpc/index.ts';
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  KeyValue,
+  KVService,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  ResponseHeader,
+  TxnRequest,
+  TxnResponse,
+} from '../../../../src/pb/index.ts';
+import { entryTexts } from '../../../../src/server/member/node/slow-applies.ts';
+import {
+  COUNTED_ANSWER_BYTES_MAX,
+  slowRequests,
+} from '../../../../src/server/request-log/slow-requests.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+const key = new TextEncoder().encode('k');
+const value = new TextEncoder().encode('hunter2');
+const { Range, Put, DeleteRange, Txn } = KVService.methods;
+
+const CALLS: Record<string, Partial<EndedCall>> = {
+  range: {
+    path: Range.path,
+    reads: 'range',
+    request: RangeRequest.encode(RangeRequest.create({ key })),
+    response: [
+      RangeResponse.encode(
+        RangeResponse.create({ kvs: [KeyValue.encode(KeyValue.create({ key, value }))], count: 5 }),
+      ),
+    ],
+  },
+  put: {
+    path: Put.path,
+    request: PutRequest.encode(PutRequest.create({ key, value })),
+    response: [PutResponse.encode(PutResponse.create({}))],
+  },
+  deleteRange: {
+    path: DeleteRange.path,
+    request: DeleteRangeRequest.encode(DeleteRangeRequest.create({ key })),
+    response: [DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 3 }))],
+  },
+  readTxn: {
+    path: Txn.path,
+    reads: 'txn',
+    request: TxnRequest.encode(
+      TxnRequest.create({ success: [{ requestRange: RangeRequest.create({ key }) } as never] }),
+    ),
+    response: [
+      TxnResponse.encode(
+        TxnResponse.create({
+          succeeded: true,
+          responses: [{ responseRange: RangeResponse.create({}) } as never],
+        }),
+      ),
+    ],
+  },
+  grant: { path: '/etcdserverpb.Lease/LeaseGrant', request: Uint8Array.of(8, 1) },
+};
+
+/**
+ * Records calls that took `tookMs`, with a limit of 100 ms for reads and of 300 ms for all calls.
+ */
+function logged(
+  calls: readonly (Partial<EndedCall> | undefined)[],
+  tookMs: number,
+  isDebugging = false,
+): { logger: RecordingLogger; slowReads: number } {
+  const logger = new RecordingLogger();
+  const ranges = { slow: 0 };
+  const time = new ManualTime();
+  const record = slowRequests(
+    { warningApplyDurationMs: 100, warningUnaryRequestDurationMs: 300, isDebugging },
+    { clock: time, scheduler: time, logger, reads: ranges },
+  );
+  const from = { peer: '192.0.2.1:7', clientCommonName: undefined, user: undefined };
+  const metadata = (): undefined => undefined;
+  const reads = undefined;
+  const common = {
+    ...from,
+    metadata,
+    reads,
+    kind: 'unary',
+    startMs: 50,
+    failure: undefined,
+  } as const;
+  record(
+    calls.map((call) => ({
+      ...common,
+      path: '',
+      request: undefined,
+      response: undefined,
+      ...call,
+    })),
+    50 + tookMs,
+  );
+  time.advance(1000);
+  return { logger, slowReads: ranges.slow };
+}
+
+describe('slow requests', () => {
+  it('beyond --warning-apply-duration -> reads only: writes are measured as they are applied', () => {
+    const { logger, slowReads } = logged(Object.values(CALLS), 101);
+    const common = { took: '101ms', 'expected-duration': '100ms' };
+    assert.equal(slowReads, 2);
+    assert.deepEqual(logger.lines, [
+      {
+        level: 'warn',
+        message: 'apply request took too long',
+        fields: {
+          ...common,
+          prefix: 'read-only range ',
+          request: 'key:"k" ',
+          response: 'range_response_count:1 size:16',
+        },
+      },
+      {
+        level: 'warn',
+        message: 'apply request took too long',
+        fields: {
+          ...common,
+          prefix: 'read-only txn ',
+          request: 'success:<request_range:<key:"k" > > ',
+          response: 'responses:<range_response_count:0> size:6',
+        },
+      },
+    ]);
+  });
+
+  it('beyond --warning-unary-request-duration -> its statistics, as etcd counts', () => {
+    const { logger } = logged(Object.values(CALLS), 301);
+    const stats = logger.lines.filter(({ message }) => message === 'request stats');
+    const numbers = stats.map(({ fields }) => [
+      fields['request count'],
+      fields['request size'],
+      fields['response count'],
+      fields['response size'],
+      fields['request content'],
+    ]);
+    assert.deepEqual(numbers, [
+      [0, 3, 5, 16, 'key:"k" '],
+      [1, 12, 0, 0, 'key:"k" value_size:7 '],
+      [0, 3, 3, 2, 'key:"k" '],
+      [1, 7, 0, 6, 'success:<request_range:<key:"k" > > '],
+      [-1, -1, -1, -1, ''],
+    ]);
+    assert.deepEqual(Object.keys(stats[0]?.fields ?? {}).slice(0, 4), [
+      'start time',
+      'time spent',
+      'remote',
+      'response type',
+    ]);
+  });
+
+  it('RECORDS-I5: more than REPEATED_LINES_MAX in a second -> all are counted; then the worst, with the number', () => {
+    const range = { ...CALLS['range'], startMs: 40 };
+    const many = Array.from({ length: REPEATED_LINES_MAX + 5 }, () => CALLS['range']);
+    const { logger, slowReads } = logged([...many, range, CALLS['put'], CALLS['readTxn']], 301);
+    assert.equal(slowReads, REPEATED_LINES_MAX + 7);
+    const [reads, stats] = ['apply request took too long', 'request stats'].map((text) =>
+      logger.lines.filter(({ message }) => message === text),
+    );
+    assert.equal(reads?.length, REPEATED_LINES_MAX + 1);
+    const { fields } = reads?.at(-1) ?? {};
+    assert.equal(fields?.['took'], '311ms');
+    assert.equal(fields?.['not-logged-before'], 6);
+    assert.deepEqual(fields?.['not-logged-kinds'], { range: 5, txn: 1 });
+    assert.equal(stats?.length, REPEATED_LINES_MAX + 1);
+    assert.deepEqual(stats?.at(-1)?.fields['not-logged-kinds'], {
+      [Range.path]: 5,
+      [Put.path]: 1,
+      [Txn.path]: 1,
+    });
+  });
+
+  it('quick -> nothing; at level debug, all, as debug', () => {
+    assert.deepEqual(logged(Object.values(CALLS), 100).logger.lines, []);
+    const { lines } = logged(Object.values(CALLS), 0, true).logger;
+    assert.deepEqual(
+      lines.map(({ level }) => level),
+      Object.keys(CALLS).map(() => 'debug'),
+    );
+  });
+
+  it('an answer beyond COUNTED_ANSWER_BYTES_MAX -> its size, and no counts', () => {
+    const pieces = [new Uint8Array(COUNTED_ANSWER_BYTES_MAX), Uint8Array.of(1)];
+    const { lines } = logged([{ ...CALLS['range'], response: pieces }], 400).logger;
+    assert.equal(lines[0]?.fields['response'], `size:${COUNTED_ANSWER_BYTES_MAX + 1}`);
+    assert.equal(lines[1]?.fields['response count'], -1);
+  });
+
+  it('unreadable, failed, or a stream -> no exception', () => {
+    const failure = { code: 'OutOfRange', message: 'compacted' } as const;
+    const { request } = CALLS['range'] ?? {};
+    const { lines } = logged(
+      [
+        { path: Range.path, request: Uint8Array.of(255) },
+        { path: Range.path, request, failure, reads: 'range' },
+        { path: Range.path, kind: 'bidi' },
+      ],
+      200,
+    ).logger;
+    assert.deepEqual(
+      lines.map(({ fields }) => [fields['response'], fields['error']]),
+      [['', 'compacted']],
+    );
+  });
+});
+
+describe('entryTexts', () => {
+  it('the request with its id, the size of the answer, the error', () => {
+    const put = { kind: 'put', request: PutRequest.create({ key, value }) } as const;
+    const request = { ...put, id: 7n, identity: NOBODY };
+    const header = ResponseHeader.create({ revision: 3 });
+    assert.deepEqual(entryTexts(request, { response: PutResponse.create({ header }) }), {
+      prefix: '',
+      request: 'header:<ID:7 > put:<key:"k" value_size:7 >',
+      response: 'size:4',
+      error: undefined,
+    });
+  });
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { RpcError } from '../../../../src/grpc/index.ts';
+import { reconfigure } from '../../../../src/server/member/tasks/async-calls.ts';
+import { checkLearnerState } from '../../../../src/server/self-healing/learner-promotion.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { REPORT } from '../../../support/server/member-reports.ts';
+
+describe('checkLearnerState', () => {
+  it('HEAL-I10: a learner that is being repaired, or is silent, is not promoted; one of etcd may be', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    const { member } = sim;
+    const { reconfiguration } = member;
+    const learner = reconfiguration.newMember(['http://10.0.0.2:2380'], true);
+    await sim.settled(reconfigure((done) => reconfiguration.add(learner, done)));
+    const check = (callPeer: () => Promise<string>) =>
+      checkLearnerState(learner.id, { member, callPeer });
+    const report = (isTrusted: boolean) => () =>
+      Promise.resolve(JSON.stringify({ ...REPORT, isTrusted }));
+    const fail = (code: RpcError['code']) => () => Promise.reject(new RpcError(code, 'no'));
+    assert.equal(await check(report(true)), undefined);
+    assert.equal(await check(fail('Unimplemented')), undefined);
+    assert.equal((await check(fail('Unavailable')))?.code, 'SERVER_LEARNER_NOT_READY');
+    reconfiguration.checkLearner = () => check(report(false));
+    const promoting = reconfigure((done) => reconfiguration.promote(learner.id, done));
+    await assert.rejects(sim.settled(promoting), /does not serve a trusted state/);
+  });
+});

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { readmit } from '../../../../src/server/self-healing/readmit.ts';
+
+const URLS = 'http://10.0.0.3:2380';
+
+/** A leader whose member at `URLS` has the ID `c2`, and is connected if it has a name. */
+function leaderOf(name: string): Parameters<typeof readmit>[1] {
+  const member = {
+    raft: { isLeader: true, matchOf: () => 0 },
+    clock: { monotonicMs: () => 0 },
+    linearizable: ({ run }: { run: () => void }) => run(),
+    cluster: { localId: 1n, members: [{ id: 0xc2n, name, peerURLs: [URLS] }] },
+  };
+  const ports = {
+    member,
+    peers: { activeSince: () => 0 },
+    provenance: { record: { mountPoints: {} } },
+  };
+  return ports as unknown as Parameters<typeof readmit>[1];
+}
+
+const requestOf = (id: string): string => JSON.stringify({ urls: URLS, id });
+
+describe('readmit', () => {
+  it('a delayed request for a member that was replaced -> its successor is not considered for removal', async () => {
+    await assert.rejects(readmit(requestOf('c1'), leaderOf('c')), /c1 has already been replaced/);
+  });
+
+  it('a repeated request before the successor has started -> the ID of the successor', async () => {
+    assert.equal(await readmit(requestOf('c1'), leaderOf('')), 'c2');
+  });
+
+  it('a request with the current ID, or of an earlier version -> the member is considered for removal', async () => {
+    for (const text of [requestOf('c2'), URLS])
+      await assert.rejects(readmit(text, leaderOf('c')), /still running/);
+  });
+});

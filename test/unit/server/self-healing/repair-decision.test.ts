@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MemberReport } from '../../../../src/server/self-healing/member-report.ts';
+import {
+  type Ballot,
+  countBallots,
+  type OwnBallot,
+} from '../../../../src/server/self-healing/repair-decision.ts';
+import { REPORT } from '../../../support/server/member-reports.ts';
+
+const OWN: OwnBallot = { ...REPORT, id: 1n, hash: 111 };
+
+function ballot(id: bigint, hash: number | undefined, report: Partial<MemberReport> = {}): Ballot {
+  return { id, hash, report: { ...REPORT, ...report } };
+}
+
+function count(ballots: Ballot[], own: Partial<OwnBallot> = {}) {
+  return countBallots({ ...OWN, ...own }, ballots, [1n, 2n, 3n]);
+}
+
+describe('countBallots', () => {
+  it('HEAL-I1: two independent voters have another hash -> they are donors; one alone is a dissenter', () => {
+    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).donors, [2n, 3n]);
+    for (const third of [ballot(3n, 333), ballot(4n, 222)]) {
+      const { donors, dissenters, isConfirmed } = count([ballot(2n, 222), third]);
+      assert.deepEqual([donors, dissenters[0], isConfirmed], [[], 2n, false]);
+    }
+  });
+
+  it('HEAL-I6: a copy neither outvotes a member nor confirms its source', () => {
+    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222, { isCopy: true })]).donors, []);
+    assert.equal(count([ballot(2n, 222), ballot(3n, 111, { isCopy: true })]).isConfirmed, false);
+    assert.equal(count([ballot(2n, 111), ballot(3n, 222)], { isCopy: true }).isConfirmed, false);
+  });
+
+  it('HEAL-I6: all voters agree -> copies are confirmed, as in a cluster that grew from one member', () => {
+    const copies = [ballot(2n, 111, { isCopy: true }), ballot(3n, 111, { isCopy: true })];
+    assert.equal(count(copies).isConfirmed, true);
+    assert.equal(count(copies.slice(1)).isConfirmed, false);
+    assert.equal(countBallots({ ...OWN, isCopy: true }, [], [1n]).isConfirmed, true);
+  });
+
+  it('a peer without auto-repair confirms a state, but replaces none; a silent one does neither', () => {
+    const third = (hash: number, report: Ballot['report']) => [
+      ballot(2n, 222),
+      { id: 3n, hash, report },
+    ];
+    assert.equal(count(third(111, 'unsupported')).isConfirmed, true);
+    assert.equal(count(third(111, 'silent')).isConfirmed, false);
+    assert.deepEqual(count(third(222, 'unsupported')).donors, []);
+  });
+
+  it('HEAL-I7: a majority of another history, or with a lower applied index or revision -> no donors', () => {
+    for (const report of [
+      { history: 'b' },
+      { history: '' },
+      { appliedIndex: 9 },
+      { revision: 4 },
+    ]) {
+      const { donors, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
+      assert.deepEqual([donors, dissenters], [[], [2n, 3n]]);
+    }
+  });
+
+  it('HEAL-I7: as many entries applied but a lower revision -> a dissenter; fewer entries -> it lags', () => {
+    assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).dissenters, [2n]);
+    const lagging = ballot(2n, undefined, { revision: 4, appliedIndex: 9 });
+    assert.deepEqual(count([lagging]).dissenters, []);
+    assert.deepEqual(count([{ ...lagging, isPrefix: false }]).dissenters, [2n]);
+  });
+
+  it('a member that is being repaired casts no doubt on the others', () => {
+    const { differing, dissenters } = count([ballot(2n, 222, { isOutvoted: true })]);
+    assert.deepEqual([differing, dissenters], [[2n], []]);
+  });
+});

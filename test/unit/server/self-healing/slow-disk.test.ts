@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { SlowDisk, type SlowDiskPorts } from '../../../../src/server/self-healing/slow-disk.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+/** A member that goes on leading, beside two whose syncs take so long. */
+function leaderBeside(...othersMs: [number, number]) {
+  const syncs = { count: 0, sum: 0 };
+  const moves: bigint[] = [];
+  const member = {
+    conditions: {},
+    clock: { monotonicMs: () => 500 * syncs.count },
+    cluster: { localId: 2n, members: [0n, 1n, 2n].map((id) => ({ id, name: `m${id}` })) },
+    raft: {
+      isLeader: true,
+      committedIndex: 1,
+      lastIndex: 1,
+      status: { persistedIndex: 1 },
+      matchOf: () => 1,
+    },
+    moveLeader: (to: bigint, done: () => void) => [moves.push(to), done()],
+  };
+  const ask = async ({ id }: { id: bigint }) => String(othersMs[Number(id)]);
+  const ports = {
+    member,
+    syncs,
+    ask,
+    peers: { activeSince: () => 0 },
+    logger: new RecordingLogger(),
+  };
+  const disk = new SlowDisk(100, ports as unknown as SlowDiskPorts);
+  const sync = async (ms: number, times: number) => {
+    for (let at = 0; at < times; at++) {
+      Object.assign(syncs, { count: syncs.count + 1, sum: syncs.sum + ms / 1000 });
+      await disk.run();
+    }
+  };
+  return { disk, moves, sync };
+}
+
+describe('a leader with a slow disk', () => {
+  it('short stalls -> stays; a long one -> goes to the best disk, once a minute', async () => {
+    const { disk, moves, sync } = leaderBeside(20, 2);
+    for (const ms of [300, 1, 300]) await sync(ms, 3);
+    assert.deepEqual(moves, []);
+    await sync(300, 120);
+    assert.deepEqual(moves, [1n]);
+    await sync(1, 19);
+    assert.deepEqual([disk.isSlow, Math.round(disk.worstMs)], [false, 300]);
+  });
+
+  it('no disk is clearly better -> stays, and says so', async () => {
+    const { moves, sync } = leaderBeside(60, 300);
+    await assert.rejects(sync(300, 4), /better disk/);
+    assert.deepEqual(moves, []);
+  });
+});
