@@ -1,4 +1,8 @@
-/** Names members that were added and never came, or have not been connected for long. */
+/**
+ * `--absent-member-time`: reports members that were added but never started, or that have been
+ * disconnected for too long. It only reports. Whether a member is gone for good is for the operator
+ * to decide, so no member is removed here.
+ */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
@@ -7,20 +11,28 @@ import type { TaskPorts } from '../member/tasks/task-ports.ts';
 
 export interface Absence {
   readonly member: ClusterMember;
+  /** Whether the member has ever published its client URLs. */
   readonly hasStarted: boolean;
+  /** Time since this process first saw the member disconnected. */
   readonly ms: number;
 }
 
+/**
+ * Runs on every member. Keeps the health condition `members` up to date, and logs one warning for
+ * each absence.
+ */
 export class AbsentMembers implements PeriodicTask {
   readonly purpose = 'look for absent members';
   readonly intervalMs = 1000;
+  /** The members that have been disconnected for at least `--absent-member-time`. */
   absent: readonly Absence[] = [];
-  readonly #patienceMs: number;
+  readonly #absentMemberTimeMs: number;
   readonly #ports: TaskPorts;
+  /** When each disconnected member was first seen so. A reconnection drops its entry. */
   #sinceMs = new Map<MemberId, number>();
 
-  constructor(patienceMs: number, ports: TaskPorts) {
-    this.#patienceMs = patienceMs;
+  constructor(absentMemberTimeMs: number, ports: TaskPorts) {
+    this.#absentMemberTimeMs = absentMemberTimeMs;
     this.#ports = ports;
   }
 
@@ -35,11 +47,11 @@ export class AbsentMembers implements PeriodicTask {
         hasStarted: member.clientURLs.length > 0,
         ms: nowMs - (this.#sinceMs.get(member.id) ?? nowMs),
       }));
-    const named = new Set(this.absent.map(({ member }) => member.id));
+    const reported = new Set(this.absent.map(({ member }) => member.id));
     this.#sinceMs = new Map(away.map(({ member, ms }) => [member.id, nowMs - ms]));
-    this.absent = away.filter(({ ms }) => ms >= this.#patienceMs);
+    this.absent = away.filter(({ ms }) => ms >= this.#absentMemberTimeMs);
     conditions.members = this.absent.map(textOf).join('; ') || undefined;
-    for (const absence of this.absent.filter(({ member }) => !named.has(member.id))) {
+    for (const absence of this.absent.filter(({ member }) => !reported.has(member.id))) {
       const id = hexId(absence.member.id);
       const hint = `start it, or run: etcdutl-ts member replace ${id}, or: etcdctl member remove ${id}`;
       logger.warn('a member is absent', { reason: textOf(absence), hint });

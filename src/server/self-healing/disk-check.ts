@@ -1,12 +1,17 @@
-/** Measures the disk of the log at the start, and says what the figure means. */
+/**
+ * Measures WAL fsync latency once at startup, if `--slow-disk-threshold` is set, and logs what the
+ * result means for write throughput. The result is advice only: `slow-disk.ts` takes its own
+ * samples.
+ */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 
+/** The measurement stops after this many fsyncs, or after {@link CHECK_MS} on a slow disk. */
 const SYNCS = 21;
 const CHECK_MS = 500;
-/** Syncs up to this time go unnoticed beside the network. */
+/** Median fsync latency above which the result is logged as a warning. */
 const GOOD_MS = 10;
 
 interface DiskCheckPorts {
@@ -15,7 +20,10 @@ interface DiskCheckPorts {
   readonly logger: Logger;
 }
 
-/** A failed measurement is logged, and does not prevent the start. */
+/**
+ * Times fsyncs of a temporary file in the WAL directory, blocking the thread. A FileError is logged
+ * and does not prevent the start.
+ */
 export function checkDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts): void {
   try {
     measureDisk(folder, thresholdMs, ports);
@@ -26,18 +34,21 @@ export function checkDisk(folder: string, thresholdMs: number, ports: DiskCheckP
 }
 
 function measureDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts): void {
-  const times = syncTimes(`${folder}/disk-check.tmp`, ports).sort((a, b) => a - b);
+  const times = timeSyncs(`${folder}/disk-check.tmp`, ports).sort((a, b) => a - b);
+  // The median. The lower bound keeps the rate below finite when fsync is a no-op.
   const ms = Math.max(times[times.length >> 1] ?? 0, 0.001);
   const rate = `one client gets at most ${Math.ceil(1000 / ms)} writes a second`;
-  const verdict =
+  const rating =
     (ms >= thresholdMs && 'too slow to lead; give the log an SSD of its own (--wal-dir)') ||
     (ms > GOOD_MS && 'enough for light use, slow for Kubernetes') ||
     'quick enough for any use';
-  const fields = { folder, 'sync-takes': goDurationText(ms), meaning: `${verdict}: ${rate}` };
+  const fields = { folder, 'sync-takes': goDurationText(ms), meaning: `${rating}: ${rate}` };
   ports.logger[ms > GOOD_MS ? 'warn' : 'info']('measured the disk of the log', fields);
 }
 
-function syncTimes(path: string, { files, clock }: DiskCheckPorts): number[] {
+/** Appends and fsyncs one page at a time; returns the duration of each step in ms. */
+function timeSyncs(path: string, { files, clock }: DiskCheckPorts): number[] {
+  // A crash during an earlier measurement may have left the file.
   if (files.stat(path) !== undefined) files.remove(path);
   const file = files.open(path, 'create');
   const page = new Uint8Array(4096).fill(1);

@@ -1,4 +1,10 @@
-/** Collects the hashes and reports of all members at this member's revision. */
+/**
+ * The network side of a KV hash comparison. This member hashes its keys at its current revision,
+ * asks every peer for its hash at that revision (etcd's `/members/hashkv`), and then for its
+ * `report`. `repair-decision.ts` decides what the responses prove.
+ *
+ * The "vote" is local: it is no raft election, and each member holds its own about its own state.
+ */
 import { CodedError } from '../../base/coded-error.ts';
 import type { LogIndex, MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -11,21 +17,27 @@ import { sleep } from '../member/tasks/async-calls.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type ReportOutcome, requestReport } from './member-report.ts';
 import type { Provenance } from './provenance.ts';
-import { type Ballot, countBallots, type Verdict } from './repair-decision.ts';
+import { type Ballot, countBallots, type Tally } from './repair-decision.ts';
 
-/** Followers apply an entry shortly after the leader: so often, and so long, they are waited for. */
+/**
+ * A peer may apply an entry shortly after this member. One that has not reached the revision is
+ * asked again this many times, {@link CATCH_UP_MS} apart.
+ */
 const CATCH_UP_TRIES = 3;
 const CATCH_UP_MS = 100;
 
 export interface HashVotePorts {
+  /** Requests KV hashes, which etcd serves too. */
   readonly askPeers: AskPeers;
+  /** Sends the peer request `report`, which only etcd-ts with auto-repair serves. */
   readonly callPeer: CallPeer;
   readonly provenance: Provenance;
-  /** Mount points of this member's data. */
+  /** Mount points of this member's data. They are sent with `report`, for the peers to remember. */
   readonly mountPoints: readonly string[];
   readonly scheduler: Scheduler;
 }
 
+/** The local side of a comparison. `appliedIndex` must match the store's current revision. */
 export interface ComparedState {
   readonly store: Store;
   readonly cluster: Cluster;
@@ -33,14 +45,22 @@ export interface ComparedState {
   readonly clock: Clock;
 }
 
-export interface HashVote extends Verdict {
+/** The result of a comparison, with the revision and applied index at which it was made. */
+export interface HashVote extends Tally {
   readonly revision: Revision;
   readonly appliedIndex: LogIndex;
-  /** Of the members, this one too, that have hashed the same revisions. */
+  /** The comparable hashes, this member's included: same revision, same compact revision. */
   readonly hashes: ReadonlyMap<MemberId, number>;
 }
 
-/** Undefined when the states cannot be compared just now, as during a compaction. */
+/**
+ * Compares this member's state with those of all peers, learners included. Every member that
+ * responds scans all its keys. The only side effect is that the peers' mount points are noted in
+ * `provenance`.
+ *
+ * Resolves to undefined if the local hash cannot be compared now, for example because a compaction
+ * has overtaken the revision. An unreachable peer is no error: it just counts for neither side.
+ */
 export async function holdHashVote(
   { store, cluster, appliedIndex, clock }: ComparedState,
   ports: HashVotePorts,
@@ -50,7 +70,8 @@ export async function holdHashVote(
   const revision = store.currentRevision;
   const hashed = await store.hashKv(revision);
   if (hashed instanceof MvccError || !hashed.isComparable) return undefined;
-  // A large state takes long, and the requests of all members may queue up.
+  // Extend the timeout by what hashing took here. A peer hashes for one request at a time, and all
+  // members may be asking it at once.
   const moreMs = 2 * cluster.members.length * (clock.monotonicMs() - sinceMs);
   let replies = await askPeers(cluster, revision, { moreMs });
   for (let tries = 0; tries < CATCH_UP_TRIES && replies.some(isBehind); tries++) {
@@ -64,8 +85,10 @@ export async function holdHashVote(
     replies.map(async (reply): Promise<Ballot> => {
       const { id, hash } = reply;
       const report = await fetchReport(reply, cluster, ports);
+      // A KV hash depends on the compact revision, so hashes are comparable only if that is equal.
       if (hash?.compactRevision === hashed.compactRevision) return { id, hash: hash.hash, report };
-      // A lagging member in a dispute gets no snapshot, so it may never reach this revision.
+      // A lagging member in a dispute accepts no snapshot, so it may never reach this revision.
+      // Compare at its revision instead, or the dispute could never be settled.
       const isDisputed =
         typeof report === 'object' &&
         (!report.isTrusted || provenance.record.dissenters.includes(hexId(id)));
@@ -85,7 +108,10 @@ export async function holdHashVote(
   return { ...countBallots(own, ballots, voters), revision, appliedIndex, hashes };
 }
 
-/** Whether a peer has this member's hash at a revision; undefined if they cannot be compared. */
+/**
+ * Whether `peer` and this member have the same hash at an earlier revision. Undefined if either has
+ * no hash there, or their compact revisions differ.
+ */
 async function compareAt(
   revision: Revision,
   peer: MemberId,
@@ -103,13 +129,18 @@ async function compareAt(
     : undefined;
 }
 
-/** Asked after the hash, so that a state that became a copy meanwhile is reported as one. */
+/**
+ * Requests a peer's report, and notes its mount points. Must run after the hash request: if the
+ * peer installs a snapshot in between, it is then reported as a copy. In the other order, the hash
+ * of a copy could count as an independent one.
+ */
 async function fetchReport(
   reply: PeerReply,
   cluster: Cluster,
   { callPeer, provenance, mountPoints }: HashVotePorts,
 ): Promise<ReportOutcome> {
   const peer = cluster.member(reply.id);
+  // Do not wait for a second timeout from a peer whose hash request has failed.
   if (peer === undefined || (reply.hash === undefined && !isBehind(reply))) return 'silent';
   const report = await requestReport(callPeer, peer, { id: hexId(cluster.localId), mountPoints });
   const theirs = typeof report === 'object' ? report.mountPoints[hexId(peer.id)] : undefined;
@@ -117,11 +148,13 @@ async function fetchReport(
   return report;
 }
 
+/** Whether the peer responded that it has not reached the requested revision. */
 function isBehind({ error }: PeerReply): boolean {
   if (!(error instanceof CodedError)) return false;
   return error.code === 'CORRUPTION_PEER_BEHIND' || error.code === 'MVCC_FUTURE_REVISION';
 }
 
+/** The log fields that describe a comparison. */
 export function voteFields({ revision, hashes }: HashVote) {
   return {
     revision,

@@ -1,4 +1,7 @@
-/** The leader makes voters of learners that have kept up with it for a while. */
+/**
+ * `--auto-promote-learners`: the leader promotes learners that keep up with its raft log. Also the
+ * check that auto-repair adds to every promotion, manual ones included.
+ */
 import type { LogIndex, MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
@@ -7,10 +10,20 @@ import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { requestReport } from './member-report.ts';
 
-/** Looks in a row at which a learner has all that was committed at the one before. */
-const LOOKS_IN_SYNC = 3;
+/**
+ * Consecutive checks that a learner must pass. It passes if it has every entry that was committed
+ * at the previous check; the current commit index would be a moving target under load.
+ */
+const CHECKS_IN_SYNC = 3;
 
-/** Resolves to why the learner's state forbids its promotion; to undefined if it does not. */
+/**
+ * Asks a learner for its `report`, and resolves to an error if it must not be promoted: it does not
+ * respond, has not yet tried to compare its state, or has stopped serving (HEAL-I10). Raft's match
+ * index shows only that the log is complete, not that the state is correct.
+ *
+ * Resolves to undefined for a learner without auto-repair, which cannot be checked, and for an ID
+ * that is no learner's, which the promotion itself rejects. Never rejects.
+ */
 export async function checkLearnerState(
   id: MemberId,
   { member, callPeer }: Pick<TaskPorts, 'member' | 'callPeer'>,
@@ -22,12 +35,18 @@ export async function checkLearnerState(
   return new ServerError('SERVER_LEARNER_NOT_READY', 'the learner does not serve a trusted state');
 }
 
+/**
+ * Runs on every member, but acts only on the leader, since no other member has match indexes.
+ * Promotes at most one learner per run, as raft allows one configuration change at a time.
+ */
 export class LearnerPromotion implements PeriodicTask {
   readonly purpose = 'promote a learner';
   readonly intervalMs = 1000;
   promoted = 0;
   readonly #ports: TaskPorts;
-  #looks = new Map<MemberId, number>();
+  /** Consecutive checks that each learner has passed. */
+  #checksPassed = new Map<MemberId, number>();
+  /** The commit index at the previous check. No learner passes the first check. */
   #committed: LogIndex = Infinity;
 
   constructor(ports: TaskPorts) {
@@ -36,6 +55,7 @@ export class LearnerPromotion implements PeriodicTask {
 
   async run(): Promise<void> {
     const { member, peers, logger } = this.#ports;
+    // A learner has no name until it has started and published its attributes.
     const inSync = member.cluster.members.filter(
       ({ id, name, isLearner }) =>
         isLearner &&
@@ -44,8 +64,12 @@ export class LearnerPromotion implements PeriodicTask {
         (member.raft.matchOf(id) ?? 0) >= this.#committed,
     );
     this.#committed = member.raft.committedIndex;
-    this.#looks = new Map(inSync.map(({ id }) => [id, (this.#looks.get(id) ?? 0) + 1]));
-    const steady = inSync.filter(({ id }) => (this.#looks.get(id) ?? 0) >= LOOKS_IN_SYNC);
+    this.#checksPassed = new Map(
+      inSync.map(({ id }) => [id, (this.#checksPassed.get(id) ?? 0) + 1]),
+    );
+    const steady = inSync.filter(({ id }) => (this.#checksPassed.get(id) ?? 0) >= CHECKS_IN_SYNC);
+    // Checked here as well as in `promote`, so that a learner under repair does not block the
+    // others.
     const objections = await Promise.all(
       steady.map(({ id }) => checkLearnerState(id, this.#ports)),
     );

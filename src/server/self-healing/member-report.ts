@@ -1,20 +1,35 @@
-/** The peer request `report`: what a member with auto-repair says about its state and its history. */
+/**
+ * The peer request `report`, by which members with auto-repair learn what a KV hash does not show:
+ * where a peer's state came from, and how far it has applied.
+ *
+ * The request is an {@link Introduction} or empty. A running member responds with a
+ * {@link MemberReport}, a member that waits without data with an {@link EmptyReport}. All three are
+ * JSON, so their field names are part of the wire format.
+ */
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type ProvenanceRecord, parseLike } from './provenance.ts';
 
+/** The response of a running member. The inherited fields come from its provenance record. */
 export interface MemberReport
   extends Pick<ProvenanceRecord, 'history' | 'isOutvoted' | 'mountPoints'> {
-  /** The state came by snapshot, and no majority has confirmed it since. */
+  /** The state was installed from a snapshot, and no comparison has confirmed it since. */
   readonly isCopy: boolean;
-  /** The state has been compared since the start, and the member serves it. */
+  /**
+   * The member has attempted a comparison since it started, and is neither outvoted nor in a
+   * dispute. That is weaker than confirmed: the comparison may have been inconclusive.
+   */
   readonly isTrusted: boolean;
+  /** The raft term. Above 1, the cluster has held an election. */
   readonly term: Term;
   readonly appliedIndex: LogIndex;
   readonly revision: Revision;
-  /** Nonces of the empty members that this process saw when it bootstrapped the cluster. */
+  /**
+   * Nonces of the empty peers that this process saw when it bootstrapped the cluster. A peer that
+   * finds its own nonce here may still bootstrap; see `rejoin.ts`.
+   */
   readonly nonces: readonly string[];
 }
 
@@ -23,15 +38,24 @@ export interface EmptyReport {
   readonly nonce: string;
 }
 
-/** The request of a member that has data; an empty member sends no text. */
+/**
+ * The request of a member that has data. The peer remembers that member `id` (in hex) has started,
+ * and on which volumes, in case that member later comes up empty.
+ */
 export interface Introduction {
   readonly id: string;
   readonly mountPoints: readonly string[];
 }
 
-/** `unsupported`: the peer is etcd, an earlier etcd-ts, or runs without auto-repair. */
+/**
+ * - `unsupported`: the peer responded with 404. It is etcd, an earlier etcd-ts, or runs without
+ *   auto-repair.
+ * - `silent`: any other failure, or a response that is not a {@link MemberReport}. Nothing may be
+ *   concluded from it.
+ */
 export type ReportOutcome = MemberReport | 'unsupported' | 'silent';
 
+/** The fields and types that {@link parseLike} requires of a response. */
 const MODEL: MemberReport = {
   history: '',
   isOutvoted: false,
@@ -44,7 +68,7 @@ const MODEL: MemberReport = {
   nonces: [],
 };
 
-/** Never rejects. */
+/** Requests the report of `peer`, and introduces this member if `own` is given. Never rejects. */
 export async function requestReport(
   callPeer: CallPeer,
   peer: ClusterMember,
@@ -58,7 +82,7 @@ export async function requestReport(
   }
 }
 
-/** The nonce of a peer that has no data; undefined for any other peer. Never rejects. */
+/** Resolves to the nonce of a peer that waits without data, else to undefined. Never rejects. */
 export async function requestNonce(
   callPeer: CallPeer,
   peer: ClusterMember,
@@ -67,10 +91,12 @@ export async function requestNonce(
   return parseLike<EmptyReport>({ nonce: '' }, text)?.nonce;
 }
 
+/** Parses the body of a `report` request; undefined if it is empty or malformed. */
 export function parseIntroduction(text: string): Introduction | undefined {
   return parseLike<Introduction>({ id: '', mountPoints: [] }, text);
 }
 
+/** Whether two history IDs are known to differ. An empty ID is unknown, and conflicts with none. */
 export function isOtherHistory(one: string, other: string): boolean {
   return one !== '' && other !== '' && one !== other;
 }

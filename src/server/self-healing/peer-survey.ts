@@ -1,4 +1,8 @@
-/** What a member without usable data finds out about the other initial members. */
+/**
+ * How a member without usable data finds out about the other initial members. It asks each for
+ * etcd's `/members` and for its `report`, and classifies it as running, empty or silent.
+ * `rejoin.ts` decides from the result.
+ */
 import type { ClusterId } from '../../base/ids.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { InitialCluster } from '../config/initial-cluster.ts';
@@ -7,14 +11,17 @@ import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type FoundCluster, firstAnswer, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestNonce, requestReport } from './member-report.ts';
 
+/** Timeout of `/members` at each peer URL. */
 const TIMEOUT_MS = 1000;
 
 export interface SurveyPorts {
   readonly remote: RemoteCluster;
+  /** Returns a sender of peer requests that carry this cluster ID. An empty member has none yet. */
   readonly askIn: (cluster: ClusterId) => CallPeer;
 }
 
 export interface RunningPeer {
+  /** Built from the initial cluster: only the name and the peer URLs are real. */
   readonly peer: ClusterMember;
   /** The membership as this peer has applied it, which may be out of date. */
   readonly cluster: FoundCluster;
@@ -23,13 +30,15 @@ export interface RunningPeer {
 }
 
 export interface Survey {
+  /** Peers that take part in raft, the one with the highest applied index first. */
   readonly running: readonly RunningPeer[];
-  /** Nonces of the peers that have no data. */
+  /** One nonce for each peer that has confirmed that it has no data. */
   readonly nonces: readonly string[];
+  /** Peers that are down, unreachable or still starting. Any of them may have data. */
   readonly silent: readonly ClusterMember[];
 }
 
-/** Never rejects. */
+/** Asks all other initial members once, in parallel. Never rejects. */
 export async function surveyPeers(
   { own, members }: InitialCluster,
   { remote, askIn }: SurveyPorts,
@@ -42,6 +51,7 @@ export async function surveyPeers(
       const peer = { id: 0n, name, peerURLs, clientURLs: [], isLearner: false };
       const cluster = await firstAnswer(peerURLs, (url) => remote.cluster(url, TIMEOUT_MS));
       if (cluster === undefined) {
+        // A member that is still starting serves only `report`, and ignores the cluster ID.
         const nonce = await requestNonce(askIn(0n), peer);
         if (nonce === undefined) silent.push(peer);
         else nonces.push(nonce);
@@ -59,13 +69,20 @@ export async function surveyPeers(
   return { running, nonces, silent: silent.sort(byName) };
 }
 
-/** Whether the peer may have seen an election. A peer without a report shows that by client URLs. */
+/**
+ * Whether the peer may have seen an election, and so may hold committed writes. A cluster is
+ * bootstrapped at term 1. For a peer without a report, published client URLs are the evidence:
+ * publishing them takes a committed entry.
+ */
 export function hasHistory({ cluster, report }: RunningPeer): boolean {
   if (report !== undefined) return report.term > 1;
   return cluster.members.some(({ clientURLs }) => clientURLs.length > 0);
 }
 
-/** Whether any peer knows that the member has started before. */
+/**
+ * Whether any running peer knows that the member has started before: it has introduced itself with
+ * `report`, or has published its client URLs.
+ */
 export function hasStarted({ id }: ClusterMember, { running }: Survey): boolean {
   return running.some(
     ({ cluster, report }) =>
@@ -74,6 +91,7 @@ export function hasStarted({ id }: ClusterMember, { running }: Survey): boolean 
   );
 }
 
+/** The member that has any of these peer URLs. URLs are compared as text, without DNS. */
 export function memberAt(
   urls: readonly string[],
   { members }: FoundCluster,

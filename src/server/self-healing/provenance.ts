@@ -1,7 +1,11 @@
 /**
- * `member/provenance.json`: where this member's state came from, and what comparisons found about it.
- * None of this may be forgotten at a restart, and none of it can go into the raft log, which etcd
- * must be able to apply. A data directory without the file has an independent state.
+ * `member/provenance.json`: where this member's state came from, and what comparisons found about
+ * it. It has to survive a restart, or a member would serve a disputed state again, or count a copy
+ * as independent.
+ *
+ * It is a file of its own because it differs between members, and because the raft log may hold
+ * only entries that etcd can apply. A data directory without the file, such as one from etcd,
+ * counts as having an independent state.
  */
 import { createHash } from 'node:crypto';
 import type { LogIndex } from '../../base/ids.ts';
@@ -10,16 +14,26 @@ import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import { type Entry, EntryType, type Message } from '../../pb/index.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 
+/** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
 export interface ProvenanceRecord {
-  /** Tells apart clusters that were bootstrapped with the same IDs; empty if unknown. */
+  /**
+   * Identifies the raft log that the state was built from; empty if unknown. The cluster ID cannot
+   * do that: it depends only on the flags, so bootstrapping twice gives the same one.
+   */
   readonly history: string;
-  /** Index of the last snapshot received, until the state is confirmed; 0 for an independent state. */
+  /**
+   * Index of the newest snapshot received, until a comparison confirms the state; 0 for an
+   * independent state. A copy repeats any divergence of its source, so it is no second witness.
+   */
   readonly copyIndex: LogIndex;
-  /** A majority has another state, which may replace this one. */
+  /** A majority agrees on a different state, which may replace this one. */
   readonly isOutvoted: boolean;
-  /** IDs of the members that had another state when no majority could decide. */
+  /** Voters whose state differed when no majority could decide. Not empty during a dispute. */
   readonly dissenters: readonly string[];
-  /** By ID, the members that are known to have started, and the mount points of their data. */
+  /**
+   * The members that are known to have started, with the mount points of their data. A member whose
+   * volume is not mounted looks wiped to itself, so its peers keep this evidence for it.
+   */
   readonly mountPoints: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -31,17 +45,25 @@ const INDEPENDENT: ProvenanceRecord = {
   mountPoints: {},
 };
 
+/**
+ * The record in memory, and its file. Changes become durable only with {@link save}, which
+ * {@link guard} calls before each snapshot, and `StateRepair` periodically.
+ */
 export class Provenance {
-  /** Rejects if no snapshot may replace the state now. */
+  /**
+   * Awaited before a received snapshot is stored; rejects if no snapshot may replace the state now.
+   * `StateRepair` sets it, so without auto-repair every snapshot is admitted.
+   */
   admitSnapshot: () => Promise<void> = () => Promise.resolve();
   readonly #files: FileSystem;
   readonly #directory: string;
   #record: ProvenanceRecord;
+  /** The record as last loaded or written, to skip needless writes. */
   #saved: string;
-  /** The next entry that may be the first request of the history. */
+  /** The index that {@link observe} expects next. */
   #nextIndex: LogIndex = 1;
 
-  /** Throws FileError. */
+  /** Loads the file, and derives the history ID from the WAL if it is unknown. Throws FileError. */
   constructor(
     files: FileSystem,
     memberDirectory: string,
@@ -51,6 +73,7 @@ export class Provenance {
     this.#directory = memberDirectory;
     this.#record = this.#load();
     this.#saved = JSON.stringify(this.#record);
+    // Uncommitted entries may still be overwritten, and so cannot identify a history.
     const committed = Math.max(hardState.commit, meta.consistentIndex);
     for (const entry of entries) if (entry.index <= committed) this.observe(entry);
   }
@@ -64,11 +87,18 @@ export class Provenance {
     this.#record = { ...this.#record, ...change };
   }
 
+  /** Records, in memory, that member `id` has run with its data under these mount points. */
   noteStarted(id: string, mountPoints: readonly string[]): void {
     this.update({ mountPoints: { ...this.#record.mountPoints, [id]: mountPoints } });
   }
 
-  /** Takes committed entries in order. The first request names the history: its ID holds a time. */
+  /**
+   * Derives the history ID from committed entries, passed in index order. The ID is a hash of the
+   * first request in the raft log. That request's ID contains a timestamp, so it differs between
+   * two bootstraps, whereas the configuration changes and empty entries before it do not.
+   *
+   * If the log no longer starts at index 1, the history ID stays unknown here.
+   */
   observe({ index, type, data }: Entry): void {
     if (this.#record.history !== '' || index !== this.#nextIndex) return;
     this.#nextIndex++;
@@ -76,7 +106,11 @@ export class Provenance {
     this.update({ history: createHash('sha256').update(data).digest('hex').slice(0, 16) });
   }
 
-  /** Marks the state as a copy before a snapshot is stored, so that no crash loses the mark. */
+  /**
+   * Wraps the snapshot exchange so that every received snapshot, raft's own or a repair's, has to
+   * pass {@link admitSnapshot}. The state is durably marked as a copy before the snapshot is
+   * stored; in the other order, a crash could leave a copy that counts as independent (HEAL-I6).
+   */
   guard(exchange: SnapshotExchange<Message>): SnapshotExchange<Message> {
     return {
       open: (...args) => exchange.open(...args),
@@ -115,12 +149,15 @@ export class Provenance {
   #load(): ProvenanceRecord {
     if (this.#files.stat(this.#path) === undefined) return INDEPENDENT;
     const text = Buffer.from(this.#files.readFile(this.#path)).toString();
-    // An unreadable record proves no independence.
+    // A malformed file does not prove independence: count as a copy until the state is confirmed.
     return parseLike(INDEPENDENT, text) ?? { ...INDEPENDENT, copyIndex: 1 };
   }
 }
 
-/** Parses a JSON object that has each field of `model`, with the same type; otherwise undefined. */
+/**
+ * Parses a JSON object that has every field of `model`, with the same type; otherwise returns
+ * undefined. The check is shallow, and extra fields are allowed, so later versions can add some.
+ */
 export function parseLike<T extends object>(model: T, text: string): T | undefined {
   const kindOf = (value: unknown): string => Object.prototype.toString.call(value);
   try {

@@ -1,15 +1,25 @@
-/** Moves corrupt data out of the way of a new member. Nothing is deleted or overwritten. */
+/**
+ * Moves a corrupt data directory aside, so that the member can rejoin with an empty one. No data is
+ * deleted or overwritten (HEAL-I8): the operator may need it.
+ *
+ * The move happens only after the cluster has replaced the member, which cannot be undone.
+ * {@link rehearseQuarantine} and {@link probeDirectory} therefore run first, so that a read-only or
+ * full disk fails the start while the membership is still intact (HEAL-I9).
+ */
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/coded-error.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import { freePath } from '../storage/free-path.ts';
 
-/** Entries of a mount point that are not the member's current data. */
+/** Entries of a mount point that are not moved: the file system's own, and earlier quarantines. */
 const STAYS = /^(?:lost\+found|damaged(?:\.\d+)?)$/;
 
 type Move = readonly [from: string, to: string];
 
-/** Whether a start has failed because bytes on the disk are not those that were written. */
+/**
+ * Whether `error`, or one of its causes, reports a corrupt WAL or backend. Other failures, such as
+ * I/O or permission errors, say nothing about the data and must not get a member replaced.
+ */
 export function isDamagedData(error: unknown): boolean {
   if (!(error instanceof CodedError)) return false;
   return (
@@ -18,17 +28,25 @@ export function isDamagedData(error: unknown): boolean {
   );
 }
 
-/** Empties or renames each directory; returns where the data is now. Throws FileError. */
+/**
+ * Renames each directory to `<directory>.damaged`, or moves its entries into `<directory>/damaged`
+ * if it cannot be renamed. A name that is taken gets a number. Returns the new paths.
+ *
+ * Throws FileError; directories that were moved before the failure stay moved.
+ */
 export function quarantine(files: FileSystem, directories: readonly string[]): string[] {
   return directories.map((directory) => moveAside(files, directory).aside);
 }
 
-/** Does what {@link quarantine} would, and undoes it. Throws FileError. */
+/** Moves each directory as {@link quarantine} would, and moves it back. Throws FileError. */
 export function rehearseQuarantine(files: FileSystem, directories: readonly string[]): void {
   for (const directory of directories) moveAside(files, directory).undo();
 }
 
-/** Checks that a file of `bytes` can be written where the directory is or will be. Throws FileError. */
+/**
+ * Checks that a file of `bytes` can be allocated and synced in `directory`, or in its nearest
+ * existing ancestor. Leaves nothing behind. Throws FileError.
+ */
 export function probeDirectory(files: FileSystem, directory: string, bytes: number): void {
   let existing = directory;
   while (files.stat(existing) === undefined) existing = dirname(existing);
@@ -73,7 +91,10 @@ function moveAside(files: FileSystem, directory: string): { aside: string; undo:
   }
 }
 
-/** Makes all moves, or none; returns the function that takes them back. */
+/**
+ * Renames, and syncs the parent directories. A failure rolls back the renames made so far; a crash
+ * does not. Returns a function that undoes them all.
+ */
 function renameAll(files: FileSystem, moves: readonly Move[]): () => void {
   const done: Move[] = [];
   const sync = (): void => {

@@ -1,6 +1,10 @@
 /**
- * The leader's part in a rejoin: it removes a member that has lost its data, and adds a new one at the
- * same URLs, so no data goes anywhere where it did not go before.
+ * The leader's side of the peer request `rejoin`: it removes a member that has lost its data, and
+ * adds a new member with the same peer URLs. `rejoin.ts` is the requester's side.
+ *
+ * The URLs come from the membership, never from the request, so the request cannot direct data to a
+ * new address. A voter is replaced by a voter, not by a learner: the old member was not voting
+ * either, so the quorum ends up as it was.
  */
 import { hexId } from '../cluster/member.ts';
 import { replacementRefusal } from '../cluster/quorum-rules.ts';
@@ -9,18 +13,34 @@ import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { type Provenance, parseLike } from './provenance.ts';
 import { RepairError } from './repair-error.ts';
 
-/** Enough for an election between the two changes. */
+/**
+ * Retries of the two configuration changes, {@link TRY_MS} apart: enough to outlast an election.
+ */
 const TRIES = 15;
 const TRY_MS = 1000;
 
-/** The peer request `rejoin`. Earlier versions send and accept only the URLs, as plain text. */
+/** The body of `rejoin`, as JSON. Earlier versions send and accept only the URLs, as plain text. */
 export interface RejoinRequest {
+  /** The member's peer URLs as the membership lists them, joined by commas. */
   readonly urls: string;
   /** Hex ID of the member that has lost its data. */
   readonly id: string;
 }
 
-/** Resolves to the ID that the member at the URLs of the request is to start with. */
+/**
+ * Handles `rejoin`, and resolves to the hex ID that the requester is to start with.
+ *
+ * A member that has never started keeps its ID, which makes a repeated request harmless. Any other
+ * member is removed only if all of these hold; otherwise this rejects with a RepairError:
+ *
+ * - this member is the leader;
+ * - a member has exactly the requested URLs, and the requested ID if the request has one;
+ * - that member is not connected to the leader;
+ * - a quorum of voters is healthy without it.
+ *
+ * Also rejects if the ReadIndex fails, or a configuration change keeps failing. If the member was
+ * removed by then, the operator has to run `etcdctl member add`.
+ */
 export async function readmit(
   text: string,
   { member, peers, provenance, scheduler, logger }: TaskPorts & { provenance: Provenance },
@@ -28,32 +48,36 @@ export async function readmit(
   const { raft, reconfiguration, clock } = member;
   const request = parseLike<RejoinRequest>({ urls: '', id: '' }, text);
   const urls = request?.urls ?? text;
-  if (!raft.isLeader) throw refused(raft.leader === 0n ? 'it knows no leader' : 'it does not lead');
+  if (!raft.isLeader)
+    throw rejection(raft.leader === 0n ? 'it knows no leader' : 'it does not lead');
+  // Confirms the leadership, and that all committed membership changes are applied here.
   await awaitReadIndex(member);
-  const former = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
-  if (former === undefined) throw refused('no member has these URLs; run etcdctl member add');
+  const old = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
+  if (old === undefined) throw rejection('no member has these URLs; run etcdctl member add');
+  // An initial member has a name from the bootstrap on, so it always counts as started.
   const hasStarted =
-    former.name !== '' ||
-    (raft.matchOf(former.id) ?? 0) > 0 ||
-    provenance.record.mountPoints[hexId(former.id)] !== undefined;
-  if (!hasStarted) return hexId(former.id);
+    old.name !== '' ||
+    (raft.matchOf(old.id) ?? 0) > 0 ||
+    provenance.record.mountPoints[hexId(old.id)] !== undefined;
+  if (!hasStarted) return hexId(old.id);
   // A delayed request must not remove the member that an earlier one added.
-  if (request !== undefined && request.id !== hexId(former.id))
-    throw refused(`member ${request.id} has already been replaced`);
-  const refusal = replacementRefusal(former, {
+  if (request !== undefined && request.id !== hexId(old.id))
+    throw rejection(`member ${request.id} has already been replaced`);
+  const refusal = replacementRefusal(old, {
     cluster: member.cluster,
     peers,
     nowMs: clock.monotonicMs(),
   });
-  if (refusal !== undefined) throw refused(refusal);
-  const next = reconfiguration.newMember(former.peerURLs, former.isLearner);
+  if (refusal !== undefined) throw rejection(refusal);
+  const next = reconfiguration.newMember(old.peerURLs, old.isLearner);
   const step = (): Promise<void> =>
     reconfigure((done) =>
-      member.cluster.isRemoved(former.id)
+      member.cluster.isRemoved(old.id)
         ? reconfiguration.add(next, done)
-        : reconfiguration.remove(former.id, done),
+        : reconfiguration.remove(old.id, done),
     );
-  // Nobody else knows the URLs once they are removed, so this member keeps at it, as a follower too.
+  // After the removal no membership lists the URLs, so no other member could finish the job. This
+  // member keeps trying even if it loses the leadership: a follower forwards its proposals.
   for (let triesLeft = TRIES; member.cluster.member(next.id) === undefined; triesLeft--) {
     await step().catch((error: unknown) => {
       if (triesLeft <= 0) throw error;
@@ -61,14 +85,14 @@ export async function readmit(
     });
   }
   const fields = {
-    name: former.name,
-    'former-member-id': hexId(former.id),
+    name: old.name,
+    'former-member-id': hexId(old.id),
     'member-id': hexId(next.id),
   };
   logger.warn('replaced a member, since it has lost its data', fields);
   return hexId(next.id);
 }
 
-function refused(reason: string): RepairError {
+function rejection(reason: string): RepairError {
   return new RepairError('REPAIR_REJECTED', reason);
 }

@@ -1,7 +1,16 @@
 /**
- * Decides how a member with auto-repair starts when it has no usable data. It may have forgotten votes
- * and acknowledged entries, so it takes its configured ID only with proof that it has none to forget.
- * Otherwise it has the leader replace it, or waits: silence is not permission.
+ * Decides how a member with auto-repair starts when its data is missing or corrupt.
+ *
+ * A member that has lost its WAL has forgotten its votes and the entries it acknowledged. Under its
+ * old ID it could vote twice in a term, or help to elect a leader that lacks committed entries.
+ * Several wiped members could even bootstrap a second, empty cluster with the same IDs. So an empty
+ * member surveys the other initial members before it writes anything (HEAL-I5), and then:
+ *
+ * - bootstraps, if no peer has a history and all have responded, or if a peer saw this same process
+ *   empty when it bootstrapped;
+ * - joins with the ID that it has in the cluster, if it has never started;
+ * - sends `rejoin` to have the leader replace it (`readmit.ts`), if it may have run before;
+ * - or waits. A peer that does not respond may hold the only copy of the data.
  */
 import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
@@ -31,12 +40,15 @@ import {
 } from './peer-survey.ts';
 import type { RejoinRequest } from './readmit.ts';
 
-/** For a corrupt member: enough for an election, and for the leader to see that its process is gone. */
+/**
+ * Attempts of a corrupt member to get replaced, {@link TRY_MS} apart: enough for an election, and
+ * for the leader to notice the disconnection. An empty member retries without limit.
+ */
 const TRIES = 15;
 const TRY_MS = 1000;
-/** The first pause of an empty member; it grows to {@link TRY_MS}. */
+/** An empty member's first retry delay. It grows linearly up to {@link TRY_MS}. */
 const FIRST_PAUSE_MS = 50;
-/** An unchanged reason to wait is logged again after so many tries. */
+/** An unchanged reason for waiting is logged again after this many attempts. */
 const REMINDER_TRIES = 30;
 
 const OVERRIDE =
@@ -45,9 +57,9 @@ const OVERRIDE =
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
   hasWal(): boolean;
-  /** The volumes that are not mounted, of those in `expected` and those configured for the data. */
+  /** The mount points, from `expected` or configured above the data, that have nothing mounted. */
   unmounted(expected: readonly string[]): readonly string[];
-  /** Tries what a rejoin will do on disk, and leaves the data as it is. Throws FileError. */
+  /** Dry run of the disk operations of a rejoin; leaves the data as it was. Throws FileError. */
   rehearse(): void;
 }
 
@@ -56,29 +68,41 @@ export interface RejoinPorts
     SurveyPorts,
     Pick<TaskPorts, 'scheduler' | 'logger'> {
   readonly disks: LocalDisks;
-  /** Unique to this process. */
+  /** Unique to this process and never stored: after a restart, the member may have voted. */
   readonly nonce: string;
 }
 
-/** A plan, or what it is waiting for. */
+/** The result of one attempt: a plan, or the reason for waiting, as text for the operator. */
 type Step = BootstrapPlan | string;
 
+/**
+ * Plans the start of one process, before it joins raft. Apart from the dry run it writes nothing:
+ * the caller carries out the plan, and quarantines corrupt data.
+ */
 export class Rejoin {
-  /** Nonces of the empty peers, if this member bootstraps because no peer has a history. */
+  /**
+   * Nonces of the peers that were empty when this member decided to bootstrap. It lists them in its
+   * `report`, so that those peers can still bootstrap after the first election.
+   */
   nonces: readonly string[] = [];
   readonly #config: Config;
   readonly #ports: RejoinPorts;
   #isWaiting = false;
-  /** The member that the cluster has been asked to replace. */
-  #former: ClusterMember | undefined;
+  /** This member's old identity, once it has sent `rejoin`. */
+  #oldMember: ClusterMember | undefined;
 
   constructor(config: Config, ports: RejoinPorts) {
     let discovered: Promise<readonly string[]> | undefined;
     this.#config = config;
+    // Register with the discovery service only once, however often the start is planned.
     this.#ports = { ...ports, discover: (...args) => (discovered ??= ports.discover(...args)) };
   }
 
-  /** The response to the peer request `report` while this member knows that it has no data. */
+  /**
+   * The response to the peer request `report` while {@link planEmptyStart} waits; else undefined.
+   * Peers bootstrap on the strength of it, so none is given while a configured volume is not
+   * mounted: that volume may hold a WAL.
+   */
   report(): string | undefined {
     const { disks, nonce } = this.#ports;
     if (!this.#isWaiting || disks.hasWal() || disks.unmounted([]).length > 0) return undefined;
@@ -86,8 +110,9 @@ export class Rejoin {
   }
 
   /**
-   * Waits until an empty member may start, and resolves to its plan; to undefined if there is a WAL,
-   * or a volume with one is mounted meanwhile. Rejects with CONFIG_INVALID, SERVER_START_REFUSED or FileError.
+   * Waits, without a time limit, until an empty member may start, and resolves to its plan.
+   * Resolves to undefined if there is a WAL, or if one appears because a volume is mounted late.
+   * Rejects with CONFIG_INVALID, SERVER_START_REFUSED or FileError.
    */
   async planEmptyStart(): Promise<BootstrapPlan | undefined> {
     const { disks, names, scheduler, logger } = this.#ports;
@@ -99,6 +124,7 @@ export class Rejoin {
     try {
       for (let tries = 0; !disks.hasWal(); tries++) {
         const step = this.#missingVolumes([]) ?? (await this.#tryEmptyStart(initial));
+        // The volume may have been mounted during the survey.
         if (typeof step !== 'string') return disks.hasWal() ? undefined : step;
         if (step !== logged || tries % REMINDER_TRIES === 0)
           logger.warn('this member has no data, and waits before it starts', { reason: step });
@@ -111,7 +137,11 @@ export class Rejoin {
     }
   }
 
-  /** The plan for a WAL that an interrupted start has left without entries: its ID has never voted. */
+  /**
+   * Plans the start for a WAL that has an identity but no entries, as an interrupted first start
+   * leaves it. That ID has never voted, so it is safe to keep. If the cluster lists it as added but
+   * not started, the member joins, whatever `--initial-cluster-state` says.
+   */
   async planResumedStart(identity: StorageIdentity): Promise<BootstrapPlan> {
     const initial = await initialClusterOf(this.#config, this.#ports.names);
     const found = findOwn(initial, await surveyPeers(initial, this.#ports));
@@ -120,8 +150,9 @@ export class Rejoin {
   }
 
   /**
-   * Has the cluster replace a member whose data is corrupt. Rejects with SERVER_START_REFUSED and the
-   * reasons of the peers, or with FileError.
+   * Has the cluster replace this member, whose data is corrupt, and resolves to the plan for
+   * joining with the new ID. Only then may the caller quarantine the data. Rejects with FileError,
+   * or after {@link TRIES} attempts with SERVER_START_REFUSED and the last reason.
    */
   async planReplacement(): Promise<BootstrapPlan> {
     const initial = await initialClusterOf(this.#config, this.#ports.names);
@@ -141,11 +172,17 @@ export class Rejoin {
     return this.#config.initialClusterState === 'new';
   }
 
+  /**
+   * One survey, and the decision that the file header describes. Only a member with
+   * `--initial-cluster-state new` ever bootstraps.
+   */
   async #tryEmptyStart(initial: InitialCluster): Promise<Step> {
     const survey = await surveyPeers(initial, this.#ports);
     const { running, silent, nonces } = survey;
     const isUnused = !running.some(hasHistory);
-    // A peer that bootstrapped after it saw this very process empty proves that it has never voted.
+    // A peer that saw this process empty before it bootstrapped proves that this member has never
+    // voted: the cluster is younger than the process, which has not joined raft yet. Without this,
+    // the slowest member of a new cluster would find a history and be replaced.
     const isExpected = running.some(
       ({ report }) => report?.nonces.includes(this.#ports.nonce) === true,
     );
@@ -156,17 +193,20 @@ export class Rejoin {
     if (this.#isNew && isUnused) return `${noResponse(survey)}; ${OVERRIDE}`;
     const found = findOwn(initial, survey);
     if (found === undefined) {
-      if (running.length === 0 || this.#former !== undefined) return notFound(initial, survey);
-      // Joining compares URLs by their addresses, and has its own errors.
+      // After a `rejoin`, the leader may be between removing this member and adding the new one.
+      if (running.length === 0 || this.#oldMember !== undefined) return notFound(initial, survey);
+      // The URLs may differ as text and still resolve to the same addresses.
       if (!this.#isNew) return this.#joinByAddress(survey);
       throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
     }
     if (!isUnstarted(found, survey)) return this.#replace(found, survey);
+    // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
     if (this.#isNew && found.own.name === '') return joiningPlan(found.own.id, found);
     const plan = await planBootstrap(this.#config, this.#ports);
     return plan.member === found.own.id ? plan : 'the peers disagree about the ID of this member';
   }
 
+  /** Finds this member as a normal join does, by resolved addresses. Rejects as that join would. */
   async #joinByAddress(survey: Survey): Promise<Step> {
     const plan = await planBootstrap(this.#config, this.#ports);
     const found = survey.running.flatMap(({ cluster }) =>
@@ -176,6 +216,10 @@ export class Rejoin {
     return isUnstarted(found, survey) ? plan : this.#replace(found, survey);
   }
 
+  /**
+   * Sends `rejoin` once. The removal cannot be undone, so it is requested only if every volume that
+   * the peers remember for this member is mounted, and the dry run has passed (HEAL-I9).
+   */
   async #replace(found: Found, survey: Survey): Promise<Step> {
     const { askIn, disks, logger } = this.#ports;
     const { own, cluster } = found;
@@ -183,16 +227,22 @@ export class Rejoin {
       survey.running.flatMap(({ report }) => report?.mountPoints[hexId(own.id)] ?? []),
     );
     if (missing !== undefined) return missing;
-    if (this.#former === undefined) {
+    if (this.#oldMember === undefined) {
       disks.rehearse();
       logger.warn('this member has lost its data: asking to come back as a new one', {
         'former-member-id': hexId(own.id),
       });
     }
-    this.#former = own;
-    // Members that were added later are not in the survey, and one of them may lead.
-    const unheard = survey.silent.flatMap(({ peerURLs }) => memberAt(peerURLs, cluster) ?? []);
-    const asked = cluster.members.filter((other) => other !== own && !unheard.includes(other));
+    this.#oldMember = own;
+    // The leader is unknown, so ask every member that was not silent; all others reject the
+    // request. That includes members that were added after the bootstrap, which the survey does not
+    // cover.
+    const silentMembers = survey.silent.flatMap(
+      ({ peerURLs }) => memberAt(peerURLs, cluster) ?? [],
+    );
+    const asked = cluster.members.filter(
+      (other) => other !== own && !silentMembers.includes(other),
+    );
     const responses = await Promise.allSettled(
       asked.map((other) => askIn(cluster.id)(other, 'rejoin', rejoinText(found, other, survey))),
     );
@@ -204,6 +254,7 @@ export class Rejoin {
     return `no leader has agreed to replace it: ${reasons.join('; ')}`;
   }
 
+  /** The reason for waiting if a volume is not mounted; otherwise undefined. */
   #missingVolumes(expected: readonly string[]): string | undefined {
     const missing = [...new Set(this.#ports.disks.unmounted(expected))];
     if (missing.length === 0) return undefined;
@@ -217,6 +268,7 @@ interface Found {
   readonly cluster: FoundCluster;
 }
 
+/** Looks this member up by its peer URLs, in the newest membership that lists them. */
 function findOwn(initial: InitialCluster, { running }: Survey): Found | undefined {
   const urls = urlTexts(initial.own.peerUrls);
   return running.flatMap(({ cluster }) => {
@@ -225,21 +277,27 @@ function findOwn(initial: InitialCluster, { running }: Survey): Found | undefine
   })[0];
 }
 
-/** Whether the responses prove that the member has never run, so that it may keep its ID. */
+/** Whether the member may keep its ID, because the survey shows that it has never run. */
 function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   if (hasStarted(own, survey)) return false;
+  // A learner does not vote, and its acknowledgements commit nothing.
   if (own.isLearner) return true;
   const voters = cluster.members.filter(({ isLearner }) => !isLearner);
-  const heard = survey.running.filter(
+  const responders = survey.running.filter(
     ({ peer }) => memberAt(peer.peerURLs, cluster)?.isLearner !== true,
   );
-  // Each quorum that this member was part of has a member among so many.
-  if (heard.length < Math.ceil(voters.length / 2)) return false;
-  // An initial member may vote before it is published. Peers without auto-repair cannot replace it.
-  return own.name === '' || heard.some(({ report }) => report === undefined);
+  // So many other voters intersect every quorum that this member can have been part of.
+  if (responders.length < Math.ceil(voters.length / 2)) return false;
+  // Only an initial member has a name before it publishes its attributes, and it may have voted by
+  // then, so it is replaced. The exception is a cluster with a voter that lacks auto-repair and
+  // could not serve `rejoin`: there the member keeps its ID, as in etcd.
+  return own.name === '' || responders.some(({ report }) => report === undefined);
 }
 
-/** Only a peer that has sent a report is known to accept the ID. */
+/**
+ * The body of `rejoin` for one peer. Only a peer that has sent a report is known to accept the JSON
+ * form; all others get the URLs as plain text.
+ */
 function rejoinText({ own, cluster }: Found, to: ClusterMember, { running }: Survey): string {
   const urls = own.peerURLs.join();
   const acceptsId = running.some(
@@ -248,6 +306,7 @@ function rejoinText({ own, cluster }: Found, to: ClusterMember, { running }: Sur
   return acceptsId ? JSON.stringify({ urls, id: hexId(own.id) } satisfies RejoinRequest) : urls;
 }
 
+/** The plan for joining the running cluster as `member`, with an empty log. */
 function joiningPlan(member: MemberId, { own, cluster }: Found): BootstrapPlan {
   const others = cluster.members.filter((other) => other !== own);
   return { member, cluster: cluster.id, founders: undefined, others };
@@ -257,6 +316,7 @@ function noResponse({ silent }: Survey): string {
   return `no response from ${silent.map(nameOf).join(', ')}`;
 }
 
+/** Explains why {@link findOwn} found nothing. */
 function notFound({ own }: InitialCluster, survey: Survey): string {
   if (survey.running.length > 0)
     return `the running cluster has no member at ${urlTexts(own.peerUrls).join()}; run etcdctl member add`;

@@ -1,55 +1,83 @@
-/** Decides what the hashes and reports of the members prove about this member's state. */
+/**
+ * Decides what the KV hashes and reports of the members prove about this member's state. Pure:
+ * `hash-vote.ts` collects the input, and `state-repair.ts` acts on the result.
+ *
+ * A state *prevails* if all voters have it, or if the voters that have it independently are a
+ * majority of all voters. A state is independent unless it is an unconfirmed copy from a snapshot.
+ * If copies counted, a diverged leader could send a snapshot to one follower, and the two would
+ * outvote the only correct member of three (HEAL-I6).
+ *
+ * Learners are compared, but never counted. A voter that does not respond counts for neither side,
+ * and does not lower the majority.
+ */
 import type { MemberId } from '../../base/ids.ts';
 import { isOtherHistory, type MemberReport, type ReportOutcome } from './member-report.ts';
 
+/** What one peer contributed to a comparison. */
 export interface Ballot {
   readonly id: MemberId;
-  /** Undefined if the member has not hashed the same revisions. */
+  /** Undefined if the peer gave no hash for this member's revision and compact revision. */
   readonly hash: number | undefined;
   readonly report: ReportOutcome;
-  /** For a member that lags: whether the states are equal up to its revision, if that is known. */
+  /** For a lagging peer in a dispute: whether the hashes are equal at its revision, if known. */
   readonly isPrefix?: boolean | undefined;
 }
 
+/** This member's side of a comparison. */
 export interface OwnBallot
   extends Pick<MemberReport, 'history' | 'isCopy' | 'appliedIndex' | 'revision'> {
   readonly id: MemberId;
   readonly hash: number;
 }
 
-export interface Verdict {
-  /** All voters, or a majority of independent voters, have this member's state. */
+/** The outcome. If the state is not confirmed and there are no donors, nothing is decided. */
+export interface Tally {
+  /** This member's state prevails. */
   readonly isConfirmed: boolean;
-  /** Voters whose state may replace this member's; none unless they are a majority. */
+  /**
+   * The voters with a different state that prevails and may replace this member's: it is of the
+   * same history and at least as far along (HEAL-I1, HEAL-I7). Empty if there is no such state.
+   */
   readonly donors: readonly MemberId[];
-  /** Other members with this member's state, or with an earlier revision of it. */
+  /** Peers with this member's state, or with an earlier revision of it. */
   readonly agreeing: readonly MemberId[];
-  /** Members with another state. */
+  /** Peers, learners included, whose state is known to differ. */
   readonly differing: readonly MemberId[];
-  /** The differing voters that no majority has outvoted. */
+  /** The differing voters, except those that report being outvoted: they have already conceded. */
   readonly dissenters: readonly MemberId[];
-  /** The history of the agreeing members; empty if none knows it. */
+  /** The history ID of the peers with this member's hash; empty if none of them knows it. */
   readonly history: string;
 }
 
+/**
+ * Tallies one comparison. `ballots` are the peers'; `voters` are all voters of the cluster, whether
+ * or not they responded, including this member unless it is a learner.
+ */
 export function countBallots(
   own: OwnBallot,
   ballots: readonly Ballot[],
   voters: readonly MemberId[],
-): Verdict {
+): Tally {
   const differing = ballots.filter((ballot) => differs(own, ballot));
   const agreeing = ballots.filter((one) => one.hash === own.hash && !differing.includes(one));
   const countVoters = (ids: readonly MemberId[]): number =>
     voters.filter((id) => ids.includes(id)).length;
-  // Copies count only when all voters agree: then no voter has a state that they could outvote.
+  // Copies count when all voters agree, since no voter is left for them to outvote. Otherwise a
+  // cluster that grew from one member by snapshots could never confirm its state.
   const prevails = (all: readonly MemberId[], independent: readonly MemberId[]): boolean =>
     voters.length > 0 &&
     (countVoters(all) === voters.length || countVoters(independent) > voters.length / 2);
-  const witnesses = agreeing.filter(({ report }) => report === 'unsupported' || isOriginal(report));
+  // A peer without auto-repair cannot say whether it is a copy. It may confirm a state, which
+  // destroys nothing, but it never counts towards replacing one.
+  const witnesses = agreeing.filter(
+    ({ report }) => report === 'unsupported' || isIndependent(report),
+  );
   const sources = differing.filter((ballot) => mayReplace(own, ballot));
   const donors = sources
     .map(({ hash }) => sources.filter((other) => other.hash === hash))
-    .find((same) => prevails(idsOf(same), idsOf(same.filter(({ report }) => isOriginal(report)))));
+    .find((same) =>
+      prevails(idsOf(same), idsOf(same.filter(({ report }) => isIndependent(report)))),
+    );
   return {
     isConfirmed: prevails(
       [own.id, ...idsOf(agreeing)],
@@ -72,11 +100,16 @@ export function countBallots(
   };
 }
 
-function isOriginal(report: ReportOutcome): boolean {
+/** Whether the peer reports an independent state. */
+function isIndependent(report: ReportOutcome): boolean {
   return typeof report === 'object' && !report.isCopy;
 }
 
-/** Within one history, more applied entries never mean a lower revision. */
+/**
+ * Whether the peer's state is known to differ. That can show without comparable hashes: by another
+ * history ID, or by revisions that contradict the applied indexes. Applying is deterministic, so a
+ * member that has applied at least as many entries cannot have a lower revision.
+ */
 function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
   if (isPrefix === false || (hash !== undefined && hash !== own.hash)) return true;
   if (typeof report !== 'object') return false;
@@ -87,10 +120,14 @@ function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
   );
 }
 
-/** Whether the peer is of the same history, and has come at least as far in it. */
+/**
+ * Whether the peer's state may replace this member's: it has the same history ID, and at least the
+ * same applied index and revision. Any other state could lack writes that this member has
+ * acknowledged. Two unknown history IDs count as the same.
+ */
 function mayReplace(own: OwnBallot, { hash, report }: Ballot): boolean {
   if (hash === undefined || typeof report !== 'object') return false;
-  // A member that joined by snapshot learns its history only when its state is confirmed.
+  // A member that joined by snapshot learns its history ID only when its state is confirmed.
   const isSameHistory = report.history === own.history || (own.history === '' && own.isCopy);
   const isAsFar = report.appliedIndex >= own.appliedIndex && report.revision >= own.revision;
   return isSameHistory && isAsFar;

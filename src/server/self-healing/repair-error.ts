@@ -1,7 +1,10 @@
-/** The error of a repair that is not carried out. */
+/** The error for a self-healing step whose precondition does not hold. */
 import { CodedError } from '../../base/coded-error.ts';
 
-/** A repair, replacement or leadership transfer was rejected; the message names the unmet condition. */
+/**
+ * Thrown when a repair, a member replacement or a leadership transfer is rejected. The message
+ * names the unmet condition, and reaches the requester if the step was a peer request.
+ */
 export class RepairError extends CodedError<'REPAIR_REJECTED'> {
   override readonly name = 'RepairError';
 

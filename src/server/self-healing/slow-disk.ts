@@ -1,4 +1,11 @@
-/** A leader whose syncs of the log are slow, or hang, hands over to the voter with the best disk. */
+/**
+ * `--slow-disk-threshold`: a leader whose WAL fsyncs are slow, or hang, transfers leadership to the
+ * voter with the lowest fsync latency. Raft does not do that by itself as long as the leader's
+ * heartbeats arrive.
+ *
+ * Every member samples its own latency. The leader collects the others' with the peer request
+ * `sync-ms`.
+ */
 import { goDurationText } from '../../base/go-duration.ts';
 import { nameOf } from '../cluster/member.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
@@ -7,13 +14,17 @@ import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { RepairError } from './repair-error.ts';
 import { otherVoters } from './voters.ts';
 
-/** Figures in a row that make a disk slow, and that it takes to count as good again. */
-const SLOW_FIGURES = 4;
-const GOOD_FIGURES = 20;
-/** A member hands over once within this time, in case that it is leading itself which slows a disk. */
-const REST_MS = 60_000;
+/** Consecutive samples at or above the threshold that make a disk slow: two seconds of writing. */
+const SLOW_SAMPLES = 4;
+/** Samples that are kept, ten seconds of writing. A transferee is rated by the worst of them. */
+const KEPT_SAMPLES = 20;
+/**
+ * Minimum time between two transfers by one member. If the leader's load is what slows a disk,
+ * leadership would otherwise circle through the cluster.
+ */
+const COOLDOWN_MS = 60_000;
 
-/** The syncs of the log that have ended, with the sum of their seconds. */
+/** Running totals of completed WAL fsyncs: their number, and their duration in seconds. */
 export interface SyncTotals {
   readonly count: number;
   readonly sum: number;
@@ -23,34 +34,40 @@ export interface SlowDiskPorts extends TaskPorts {
   readonly syncs: SyncTotals;
 }
 
+/** Samples WAL fsync latency, keeps the health condition `disk`, and transfers leadership. */
 export class SlowDisk implements PeriodicTask {
   readonly purpose = 'hand over from a slow disk';
   readonly intervalMs = 500;
+  /** Completed leadership transfers. */
   handOvers = 0;
   readonly #thresholdMs: number;
   readonly #ports: SlowDiskPorts;
-  /** The mean time of a sync at each of the last looks at which the disk had work, in ms. */
-  #figures: number[] = [];
+  /** The latest results of `#measure`, in ms, oldest first. An idle disk adds none. */
+  #samples: number[] = [];
   #seen: SyncTotals = { count: 0, sum: 0 };
+  /** Since when entries have been waiting for the WAL without any fsync completing. */
   #waitingSinceMs: number | undefined;
-  #restsUntilMs = -Infinity;
+  #cooldownUntilMs = -Infinity;
 
   constructor(thresholdMs: number, ports: SlowDiskPorts) {
     this.#thresholdMs = thresholdMs;
     this.#ports = ports;
   }
 
-  /** The figure by which a leader judges this member. */
+  /**
+   * The response to `sync-ms`: the worst recent sample, or 0 without any. Infinity while the state
+   * is outvoted or disputed, so that this member is not chosen as leader.
+   */
   get worstMs(): number {
     return this.#ports.member.conditions.state === undefined
-      ? Math.max(0, ...this.#figures)
+      ? Math.max(0, ...this.#samples)
       : Infinity;
   }
 
   get isSlow(): boolean {
     return (
-      this.#figures.slice(-SLOW_FIGURES).filter((ms) => ms >= this.#thresholdMs).length ===
-      SLOW_FIGURES
+      this.#samples.slice(-SLOW_SAMPLES).filter((ms) => ms >= this.#thresholdMs).length ===
+      SLOW_SAMPLES
     );
   }
 
@@ -58,18 +75,22 @@ export class SlowDisk implements PeriodicTask {
     const { member, logger } = this.#ports;
     const nowMs = member.clock.monotonicMs();
     const wasSlow = this.isSlow;
-    const figure = this.#measure(nowMs);
-    if (figure === undefined) return;
-    this.#figures = [...this.#figures, figure].slice(-GOOD_FIGURES);
-    const took = goDurationText(Math.round(figure));
+    const sample = this.#measure(nowMs);
+    if (sample === undefined) return;
+    this.#samples = [...this.#samples, sample].slice(-KEPT_SAMPLES);
+    const took = goDurationText(Math.round(sample));
     member.conditions.disk = this.isSlow ? `a sync of the log takes ${took}` : undefined;
     if (this.isSlow && !wasSlow) logger.warn('the disk of the log is slow', { took });
     if (wasSlow && !this.isSlow) logger.info('the disk of the log is quick again', { took });
-    if (this.isSlow && member.raft.isLeader && nowMs >= this.#restsUntilMs)
-      await this.#handOver(took);
+    if (this.isSlow && member.raft.isLeader && nowMs >= this.#cooldownUntilMs)
+      await this.#moveLeader(took);
   }
 
-  /** The mean of the syncs since the last look, or the time for which one has been hanging. */
+  /**
+   * The mean fsync latency since the previous run. If no fsync has completed although entries are
+   * waiting, the time that they have waited: a hung fsync never shows in the totals. Undefined if
+   * the disk was idle.
+   */
   #measure(nowMs: number): number | undefined {
     const { count, sum } = this.#ports.syncs;
     const { raft } = this.#ports.member;
@@ -82,7 +103,12 @@ export class SlowDisk implements PeriodicTask {
     return sinceMs === undefined ? undefined : nowMs - sinceMs;
   }
 
-  async #handOver(took: string): Promise<void> {
+  /**
+   * Transfers leadership to the best connected voter that has all committed entries and reports
+   * less than half the threshold; the margin avoids trading one marginal disk for another. Rejects
+   * with a RepairError if there is none. A voter that does not serve `sync-ms` is never chosen.
+   */
+  async #moveLeader(took: string): Promise<void> {
     const { member, peers, callPeer, logger } = this.#ports;
     const committed = member.raft.committedIndex;
     const asked = otherVoters(member)
@@ -101,7 +127,7 @@ export class SlowDisk implements PeriodicTask {
       throw new RepairError('REPAIR_REJECTED', 'no member in sync tells of a better disk');
     const fields = { to: nameOf(best.voter), took, 'takes-there': goDurationText(best.ms) };
     logger.warn('handing leadership over, since the disk is slow', fields);
-    this.#restsUntilMs = member.clock.monotonicMs() + REST_MS;
+    this.#cooldownUntilMs = member.clock.monotonicMs() + COOLDOWN_MS;
     await transferLeadership(member, best.voter.id);
     this.handOvers++;
   }

@@ -1,4 +1,8 @@
-/** Near the quota: compacts, defragments, names the largest prefixes, and clears NOSPACE when there is room. */
+/**
+ * `--auto-reclaim-space`: automates etcd's NOSPACE recovery procedure (compact, defragment, disarm
+ * the alarm), and starts it before the quota is reached. It never deletes a live key; if those fill
+ * the quota, it names the largest prefixes for the operator.
+ */
 import { goDurationText } from '../../base/go-duration.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -12,24 +16,31 @@ import { LargestPrefixes, type PrefixShare, prefixText } from '../member/tasks/l
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
 
-/** Shares of the quota: from which on space is reclaimed, below which there is room, and worth a defragmentation. */
-const NEAR = 0.8;
-const ROOMY = 0.9;
-const WORTH = 0.02;
-/** Revisions that are noted within the retention; so there are no more compactions than these. */
+/** Fraction of the quota at which reclaiming starts. */
+const RECLAIM_FROM = 0.8;
+/** Fraction of the quota below which NOSPACE is cleared. The margin keeps it from flapping. */
+const DISARM_BELOW = 0.9;
+/** Fraction of the quota that a defragmentation must be able to free to be worth running. */
+const DEFRAGMENT_GAIN_MIN = 0.02;
+/** Revision samples per retention period, which also bounds the rate of compactions. */
 const SAMPLES = 10;
-/** Time between two counts of the prefixes, which walk all keys. */
+/** Interval between prefix counts, near the quota and far from it. A count walks all keys. */
 const COUNT_MS = { near: 30_000, far: 600_000 };
 
+/**
+ * Runs on every member, since database size and defragmentation are local. Compactions and alarm
+ * changes go through raft as ordinary requests.
+ */
 export class SpaceReclaim implements PeriodicTask {
   readonly purpose = 'reclaim space';
   readonly intervalMs = 500;
   readonly actions = { compact: 0, defragment: 0, disarm: 0 };
+  /** The largest prefixes at the last count. */
   prefixes: readonly PrefixShare[] = [];
   readonly #autoReclaimRetentionMs: number;
   readonly #ports: TaskPorts;
   readonly #samples: { readonly atMs: number; readonly revision: Revision }[] = [];
-  /** The newest revision that is older than the retention. */
+  /** The newest sampled revision that is older than the retention; 0 until there is one. */
   #expired: Revision = 0;
   #countedMs = -Infinity;
 
@@ -40,20 +51,25 @@ export class SpaceReclaim implements PeriodicTask {
 
   async run(): Promise<void> {
     const { member } = this.#ports;
-    // The revisions of a wrong state say nothing about the cluster's.
+    // A diverged state's revisions may not be the cluster's, so no compaction may be based on them.
     if (member.conditions.state !== undefined) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
-    await this.#explain();
-    if (this.#share >= NEAR) await this.#reclaim();
-    if (this.#share < ROOMY) await this.#disarm();
-    await this.#explain();
+    await this.#updateCondition();
+    if (this.#share >= RECLAIM_FROM) await this.#reclaim();
+    if (this.#share < DISARM_BELOW) await this.#disarm();
+    await this.#updateCondition();
   }
 
+  /** The database size as a fraction of the quota. */
   get #share(): number {
     const { size, quota } = this.#ports.member;
     return size.totalBytes / quota.bytes;
   }
 
+  /**
+   * Advances `#expired`. Revisions carry no time, so their age is known only from samples, and the
+   * retention counts from the start of this process.
+   */
   #sample(atMs: number): void {
     const samples = this.#samples;
     if (atMs - (samples.at(-1)?.atMs ?? -Infinity) >= this.#autoReclaimRetentionMs / SAMPLES) {
@@ -65,6 +81,7 @@ export class SpaceReclaim implements PeriodicTask {
     this.#expired = samples.splice(0, old + 1).at(-1)?.revision ?? this.#expired;
   }
 
+  /** Compacts history older than the retention, then defragments if that frees enough. */
   async #reclaim(): Promise<void> {
     const { member, logger } = this.#ports;
     const revision = this.#expired;
@@ -77,6 +94,7 @@ export class SpaceReclaim implements PeriodicTask {
       });
       await propose(member, 'compaction', CompactionRequest.create({ revision })).catch(
         (error: unknown) => {
+          // Another member, or a client, has compacted first.
           if (!(error instanceof MvccError && error.code === 'MVCC_COMPACTED')) throw error;
         },
       );
@@ -86,13 +104,17 @@ export class SpaceReclaim implements PeriodicTask {
       // A defragmentation frees the space that a paused compaction is waiting for.
       if (!isNoSpace(error)) throw error;
     });
-    if (member.size.totalBytes - member.size.inUseBytes < WORTH * member.quota.bytes) return;
+    if (member.size.totalBytes - member.size.inUseBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes)
+      return;
     logger.warn('defragmenting, since the quota is near', sizeFields(member.size));
     await member.defragment();
     this.actions.defragment++;
   }
 
-  /** Clears this member's alarm; as leader, also those of members that are not there to do it. */
+  /**
+   * Clears this member's NOSPACE alarm. The leader also clears those of disconnected members, which
+   * cannot do it themselves and would block writes on the whole cluster.
+   */
   async #disarm(): Promise<void> {
     const { member, peers, logger } = this.#ports;
     for (const { memberID: id } of member.alarms.list(AlarmType.NOSPACE)) {
@@ -107,11 +129,13 @@ export class SpaceReclaim implements PeriodicTask {
     }
   }
 
-  async #explain(): Promise<void> {
+  /** Updates the health condition `space`. Recounts prefixes when due, or if the alarm changed. */
+  async #updateCondition(): Promise<void> {
     const { alarms, conditions, clock, store, size, quota } = this.#ports.member;
     const isFull = alarms.isActive(AlarmType.NOSPACE);
     const isDue =
-      clock.monotonicMs() - this.#countedMs >= COUNT_MS[this.#share >= NEAR ? 'near' : 'far'];
+      clock.monotonicMs() - this.#countedMs >=
+      COUNT_MS[this.#share >= RECLAIM_FROM ? 'near' : 'far'];
     if (isDue || isFull !== (conditions.space !== undefined)) {
       const counted = new LargestPrefixes();
       await store.walkKeySizes((key, bytes) => counted.add(key, bytes));

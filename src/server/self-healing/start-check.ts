@@ -1,6 +1,6 @@
 /**
- * What a member with auto-repair checks before it takes part in raft: from then on, a leader could
- * overwrite its log or its state.
+ * What a member with auto-repair checks before it joins raft. Afterwards it would be too late: a
+ * leader could overwrite its log or its state, which may be the only correct one.
  */
 import type { Logger } from '../../base/ports/logger.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
@@ -9,15 +9,22 @@ import { type ComparedState, type HashVotePorts, holdHashVote, voteFields } from
 import { isOtherHistory, requestReport } from './member-report.ts';
 
 export interface StartCheckPorts extends HashVotePorts {
-  /** The other members, if the state does not name them yet. */
+  /** The peers to contact if the state has no membership yet, as on a member's first start. */
   readonly others: readonly ClusterMember[];
   readonly logger: Logger;
 }
 
 /**
- * Introduces this member to its peers, and records what their hashes say about its state. Resolves
- * to whether a majority has decided, for this state or against it. Rejects with SERVER_START_REFUSED
- * if a peer has another history.
+ * Introduces this member to its peers with `report`, and compares KV hashes with those that
+ * respond. If it is outvoted or finds dissenters, it notes that in `provenance`, in memory, so that
+ * `StateRepair` starts out rejecting clients. Nothing is repaired here.
+ *
+ * Resolves to whether a majority has decided, for this state or against it; if so, the caller does
+ * not let a mismatch in etcd's initial corruption check fail the start. Unreachable peers do not
+ * prevent the start, or a cluster that is down could never come up.
+ *
+ * Rejects with SERVER_START_REFUSED if any peer has another history. Two histories reuse the same
+ * terms and indexes for different entries, which raft cannot detect.
  */
 export async function checkStart(state: ComparedState, ports: StartCheckPorts): Promise<boolean> {
   const { callPeer, askPeers, provenance, mountPoints, others, logger } = ports;
@@ -38,6 +45,8 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   if (members.length === 0) return false;
   const reachable = { id, localId, members: peers.filter((_, at) => reports[at] !== 'silent') };
   if (reachable.members.length === 0) return false;
+  // Skip the silent peers, so that the start does not wait for them to time out again. They still
+  // count in the size of the majority.
   const vote = await holdHashVote(state, {
     ...ports,
     askPeers: (cluster, ...rest) =>

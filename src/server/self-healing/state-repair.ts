@@ -1,7 +1,17 @@
 /**
- * A member whose state differs from that of a majority stops serving, saves its state to a file, and has
- * the leader send a new one. If states differ and no majority decides, it stops serving, raises CORRUPT
- * and changes nothing. It keeps its raft log and its vote all the while.
+ * `--auto-repair-interval` on a running member: detects a diverged state, and replaces it with the
+ * leader's. Unlike etcd's periodic corruption check, it does not assume that the leader is right.
+ * Each member compares its own KV hash with its peers' (`hash-vote.ts`), with one of three results:
+ *
+ * - Confirmed: its state prevails (`repair-decision.ts`). It serves clients.
+ * - Outvoted: another state prevails. It rejects clients, saves its state to a file, and requests a
+ *   snapshot with `send-state`. It raises no alarm, so writes continue through the other members.
+ * - Undecided: if another voter's state differs, that is a *dispute*. Either side may be right, so
+ *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (HEAL-I1). If none
+ *   differs, as when too many peers are down, it carries on and compares again.
+ *
+ * In every case the member keeps its ID, its WAL and its vote, so the quorum does not shrink.
+ * `member/node/state-resync.ts` installs the snapshot.
  */
 import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
@@ -14,52 +24,73 @@ import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './h
 import { type MemberReport, parseIntroduction } from './member-report.ts';
 import { RepairError } from './repair-error.ts';
 
-/** The first pause after a comparison that leaves something to do; it doubles up to the interval. */
+/**
+ * The first delay after a comparison that leaves something to settle. It doubles up to
+ * `--auto-repair-interval`, since each comparison makes all members scan their keys.
+ */
 const RETRY_MS = 500;
 /**
- * A voter that restarts may decide a tie within this time. Until then no alarm is raised, and a
- * member whose state a majority has confirmed since its start keeps serving.
+ * Time for a restarting voter to come back and break a tie. Until then no alarm is raised, and a
+ * member whose state has been confirmed since its start keeps serving.
  */
 const TIE_GRACE_MS = 2000;
 
 export interface StateRepairPorts extends TaskPorts, HashVotePorts {
-  /** Nonces of the empty members that this process saw when it bootstrapped the cluster. */
+  /** Nonces of the empty peers that this process saw when it bootstrapped the cluster. */
   readonly nonces: readonly string[];
-  /** Writes the state to a new file and syncs it; resolves to its path. */
+  /** Writes the state to a new file and syncs it; resolves to the file's path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
-  /** Called when the member stops serving clients, and when it serves again. */
+  /** Called when the member stops serving clients, and when it resumes. */
   readonly onServing: (serves: boolean) => void;
 }
 
+/**
+ * Compares at the start, at the configured interval, when a CORRUPT alarm is raised, and after a
+ * snapshot is installed. Owns the health condition `state`, and serves the peer requests `report`
+ * and `send-state`.
+ */
 export class StateRepair implements PeriodicTask {
   readonly purpose = 'repair the state';
+  /** How often {@link run} polls for work. Comparisons have their own schedule, `#dueMs`. */
   readonly intervalMs = 250;
+  /** Comparisons by result: confirmed, outvoted, and neither. */
   readonly comparisons = { same: 0, different: 0, undecided: 0 };
+  /** How often this member was confirmed again after being outvoted. */
   repairs = 0;
-  /** How often this member, as leader, sent its state for a repair. */
+  /**
+   * `send-state` requests that this member accepted as leader, repeated ones included. Backups
+   * watch it to notice that a repair has taken place.
+   */
   statesSent = 0;
-  readonly #intervalMs: number;
+  readonly #autoRepairIntervalMs: number;
   readonly #ports: StateRepairPorts;
-  /** Voters whose state may replace this member's, until it is replaced. */
+  /** Voters whose state may replace this member's. Not empty while a repair is in progress. */
   #donors: readonly MemberId[] = [];
-  /** Resolves when the outvoted state is in a file. */
-  #keeping: Promise<void> | undefined;
+  /** Resolves when the outvoted state is saved. Kept, so that retries do not save it again. */
+  #saving: Promise<void> | undefined;
+  /** The comparison in flight, which {@link run} and `#admitSnapshot` share. */
   #comparing: Promise<void> | undefined;
+  /** When this process first saw the current dispute. */
   #tieSinceMs: number | undefined;
   #hasCompared = false;
+  /** When the next comparison is due; -Infinity for at once. */
   #dueMs = -Infinity;
   #retryMs = RETRY_MS;
+  /** The number of CORRUPT alarms at the previous run, to notice a new one. */
   #alarms = 0;
 
+  /** Must run before the member applies its first entry, which may determine the history ID. */
   constructor(intervalMs: number, ports: StateRepairPorts) {
     const { member, provenance } = ports;
-    this.#intervalMs = intervalMs;
+    this.#autoRepairIntervalMs = intervalMs;
     this.#ports = ports;
     member.observers.push({
       entry: (entry) => provenance.observe(entry),
+      // Any installed snapshot, raft's too, makes the last result obsolete. `isOutvoted` stays set
+      // until a comparison confirms the new state.
       replaced: () => {
         this.#donors = [];
-        this.#keeping = undefined;
+        this.#saving = undefined;
         this.#dueMs = -Infinity;
         member.raft.renewal.giveUp();
       },
@@ -69,6 +100,7 @@ export class StateRepair implements PeriodicTask {
     this.#updateServing();
   }
 
+  /** Whether the member rejects clients: its state is outvoted, or disputed. */
   get isRepairing(): boolean {
     return this.#ports.member.conditions.state !== undefined;
   }
@@ -78,13 +110,14 @@ export class StateRepair implements PeriodicTask {
     const { length } = member.alarms.list(AlarmType.CORRUPT);
     if (length > this.#alarms) this.#dueMs = -Infinity;
     this.#alarms = length;
+    // The state is about to be replaced, so there is no point in comparing it.
     if (member.raft.renewal.hasArrived) return;
     await this.#compareIfDue();
     provenance.save();
-    if (this.#donors.length > 0) await this.#fetch();
+    if (this.#donors.length > 0) await this.#requestState();
   }
 
-  /** Responds to the peer request `report`. */
+  /** Handles the peer request `report`, and notes the mount points of a member that sends them. */
   report(request: string): string {
     const { member, provenance, nonces } = this.#ports;
     const peer = parseIntroduction(request);
@@ -104,7 +137,12 @@ export class StateRepair implements PeriodicTask {
     } satisfies MemberReport);
   }
 
-  /** Responds to the member with this ID, which asks for the state. */
+  /**
+   * Handles the peer request `send-state` from the member with this hex ID. The snapshot travels as
+   * a raft message to that member's registered peer URL, never in the response, so the request
+   * gives no data to an outsider. Throws a RepairError unless this member is the leader and serves
+   * clients, and the ID is another member's.
+   */
   sendState(id: string): string {
     const { cluster, raft } = this.#ports.member;
     const to = cluster.members.find((one) => hexId(one.id) === id && one.id !== raft.id);
@@ -120,8 +158,9 @@ export class StateRepair implements PeriodicTask {
   }
 
   /**
-   * Compares hashes now. Resolves only if a majority of independent voters, or every voter, has this
-   * member's hash; otherwise rejects with a RepairError that says why.
+   * Compares hashes now, so that no diverged state gets into a backup. Resolves only if a majority
+   * of independent voters, or every voter, has this member's hash; otherwise rejects with a
+   * RepairError. Acting on a difference is left to the next {@link run}.
    */
   async confirmState(): Promise<void> {
     const vote = await this.#vote();
@@ -137,6 +176,7 @@ export class StateRepair implements PeriodicTask {
     );
   }
 
+  /** Undefined if hashes cannot be compared now, or a snapshot replaced the state meanwhile. */
   async #vote(): Promise<HashVote | undefined> {
     const { member } = this.#ports;
     const { store, cluster, clock, raft } = member;
@@ -156,20 +196,22 @@ export class StateRepair implements PeriodicTask {
   async #compare(): Promise<void> {
     const vote = await this.#vote();
     this.#hasCompared = true;
+    // Back off by default. A result that leaves nothing to settle restores the full interval.
     this.#dueMs = this.#ports.member.clock.monotonicMs() + this.#retryMs;
-    this.#retryMs = Math.min(2 * this.#retryMs, this.#intervalMs);
-    if (vote?.isConfirmed === true) return this.#accept(vote);
-    if (vote !== undefined && vote.donors.length > 0) return this.#withdraw(vote);
+    this.#retryMs = Math.min(2 * this.#retryMs, this.#autoRepairIntervalMs);
+    if (vote?.isConfirmed === true) return this.#handleConfirmed(vote);
+    if (vote !== undefined && vote.donors.length > 0) return this.#handleOutvoted(vote);
     this.comparisons.undecided++;
-    if (vote !== undefined) this.#doubt(vote);
+    if (vote !== undefined) this.#handleUndecided(vote);
   }
 
-  #accept(vote: HashVote): void {
+  /** The state prevails: ends any repair or dispute, and makes a copy count as independent. */
+  #handleConfirmed(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
     const { history, copyIndex, isOutvoted } = provenance.record;
     this.comparisons.same++;
     this.#tieSinceMs = undefined;
-    this.#keeping = undefined;
+    this.#saving = undefined;
     provenance.update({
       history: history || vote.history,
       // A snapshot that is stored but not installed yet was not part of this comparison.
@@ -188,10 +230,14 @@ export class StateRepair implements PeriodicTask {
     this.#disarm(vote);
     if (member.alarms.isActive(AlarmType.CORRUPT) || provenance.record.copyIndex > 0) return;
     this.#retryMs = RETRY_MS;
-    this.#dueMs = member.clock.monotonicMs() + this.#intervalMs;
+    this.#dueMs = member.clock.monotonicMs() + this.#autoRepairIntervalMs;
   }
 
-  /** Clears the alarms of members that agree, if nobody differs; one without a member when all agree. */
+  /**
+   * If no peer differs, clears the CORRUPT alarms of the members whose hash was compared. Any other
+   * alarm, such as one for ID 0 or a removed member, is cleared only when all members were
+   * compared.
+   */
   #disarm(vote: HashVote): void {
     const { member, logger } = this.#ports;
     if (vote.differing.length > 0) return;
@@ -206,7 +252,10 @@ export class StateRepair implements PeriodicTask {
     }
   }
 
-  /** Nothing waits for it: a lagging member cannot apply it. The next comparison proposes it again. */
+  /**
+   * Proposes without waiting, since a lagging member may be unable to apply the entry. If the
+   * proposal is lost, the next comparison repeats it.
+   */
   #proposeAlarm(action: AlarmAction, memberID: MemberId, applied: () => void): void {
     const request = AlarmRequest.create({ action, memberID, alarm: AlarmType.CORRUPT });
     this.#ports.member.propose('alarm', request, ({ error }) => {
@@ -214,8 +263,12 @@ export class StateRepair implements PeriodicTask {
     });
   }
 
-  /** A dissenter stays one until it agrees or leaves the cluster: its silence settles nothing. */
-  #doubt(vote: HashVote): void {
+  /**
+   * No state prevails: starts, continues or ends a dispute. A dissenter remains one until it agrees
+   * or leaves the cluster. If silence were enough, stopping the correct member would let the
+   * diverged one serve again.
+   */
+  #handleUndecided(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
     const { isOutvoted, dissenters: earlier } = provenance.record;
     const dissenters = member.cluster.members
@@ -230,10 +283,12 @@ export class StateRepair implements PeriodicTask {
     if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
     if (vote.dissenters.length > 0)
       logger.error('states differ, and no majority agrees: nothing is repaired', voteFields(vote));
+    // Within the grace period, a member that was confirmed before keeps serving.
     if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
     provenance.update({ dissenters });
     this.#updateServing();
-    // An outvoted member or a learner casts no doubt on the voters, whose writes an alarm would stop.
+    // CORRUPT stops writes on the whole cluster. An outvoted member or a learner does not raise it:
+    // its state casts no doubt on the other voters.
     if (!isLasting || isOutvoted || member.cluster.isLearner) return;
     if (member.alarms.has(member.raft.id, AlarmType.CORRUPT)) return;
     this.#proposeAlarm(AlarmAction.ACTIVATE, member.raft.id, () =>
@@ -241,38 +296,45 @@ export class StateRepair implements PeriodicTask {
     );
   }
 
-  #withdraw(vote: HashVote): void {
+  /** Another state prevails: stops serving. {@link run} then requests the snapshot. */
+  #handleOutvoted(vote: HashVote): void {
     const { provenance, logger } = this.#ports;
     this.comparisons.different++;
     this.#donors = vote.donors;
     this.#tieSinceMs = undefined;
     provenance.update({ isOutvoted: true, dissenters: [] });
     this.#updateServing();
-    if (this.#keeping !== undefined) return;
+    // A repair that is being retried has been logged already.
+    if (this.#saving !== undefined) return;
     logger.error(
       'the state differs from that of the majority: serving no clients until it is replaced',
       voteFields(vote),
     );
   }
 
-  /** Raft's own snapshots would overwrite a disputed state, too. */
+  /**
+   * Decides on every received snapshot, including those that raft sends to a lagging follower. An
+   * outvoted state is saved first (HEAL-I8). A disputed state may be the only correct one, so the
+   * snapshot is rejected unless a comparison, if one is due, settles the dispute.
+   */
   async #admitSnapshot(): Promise<void> {
     const { provenance } = this.#ports;
     if (this.isRepairing && !provenance.record.isOutvoted) await this.#compareIfDue();
     if (!this.isRepairing) return;
-    if (provenance.record.isOutvoted) return this.#keepState();
+    if (provenance.record.isOutvoted) return this.#saveStateOnce();
     throw new RepairError(
       'REPAIR_REJECTED',
       'rejected a snapshot: this state may be the correct one',
     );
   }
 
-  #keepState(): Promise<void> {
-    this.#keeping ??= this.#writeState().catch((error: unknown) => {
-      this.#keeping = undefined;
+  /** Saves the outvoted state once. After a failure, the next call tries again. */
+  #saveStateOnce(): Promise<void> {
+    this.#saving ??= this.#writeState().catch((error: unknown) => {
+      this.#saving = undefined;
       throw error;
     });
-    return this.#keeping;
+    return this.#saving;
   }
 
   async #writeState(): Promise<void> {
@@ -285,6 +347,7 @@ export class StateRepair implements PeriodicTask {
     }
   }
 
+  /** A leader cannot receive a snapshot, so an outvoted one transfers leadership to a donor. */
   async #stepDown(): Promise<void> {
     const { member, peers, logger } = this.#ports;
     const to = this.#donors.find((id) => peers.activeSince(id) !== undefined);
@@ -295,17 +358,23 @@ export class StateRepair implements PeriodicTask {
     );
   }
 
-  async #fetch(): Promise<void> {
+  /**
+   * Saves the state, pauses applying, and sends `send-state` to the leader, which must be a donor.
+   * Repeated at every run until the snapshot arrives; the leader sends only one at a time. Any
+   * failure resumes applying and drops the donors, so the next attempt needs a new comparison.
+   */
+  async #requestState(): Promise<void> {
     const { member, callPeer } = this.#ports;
     const { renewal, id } = member.raft;
     try {
       await this.#stepDown();
-      await this.#keepState();
+      await this.#saveStateOnce();
       const leader = member.cluster.member(member.raft.leader);
       if (leader === undefined || !this.#donors.includes(leader.id)) {
         throw new RepairError('REPAIR_REJECTED', 'no member of the majority leads');
       }
       if (renewal.hasArrived) return;
+      // Pause first: the snapshot is useless if this member has applied beyond its index.
       renewal.expect(leader.id);
       await callPeer(leader, 'send-state', hexId(id));
     } catch (error) {
@@ -315,6 +384,10 @@ export class StateRepair implements PeriodicTask {
     }
   }
 
+  /**
+   * Derives the health condition `state` from the provenance record, and announces a change. While
+   * the condition is set, the member rejects clients and is not ready.
+   */
   #updateServing(): void {
     const { member, provenance, onServing } = this.#ports;
     const { isOutvoted, dissenters } = provenance.record;
