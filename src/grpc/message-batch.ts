@@ -1,13 +1,16 @@
 import { readU32Be } from '../base/bytes.ts';
 import { PREFIX_BYTES } from './message-prefix.ts';
 
-/** Messages that many calls send in a row: they are framed once, and queued as one piece. */
+/**
+ * Consecutive messages that many calls send alike. They are framed once, and queued as one chunk.
+ */
 export interface MessageBatch {
-  /** The messages, each behind its prefix. */
+  /** The messages, each preceded by its 5-byte gRPC frame header. */
   readonly frames: Uint8Array;
   readonly count: number;
 }
 
+/** Yields each message without its frame header, as a view into `frames`. */
 export function* messagesOf({ frames }: MessageBatch): Iterable<Uint8Array> {
   for (let at = 0; at < frames.length; ) {
     const start = at + PREFIX_BYTES;

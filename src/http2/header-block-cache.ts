@@ -1,14 +1,15 @@
 /**
- * The heads of requests that came before, by the bytes of their header blocks: a client sends the
- * same few over and over, each a row of indexes into the header table.
+ * Caches a connection's decoded and validated request headers by the bytes of their HPACK block. A
+ * gRPC client sends the same few blocks over and over, each a short sequence of table indexes, so a
+ * hit skips both decoding and validation.
  */
 import type { Frame } from './frame.ts';
 import type { CheckedRequest } from './request-head.ts';
 
-/** Longest block that is kept, in bytes: a longer one spells out what will not come again. */
+/** The longest block that is cached. A longer one has literals, and is unlikely to repeat. */
 export const KNOWN_BLOCK_BYTES_MAX = 64;
-/** Heads that are kept of a connection; a power of two. */
-const PLACES = 8;
+/** Slots of the direct-mapped cache; must be a power of two. */
+const SLOTS = 8;
 
 interface Known {
   readonly block: Uint8Array;
@@ -16,12 +17,12 @@ interface Known {
 }
 
 export class HeaderBlockCache {
-  readonly #places: (Known | undefined)[] = Array.from({ length: PLACES }, () => undefined);
+  readonly #slots: (Known | undefined)[] = Array.from({ length: SLOTS }, () => undefined);
 
-  /** The head that the payload of `frame` stands for, if it is known. */
+  /** The cached headers for the payload of this frame, if any. */
   find({ bytes, start, end }: Frame): CheckedRequest | undefined {
     if (end - start > KNOWN_BLOCK_BYTES_MAX) return undefined;
-    const known = this.#places[placeOf(bytes, start, end)];
+    const known = this.#slots[slotOf(bytes, start, end)];
     if (known === undefined || known.block.length !== end - start) return undefined;
     for (let at = start; at < end; at++) {
       if (known.block[at - start] !== bytes[at]) return undefined;
@@ -29,23 +30,23 @@ export class HeaderBlockCache {
     return known.head;
   }
 
-  /** Keeps the head of a block that has left the header table as it was. */
+  /**
+   * Caches a block, evicting the one in its slot. The block must not have changed the HPACK dynamic
+   * table, since a hit would skip that change.
+   */
   add({ bytes, start, end }: Frame, head: CheckedRequest): void {
     if (end - start > KNOWN_BLOCK_BYTES_MAX) return;
-    this.#places[placeOf(bytes, start, end)] = { block: bytes.slice(start, end), head };
+    this.#slots[slotOf(bytes, start, end)] = { block: bytes.slice(start, end), head };
   }
 
-  /**
-   * Forgets all heads: the header table has changed, and the same bytes may stand for something
-   * else.
-   */
+  /** Must be called when the dynamic table changes: the same bytes may now mean other headers. */
   clear(): void {
-    this.#places.fill(undefined);
+    this.#slots.fill(undefined);
   }
 }
 
-function placeOf(bytes: Uint8Array, start: number, end: number): number {
+function slotOf(bytes: Uint8Array, start: number, end: number): number {
   let sum = 0;
   for (let at = start; at < end; at++) sum = (sum * 31 + (bytes[at] as number)) | 0;
-  return (sum ^ (sum >>> 8)) & (PLACES - 1);
+  return (sum ^ (sum >>> 8)) & (SLOTS - 1);
 }

@@ -1,30 +1,34 @@
 /**
- * Counts what peers make the server hold for them: bodies that nobody has taken, answers that they
- * do not read, and what each open stream takes.
+ * Accounts for the memory that clients make the server hold: request bodies not yet consumed,
+ * responses not yet read, and the overhead of each open stream.
  */
 import { assert } from '../base/assert.ts';
 
-/** Most bytes that one connection makes the server hold; beyond, nothing more is held for it. */
+/** The limit for one connection. Once it is reached, nothing more is buffered for it. */
 export const HELD_BYTES_MAX = 268_435_456;
 /**
- * Most bytes that all connections of a server make it hold together. Beyond, those that hold little
- * go on: {@link HELD_BYTES_SHARE} each.
+ * The limit for all connections of a server together. Once it is reached, each connection is
+ * limited to {@link HELD_BYTES_SHARE}.
  */
 export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
-/** Bytes that a connection may always make the server hold, whatever others do. */
+/** What a connection may always hold, so that greedy connections cannot starve the others. */
 export const HELD_BYTES_SHARE = 1_048_576;
 
-/** Threads that can count in one total, and numbers between theirs: each has a cache line of its own. */
+/** The number of threads that can share a budget. */
 const THREADS = 33;
+/** Distance between two threads' counters, in cells: one cache line, to avoid false sharing. */
 const STRIDE = 8;
 
-/** Bytes held for all connections of a server, in all of its threads. */
+/**
+ * The bytes held for all connections of a server, across its threads. Each thread writes only its
+ * own counter, so no atomics are needed; the sum may be slightly stale.
+ */
 export class MemoryBudget {
   readonly memory: SharedArrayBuffer;
   readonly #cells: Float64Array;
   readonly #own: number;
 
-  /** Further threads give the `memory` of the first one, and their numbers from 1 on. */
+  /** Further threads pass the first thread's `memory`, and their own number, from 1 on. */
   constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(THREADS * STRIDE * 8), thread = 0) {
     assert(thread < THREADS, 'held bytes: a cell for each thread');
     this.memory = memory;
@@ -43,7 +47,7 @@ export class MemoryBudget {
   }
 }
 
-/** Bytes held for one connection. */
+/** The bytes held for one connection, which also count towards the server's total. */
 export class ConnectionBudget {
   readonly #total: MemoryBudget;
   #bytes = 0;
@@ -57,8 +61,8 @@ export class ConnectionBudget {
   }
 
   /**
-   * Whether `bytes` more may be held. Until a bound is reached this is true of any number, so that
-   * an answer larger than all bounds can be given to who reads it.
+   * Whether `bytes` more may be held. Until a limit is reached this is true for any size, so that a
+   * response larger than the limits can still be sent to a client that reads it.
    */
   hasRoom(bytes: number): boolean {
     if (this.#bytes >= HELD_BYTES_MAX) return false;

@@ -3,14 +3,15 @@ import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
 import type { Watcher, WatchId } from './watcher.ts';
 import type { WatcherSet } from './watcher-index.ts';
 
-/** Bytes of a run's responses, roughly, beyond which a commit begins the next run. */
+/** Approximate limit on the size of coalesced responses. A commit beyond it starts a new group. */
 export const RUN_BYTES_MAX = 61_440;
-/** Bytes of a response beside its keys and values, roughly. */
+/** Approximate size of a response without its keys and values. */
 const ENVELOPE_BYTES = 64;
 
 /**
- * Commits in a row that concern one audience. Each makes a response of its own, but a watcher is
- * handed all of them at once.
+ * The events of consecutive commits for one {@link WatcherSet}. Each commit still gets its own
+ * response, but a watcher receives them all in one delivery, and watchers with the same ID and
+ * `prev_kv` option share the encoding.
  */
 export class CoalescedEvents {
   readonly watcherSet: WatcherSet;
@@ -18,14 +19,16 @@ export class CoalescedEvents {
   readonly batches: EventBatch[] = [];
   events = 0;
   #bytes = 0;
-  /** Without and with former values, then by id. */
+  /** Encoded responses, indexed by `prev_kv` (0 or 1), then by watch ID. */
   readonly #responses: Map<WatchId, ResponseRun>[] = [];
 
   constructor(watcherSet: WatcherSet) {
     this.watcherSet = watcherSet;
   }
 
-  /** Adds the events of a commit; false if they have to begin another run. */
+  /**
+   * Adds the events of a commit; returns false if they do not fit. The first commit always fits.
+   */
   add(batch: EventBatch): boolean {
     let bytes = this.#bytes + ENVELOPE_BYTES;
     for (const event of batch.events) bytes += event.bytes;
@@ -36,7 +39,10 @@ export class CoalescedEvents {
     return true;
   }
 
-  /** Whether there are several commits, and each of them is due to the watcher as one whole response. */
+  /**
+   * Whether coalescing applies to `watcher`: there are several commits, it wants all their events,
+   * and none of its responses could need fragmenting.
+   */
   suits(watcher: Watcher): boolean {
     const { batches } = this;
     if (batches.length < 2 || (watcher.options.isFragmented && this.events > batches.length))
@@ -44,7 +50,7 @@ export class CoalescedEvents {
     return watcher.wantsAllFrom((batches[0] as EventBatch).firstRevision);
   }
 
-  /** The responses for a watcher that it suits: one object for all who get the same. */
+  /** The encoded responses for a watcher that this {@link suits}; encoded once, then shared. */
   responses(watcher: Watcher, encoder: ResponseEncoder): ResponseRun {
     const byId = (this.#responses[Number(watcher.options.withPrevKv)] ??= new Map());
     let responses = byId.get(watcher.id);

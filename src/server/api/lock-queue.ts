@@ -1,8 +1,8 @@
 /**
- * A contest for a name, of which locks and elections are made, as in etcd's `concurrency` package.
- * Each contender puts the key `name/<lease in hex>` with that lease, and the key that was created
- * first wins. The others wait, each one for the key before its own, so that the end of one wakes
- * only one.
+ * The queue of waiters that locks and elections are built on, as in etcd's `concurrency` package.
+ * Each contender puts the key `name/<lease in hex>` with that lease, and the key with the lowest
+ * create revision wins. Every other contender watches only the key just before its own, so that a
+ * release wakes one waiter and not all.
  */
 import { concatBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -24,22 +24,22 @@ import {
 } from '../../pb/index.ts';
 import type { LocalClient } from './local-client.ts';
 
-/** TTL of the lease that a contender without one gets. Nobody keeps it alive, as in etcd. */
+/** TTL of the lease granted to a contender that brings none. As in etcd, it is not kept alive. */
 const SESSION_TTL_S = 60;
 
-/** The lease to contend with: the given one, or a new one for 0. */
+/** Returns `lease`, or grants a new one if it is 0. */
 export async function sessionLease(client: LocalClient, lease: bigint): Promise<bigint> {
   return lease === 0n ? client.grantLease(SESSION_TTL_S) : lease;
 }
 
-/** A contender, as `enter` has found or put its key. */
+/** A contender's position in the queue, as {@link LockQueue.enter} found or created it. */
 export interface Contender {
   readonly header: ResponseHeader | undefined;
   readonly key: Uint8Array;
   readonly createRevision: Revision;
-  /** The key as it was, if this lease was in the contest before. */
+  /** The existing key, if this lease was already in the queue. */
   readonly former: KeyValue | undefined;
-  /** The first key of the contest at that moment. */
+  /** The head of the queue at that revision: the lock holder or leader. */
   readonly first: KeyValue | undefined;
 }
 
@@ -52,15 +52,15 @@ export class LockQueue {
     this.#prefix = concatBytes([name, utf8Bytes('/')]);
   }
 
-  /** All keys of the contest, as a half-open range. */
+  /** All keys of the queue, as a half-open range. */
   get range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
     const rangeEnd = Uint8Array.from(this.#prefix);
-    // The character after the slash, which the prefix ends with.
+    // The prefix ends with '/', and '0' is the next byte.
     rangeEnd[rangeEnd.length - 1] = 0x30;
     return { key: this.#prefix, rangeEnd };
   }
 
-  /** The request for the key that was created first. */
+  /** The request for the head of the queue: the key with the lowest create revision. */
   get firstRequest(): RangeRequest {
     return RangeRequest.create({
       ...this.range,
@@ -70,7 +70,7 @@ export class LockQueue {
     });
   }
 
-  /** Puts the key of this lease; one that is there already stays as it is. */
+  /** Enqueues this lease. If its key exists already, it keeps its value and its position. */
   async enter(lease: bigint, value: Uint8Array): Promise<Contender> {
     const key = concatBytes([this.#prefix, utf8Bytes(lease.toString(16))]);
     const getFirst = RequestOp.create({ requestRange: this.firstRequest });
@@ -79,6 +79,7 @@ export class LockQueue {
       success: [putOp({ key, value, lease }), getFirst],
       failure: [RequestOp.create({ requestRange: RangeRequest.create({ key }) }), getFirst],
     });
+    // The key of a cancelled call would block the queue until its lease expires.
     if (succeeded && this.#client.isCancelled) await this.#client.deleteKey(key);
     this.#client.throwIfCancelled();
     const former = succeeded ? undefined : rangedKey(responses[0]);
@@ -86,7 +87,7 @@ export class LockQueue {
     return { header, key, createRevision, former, first: rangedKey(responses[1]) };
   }
 
-  /** Resolves when no key is left that was created before `revision`. */
+  /** Resolves when all keys of the queue that were created before `revision` are deleted. */
   async waitUntilFirst(revision: Revision): Promise<void> {
     for (;;) {
       const { header, kvs } = await this.#client.range({
@@ -99,11 +100,11 @@ export class LockQueue {
       const before = kvs[0];
       if (before === undefined) return;
       const { key } = KeyValue.decode(before);
-      await this.#deletion(key, (header?.revision ?? 0) + 1);
+      await this.#waitForDeletion(key, (header?.revision ?? 0) + 1);
     }
   }
 
-  async #deletion(key: Uint8Array, startRevision: Revision): Promise<void> {
+  async #waitForDeletion(key: Uint8Array, startRevision: Revision): Promise<void> {
     const watch = this.#client.watch({ key, startRevision });
     try {
       for (;;) {
@@ -116,7 +117,7 @@ export class LockQueue {
   }
 }
 
-/** The condition that a key was created at `revision`, or that it does not exist, for 0. */
+/** The comparison that `key` was created at `revision`; for 0, that it does not exist. */
 export function createdAt(key: Uint8Array, revision: Revision): Compare {
   return Compare.create({
     key,

@@ -1,6 +1,7 @@
 /**
- * A thread that reads a store which the main thread has open. LevelDB lets several threads of one
- * process open a folder. The store is lent, so that it can be asked back before it closes.
+ * A worker thread that reads a store which the main thread has open. LevelDB lets several threads
+ * of one process share a database. The store keeps track of these readers ("borrowers"), so that it
+ * can make them close their handles before it closes.
  */
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -10,24 +11,24 @@ import { BackendError } from '../../base/ports/backend.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
 import type { ReaderCommand } from './read-only-store.ts';
 
-/** Stands for another thread of this process that reads a store of this one. */
+/** The main thread's handle on another thread that reads its store. */
 export interface Borrower {
-  /** Asks for the store back; resolves when the other thread has closed it. */
+  /** Asks the thread to close the store; resolves when it has. */
   recall(): Promise<void>;
 }
 
 /** A store that several threads of this process may have open. */
 export interface Lender {
   /**
-   * Lends the store until `takeBack`. Returns the folder, which the other thread is to open as
-   * `shared`.
+   * Registers `borrower` until `takeBack`. Returns the directory, which the other thread must open
+   * as `shared`.
    */
   lend(borrower: Borrower): string;
   takeBack(borrower: Borrower): void;
 }
 
 export interface ThreadOptions {
-  /** The thread's script, which makes a ReadOnlyStore and then sends a first message. */
+  /** The thread's script. It must create a ReadOnlyStore, and then send a first message. */
   readonly script: WorkerScript;
   readonly name: string;
   /** The thread's `workerData`, to which `folder` is added. */
@@ -35,7 +36,7 @@ export interface ThreadOptions {
   readonly limits?: ResourceLimits;
 }
 
-/** A thread has failed before its first message. Its work can be done on the main thread. */
+/** Thrown when a thread fails before its first message. Its work can be done on the main thread. */
 export class ThreadStartError extends Error {
   override readonly name = 'ThreadStartError';
 
@@ -45,8 +46,9 @@ export class ThreadStartError extends Error {
 }
 
 /**
- * The script of a thread that opens LevelDB. The addon must stay the same, too: another copy of it
- * would not know that this process has the store open, and would write to the same files.
+ * The script of a thread that opens LevelDB. The native addon must not have changed since the
+ * process started, either: another copy of it would not know that this process has the store open,
+ * and would write to the same files.
  */
 export function backendScript(url: URL): WorkerScript {
   const level = createRequire(import.meta.url).resolve('level');
@@ -54,16 +56,16 @@ export function backendScript(url: URL): WorkerScript {
   return new WorkerScript(url, [join(addon, 'package.json')]);
 }
 
-/** The main thread's end; `Message` is what the thread sends. */
+/** The main thread's side; `ReadOnlyStore` is the worker's. `Message` is what the worker sends. */
 export class BackendReaderThread<Message> implements Borrower {
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  /** Messages that nobody has received yet; the thread waits before they become too many. */
+  /** Messages not yet passed to {@link receive}. The worker's backpressure bounds their number. */
   readonly #messages: Message[] = [];
   #failure: Error | undefined;
   #hasStarted = false;
   #hasExited = false;
-  /** Wakes {@link receive}, while that waits for a message. */
+  /** Wakes a pending {@link receive}. */
   #wake: (() => void) | undefined;
 
   /** Throws ThreadStartError, or BACKEND_CLOSED. */
@@ -76,6 +78,7 @@ export class BackendReaderThread<Message> implements Borrower {
       throw new ThreadStartError(name, error);
     }
     this.#worker.once('message', () => {
+      // An upgrade may have replaced the files while the thread was loading them.
       const change = script.findChange();
       this.#hasStarted = change === undefined;
       if (change === undefined) return;
@@ -100,7 +103,10 @@ export class BackendReaderThread<Message> implements Borrower {
     });
   }
 
-  /** The next message, in order; rejects when there will be none. One call at a time. */
+  /**
+   * Resolves to the next message; rejects once the thread has exited and none is left. Only one
+   * call may be pending at a time.
+   */
   async receive(): Promise<Message> {
     while (this.#messages.length === 0 && !this.#hasExited) {
       await new Promise<void>((resolve) => {
@@ -112,7 +118,7 @@ export class BackendReaderThread<Message> implements Borrower {
     throw this.#failure ?? new BackendError('BACKEND_CLOSED', 'the backend was closed meanwhile');
   }
 
-  /** Tells the thread that a message was taken: it may send more. Gives `buffer` back to it. */
+  /** Acknowledges a message, so that the worker may send another. Transfers `buffer` for reuse. */
   taken(buffer?: ArrayBuffer): void {
     if (buffer === undefined) this.#send({ kind: 'taken' });
     else this.#send({ kind: 'taken', buffer }, [buffer]);

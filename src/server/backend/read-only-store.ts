@@ -1,14 +1,16 @@
-/** The end of a {@link BackendReaderThread} in the thread: reads the borrowed store. */
+/**
+ * The worker's side of a {@link BackendReaderThread}: reads the shared store, and sends the results
+ * to the main thread with backpressure.
+ */
 import { parentPort, type TransferListItem } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
 import type { PackedBackend } from './rows/packed-backend.ts';
 
 /**
- * The messages to the thread:
+ * Messages from the main thread:
  *
- * - `taken`: the main thread has taken one of the messages that were sent ahead, and may give a
- *   buffer of it back
- * - `close`: close the store and end
+ * - `taken`: acknowledges one message of `sendAhead`, and may return its buffer for reuse
+ * - `close`: close the store and exit
  */
 export type ReaderCommand =
   | { readonly kind: 'taken'; readonly buffer?: ArrayBuffer }
@@ -18,34 +20,34 @@ export class ReadOnlyStore<Message> {
   readonly backend: PackedBackend;
   readonly #port = defined(parentPort ?? undefined, 'runs as a worker thread');
   readonly #aheadMax: number;
-  /** Buffers that came back and may be used again. */
+  /** Buffers that the main thread has returned. */
   readonly #spare: ArrayBuffer[] = [];
-  /** How many messages were sent ahead and are not taken yet. */
+  /** Messages sent and not yet acknowledged. */
   #ahead = 0;
   #isClosing = false;
-  /** Wakes {@link sendAhead}, while that waits for a message to be taken. */
-  #goOn: (() => void) | undefined;
+  /** Wakes a {@link sendAhead} that is waiting for an acknowledgement. */
+  #wake: (() => void) | undefined;
 
-  /** `aheadMax` is how many messages may be sent ahead before one of them is taken. */
+  /** `aheadMax` is the number of messages that may be unacknowledged at a time. */
   constructor(backend: PackedBackend, aheadMax: number) {
     this.backend = backend;
     this.#aheadMax = aheadMax;
-    this.#port.on('message', (command: ReaderCommand) => this.#take(command));
+    this.#port.on('message', (command: ReaderCommand) => this.#handleCommand(command));
   }
 
-  /** Sends a message that nobody has to take. */
+  /** Sends a message that needs no acknowledgement. */
   send(message: Message): void {
     this.#port.postMessage(message);
   }
 
   /**
-   * Sends a message that has to be taken, as soon as fewer than `aheadMax` are ahead. Moves
-   * `buffers` to the other thread. Resolves with false when this thread is to end.
+   * Waits until fewer than `aheadMax` messages are unacknowledged, then sends `message` and
+   * transfers `buffers`. Resolves to false, without sending, if the thread is to exit.
    */
   async sendAhead(message: Message, buffers: readonly ArrayBufferLike[]): Promise<boolean> {
     while (this.#ahead >= this.#aheadMax && !this.#isClosing) {
       await new Promise<void>((resolve) => {
-        this.#goOn = resolve;
+        this.#wake = resolve;
       });
     }
     if (this.#isClosing) return false;
@@ -54,21 +56,21 @@ export class ReadOnlyStore<Message> {
     return true;
   }
 
-  /** A buffer that was sent and came back, if there is one, with an older message's bytes. */
+  /** A returned buffer, if there is one. It still holds the bytes of an earlier message. */
   spareBuffer(): ArrayBuffer | undefined {
     return this.#spare.pop();
   }
 
-  #take(command: ReaderCommand): void {
+  #handleCommand(command: ReaderCommand): void {
     if (command.kind === 'taken') {
       this.#ahead--;
       if (command.buffer !== undefined) this.#spare.push(command.buffer);
     } else {
       this.#isClosing = true;
       this.#port.close();
-      // Reads that are going on fail from now on, which ends whoever waits for them.
+      // Reads in flight now fail, which unwinds the code that awaits them.
       void this.backend.close();
     }
-    this.#goOn?.();
+    this.#wake?.();
   }
 }

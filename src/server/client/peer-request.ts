@@ -1,4 +1,4 @@
-/** Sends one HTTP request to the peer port of a member, and waits for its whole answer. */
+/** Sends one HTTP request to a member's peer port, and buffers the whole response. */
 import {
   type ClientRequest,
   type IncomingHttpHeaders,
@@ -9,14 +9,14 @@ import { ServerError } from '../cluster/server-error.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
-/** The longest answer that is taken, in bytes; a longer one counts as a failure. */
+/** The largest response body that is accepted; a larger one fails the request. */
 export const REMOTE_ANSWER_BYTES_MAX: number = 1024 * 1024;
 
 export interface PeerRequest {
   readonly peerURL: string;
   readonly path: string;
   readonly method: 'GET' | 'POST' | 'PUT';
-  /** How long it may take until the whole answer is there. */
+  /** Timeout of the whole exchange, from connecting to the last byte of the response. */
   readonly timeoutMs: number;
   readonly body?: Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
@@ -28,27 +28,30 @@ export interface PeerResponse {
   readonly body: Buffer;
 }
 
-/** Resolves with the answer, whatever its status. Rejects when there is none in time. */
-export function requestPeer(asked: PeerRequest, agents: PeerAgents): Promise<PeerResponse> {
+/**
+ * Resolves to the response, whatever its status. Rejects on a network error, a timeout or an
+ * oversized body.
+ */
+export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
-    const request = opened(asked, agents);
+    const request = openRequest(options, agents);
     request.on('error', reject);
     request.on('response', (response) => {
       const { statusCode: status = 0, headers } = response;
-      collected(response).then((body) => resolve({ status, headers, body }), reject);
+      readBody(response).then((body) => resolve({ status, headers, body }), reject);
     });
-    request.end(asked.body);
+    request.end(options.body);
   });
 }
 
-function opened(asked: PeerRequest, agents: PeerAgents): ClientRequest {
-  const { path, method, headers, timeoutMs } = asked;
-  const there = agents.to(parseMemberUrl(asked.peerURL));
+function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
+  const { path, method, headers, timeoutMs } = options;
+  const there = agents.to(parseMemberUrl(options.peerURL));
   const signal = AbortSignal.timeout(timeoutMs);
   return startRequest({ ...there, path, method, headers, signal });
 }
 
-async function collected(response: IncomingMessage): Promise<Buffer> {
+async function readBody(response: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response) {

@@ -1,20 +1,24 @@
-/** The flags with which a cluster looks after itself, checked. A time of 0 switches its part off. */
+/** Validates the flags for self-healing, backups, rate limits and configuration reload. */
 import { type BackupLocation, backupLocation } from './backup-url.ts';
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
 
 export interface BackupConfig {
+  /** The parsed `--backup-url`. */
   readonly place: BackupLocation;
-  /** age public keys; without any, nothing is encrypted. */
+  /** age public keys. If there are none, backups are not encrypted. */
   readonly recipients: readonly string[];
   readonly backupIntervalMs: number;
   readonly backupLogIntervalMs: number;
   readonly backupRetentionMs: number;
 }
 
+/** 0 disables `absentMemberTimeMs`, `autoRepairIntervalMs` and `slowDiskThresholdMs`. */
 export interface SelfHealingConfig {
   readonly backup: BackupConfig | undefined;
-  /** History that is kept near the quota; undefined when space is not reclaimed. */
+  /**
+   * History that is kept when compacting near the quota; undefined without `--auto-reclaim-space`.
+   */
   readonly autoReclaimRetentionMs: number | undefined;
   readonly autoPromoteLearners: boolean;
   readonly absentMemberTimeMs: number;
@@ -24,6 +28,7 @@ export interface SelfHealingConfig {
   readonly autoReload: boolean;
 }
 
+/** The minimum of each duration flag. */
 const LEAST_MS = [
   ['backup-interval', 1000],
   ['backup-log-interval', 100],
@@ -40,7 +45,7 @@ export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
     if (values[name] < ms)
       throw new ConfigError('CONFIG_INVALID', `--${name} must be at least ${ms}ms`);
   }
-  // Before the settings are logged.
+  // Reject a private key here, before the settings are written to the server log.
   if (values['backup-age-recipients'].some((key) => /SECRET-KEY/i.test(key))) {
     const text = '--backup-age-recipients takes public keys (age1…), and was given a private key';
     throw new ConfigError('CONFIG_INVALID', text);

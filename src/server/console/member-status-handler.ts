@@ -1,4 +1,7 @@
-/** Answers the questions of a console about this member: of its own console, or of another member's. */
+/**
+ * Serves the web console's requests about this member, from its own console or, as peer requests,
+ * from that of another member.
+ */
 
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import {
@@ -21,18 +24,24 @@ import type { DiskMeters } from '../metrics/disk-series.ts';
 import { auditedChange } from './audit-search.ts';
 import type { RecordedSeries } from './recorded-series.ts';
 
+/**
+ * The names are on the wire. `facts` is the member's status, `series` its recorded metrics,
+ * `origin` the author of a revision according to the audit log, and `hand-over` a leadership
+ * transfer.
+ */
 export type StatusRpc = 'facts' | 'series' | 'origin' | 'defragment' | 'hand-over';
 
-/** While somebody looks, the disk is judged by its syncs of the last one to two of these. */
+/** While a console keeps polling, the fsync p99 covers the last one to two of these periods. */
 const DISK_PERIOD_MS = 60_000;
 
 export class MemberStatusHandler {
-  /** Undefined in a member without a console of its own. */
+  /** Undefined if this member does not serve a console. */
   series: RecordedSeries | undefined;
   readonly downloads = new Set<Task>();
   readonly #config: Config;
   readonly #member: MemberView;
   readonly #disk: DiskMeters;
+  /** Two readings of the WAL fsync histogram, and when the newer one was taken. */
   #syncs = { older: [] as number[], newer: [] as number[], sinceMs: -Infinity };
 
   constructor(config: Config, member: MemberView, disk: DiskMeters) {
@@ -41,9 +50,9 @@ export class MemberStatusHandler {
     this.#disk = disk;
   }
 
-  /** Undefined for a question that is not answered here. */
-  async answer(question: string, body: Uint8Array): Promise<Uint8Array | undefined> {
-    switch (question as StatusRpc) {
+  /** Resolves to the encoded response; to undefined if `rpc` is not a {@link StatusRpc}. */
+  async answer(rpc: string, body: Uint8Array): Promise<Uint8Array | undefined> {
+    switch (rpc as StatusRpc) {
       case 'facts':
         return MemberFacts.encode(this.#facts());
       case 'series':
@@ -55,7 +64,7 @@ export class MemberStatusHandler {
       case 'defragment':
         return this.#member.defragment().then(() => EMPTY_BYTES);
       case 'hand-over':
-        return this.#handOver(MemberChoice.decode(body));
+        return this.#moveLeader(MemberChoice.decode(body));
       default:
         return undefined;
     }
@@ -92,7 +101,7 @@ export class MemberStatusHandler {
     });
   }
 
-  #handOver({ id }: MemberChoice): Promise<Uint8Array> {
+  #moveLeader({ id }: MemberChoice): Promise<Uint8Array> {
     const { raft, cluster } = this.#member;
     if (!raft.isLeader) throw new ServerError('SERVER_NOT_LEADER', 'not leader');
     if (cluster.member(id)?.isLearner !== false)

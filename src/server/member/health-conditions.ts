@@ -1,8 +1,16 @@
-/** Trouble that a member has found by itself, beside etcd's alarms, in words for its operator. */
+/**
+ * Problems that a member detects by itself. Unlike etcd's alarms, they are local and do not go
+ * through raft. Self-healing and backups set them; the health endpoints report them.
+ */
 
-/** A member is not ready while it has one of these. With `state` it serves no clients, either. */
+/**
+ * The conditions that fail `/readyz`: `space` (NOSPACE is active) and `state` (the state is
+ * outvoted or disputed). With `state`, the member also rejects clients.
+ */
 export const UNREADY_CONDITIONS = ['space', 'state'] as const;
 
+/** The others are warnings: an absent member, slow WAL fsyncs, a failing backup. */
 export type HealthCondition = (typeof UNREADY_CONDITIONS)[number] | 'members' | 'disk' | 'backup';
 
+/** For each active condition, its description for the operator. */
 export type HealthConditions = Partial<Record<HealthCondition, string | undefined>>;

@@ -1,7 +1,7 @@
-/** Quantiles of what histograms have gained since an earlier look. */
+/** Quantiles of the observations that a histogram received between two readings. */
 import type { Histogram } from '../../base/histogram.ts';
 
-/** The cumulative counts of histograms that have the same bounds, added up. */
+/** Adds up the cumulative bucket counts of histograms that have the same bounds. */
 export function summedCounts(histograms: readonly Histogram[]): number[] {
   return histograms.reduce<number[]>(
     (sums, histogram) => histogram.cumulativeCounts().map((count, at) => count + (sums[at] ?? 0)),
@@ -9,7 +9,11 @@ export function summedCounts(histograms: readonly Histogram[]): number[] {
   );
 }
 
-/** Interpolated within its bucket, as Prometheus does it; 0 if nothing was observed in between. */
+/**
+ * The quantile `share` (0 to 1) of the observations between the cumulative counts `before` and
+ * `now`; 0 if there were none. Interpolates linearly within a bucket, like Prometheus's
+ * `histogram_quantile`.
+ */
 export function deltaQuantile(
   share: number,
   bounds: readonly number[],

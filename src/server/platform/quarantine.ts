@@ -7,7 +7,11 @@ import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { freePath } from '../storage/free-path.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
-/** Writes and syncs a snapshot file under a name that no earlier one has; resolves to its path. */
+/**
+ * Writes the state as a snapshot file, `wrong-state.db` or the next free numbered name, and
+ * resolves to its path once it is durable. The file is renamed into place, so that a crash cannot
+ * leave a partial one under that name.
+ */
 export async function quarantineState(
   { dataDir }: Pick<Config, 'dataDir'>,
   state: Pick<StateSnapshot, 'chunks'>,

@@ -1,29 +1,30 @@
 /**
- * One report of a watcher in the cluster, with events or with how far it is, as messages for each
- * of its followers.
+ * One update from an upstream watcher, either events or a progress notification, and its encoding
+ * for each of the client watchers that share that upstream watcher.
  */
 import type { Revision } from '../../base/ids.ts';
 import { Event, KeyValue, type ResponseHeader, WatchResponse } from '../../pb/index.ts';
 
 export class WatchUpdate {
   readonly #responses: readonly WatchResponse[];
-  /** First revision that it covers. Without events, the revision that the member has reached. */
+  /** The first revision covered. For a progress notification, the revision in its header. */
   readonly first: Revision;
-  /** Last revision that it covers. */
+  /** The last revision covered. */
   readonly last: Revision;
-  /** There are no events: the watcher has reported everything up to `last`. */
+  /** There are no events: the upstream watcher has delivered everything up to `last`. */
   readonly isProgress: boolean;
+  /** The total size of the encoded events. */
   readonly bytes: number;
   /**
-   * The messages for the last watch id. Many followers have the same one, the first of their
-   * stream, so most of them need no encoding of their own.
+   * The messages for the most recent watch ID. Many clients use the same ID, the first of their
+   * stream, and so share one encoding.
    */
   #encoded: readonly Uint8Array[] = [];
   #encodedId: bigint | undefined = undefined;
 
   /**
-   * Takes at least one response. Their bytes must not change, and they hold whole revisions.
-   * `isFragmented`: followers get the responses as they came, instead of one message.
+   * `responses` must not be empty, must hold whole revisions, and their bytes must not change. With
+   * `isFragmented`, clients get the fragments as they arrived; otherwise one merged message.
    */
   constructor(responses: readonly WatchResponse[], isFragmented: boolean) {
     const events = responses.flatMap((response) => response.events);
@@ -47,8 +48,8 @@ export class WatchUpdate {
   }
 
   /**
-   * Messages for the watcher `watchId`, with the events from revision `from` on; none if all are
-   * older.
+   * The encoded responses for `watchId`, with the events from revision `from` on; none if the whole
+   * update is older.
    */
   messages(watchId: bigint, from: Revision): readonly Uint8Array[] {
     if (this.last < from) return [];
@@ -79,8 +80,8 @@ function revisionOf(event: Uint8Array): Revision {
 }
 
 /**
- * Members may cut a response anywhere. Splits what has come into whole revisions, and the beginning
- * of the last one if its other events are yet to come.
+ * A member may fragment a response in the middle of a revision. Splits the responses received so
+ * far into complete revisions, and the events of the last revision if more fragments are to come.
  */
 export function wholeRevisions(
   responses: readonly WatchResponse[],

@@ -1,5 +1,6 @@
 /**
- * Sets up the records of calls that the configuration asks for: slow requests, audit log, traces.
+ * Assembles the observers of completed calls: read latency metrics, the slow request log, the audit
+ * log and tracing. Each thread that serves clients has its own set.
  */
 import type { Logger } from '../../base/ports/logger.ts';
 import type { CallRecorder } from '../../grpc/index.ts';
@@ -17,21 +18,21 @@ import { Tracing } from './tracing.ts';
 
 export interface RequestLog {
   readonly record: CallRecorder;
-  /** Hears of streams while they are open. */
+  /** Is notified when a stream opens, and when a watch is requested on it, for the audit log. */
   readonly streams: StreamRecords;
-  /** Takes the level of the log, and whether there is an audit log, from a reloaded configuration. */
+  /** Applies a reloaded configuration: the log level, and whether the audit log is on. */
   use(config: Config): void;
-  /** Called when no more calls are served; resolves when everything is written. */
+  /** Call after the last call has completed; resolves when pending traces are flushed. */
   close(): Promise<void>;
 }
 
 export interface CallRecordPorts {
   readonly logger: Logger;
-  /** The meters of reads, which are measured here. */
+  /** The read metrics, which are updated here. */
   readonly meters: Pick<MemberMeters, 'ranges' | 'requests'>;
   /** Writes whole lines to the audit log, if there is one. */
   readonly writeAudit: (lines: string) => void;
-  /** This thread's share of the lines about slow calls, if it has not all of them. */
+  /** This thread's share of the limit on slow request warnings; undefined for the whole limit. */
   readonly slowLinesMax?: number;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Tells whether the database beside our state is the one that we know: the copy of our state that
- * we left there, or the file that our state was made of. Our state remembers a fingerprint of it. A
- * real etcd that has run on the directory, or anybody who has edited the file, has changed that.
+ * Decides which is current when a data directory has both `member/kv` (the state of etcd-ts) and
+ * `member/snap/db` (etcd's database). The state stores the fingerprint of the database that it was
+ * imported from, or that it was last exported to. If etcd has run on the directory since, or a tool
+ * has edited the database, the fingerprint no longer matches.
  */
 import { createHash } from 'node:crypto';
 import { u64BeBytes } from '../../base/bytes.ts';
@@ -11,9 +12,9 @@ import type { BucketWriter } from '../../base/ports/bucket-writer.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 import type { BboltFile } from '../../bbolt/index.ts';
 
-/** A database, as far as it has to be told from others. */
+/** Identifies one version of a bbolt database. */
 export interface DbFingerprint {
-  /** The last entry that is in it; 0 for none. */
+  /** The database's consistent index; 0 if it has applied no entry. */
   readonly index: LogIndex;
   readonly digest: string;
 }
@@ -21,9 +22,10 @@ export interface DbFingerprint {
 const KNOWN_KEY = utf8Bytes('known-databases');
 
 /**
- * The fingerprint of an open database whose last entry is `index`. bbolt writes one of the two meta
- * pages in each transaction, with a number of its own. Two files of ours can have the same pages, but
- * then they end with different entries.
+ * The fingerprint of an open database whose consistent index is `index`. Every bbolt transaction
+ * rewrites one of the two meta pages with a new transaction ID, so hashing those is enough to
+ * detect a write. The index is included because two files written by etcd-ts can have identical
+ * meta pages.
  */
 export function printOf({ source, meta }: BboltFile, index: LogIndex): DbFingerprint {
   const metaPages = new Uint8Array(2 * meta.pageBytes);
@@ -34,22 +36,23 @@ export function printOf({ source, meta }: BboltFile, index: LogIndex): DbFingerp
   return { index, digest: digest.digest('hex') };
 }
 
-/** The digests of the databases that the state in `backend` knows. Throws BackendError. */
+/** The digests that the state in `backend` has stored. Throws BackendError. */
 export function knownFingerprints(backend: Pick<Backend, 'getSync'>): readonly string[] {
   const row = backend.getSync(Bucket.own, KNOWN_KEY);
   return row === undefined ? [] : (utf8Text(row) ?? '').split(' ');
 }
 
-/** Makes `databases` the ones that the state knows, once what `writer` writes is on disk. */
+/** Replaces the stored digests. They are durable once `writer` is flushed. */
 export function rememberDatabases(writer: BucketWriter, databases: readonly DbFingerprint[]): void {
   const digests = databases.map(({ digest }) => digest);
   writer.put(Bucket.own, KNOWN_KEY, utf8Bytes(digests.join(' ')));
 }
 
 /**
- * Whether our state, whose last entry is `own`, goes on, and not the database beside it. One that
- * our state does not know was changed since, and counts. A state that knows none is of a version
- * that remembered none: there the later entry counts, and ours when both end with the same.
+ * Whether to continue from the state `own` rather than from the database. A database with an
+ * unknown fingerprint was changed later, and takes precedence. If the state has no fingerprints (an
+ * earlier version wrote it) or the database has applied nothing, the higher index wins, and the
+ * state wins a tie. An empty state never wins.
  */
 export function prevails(
   own: { readonly backend: Pick<Backend, 'getSync'>; readonly index: LogIndex },

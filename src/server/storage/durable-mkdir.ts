@@ -1,7 +1,9 @@
 import { dirname } from 'node:path';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 
-/** Makes a folder, and any missing one above it, such that a power loss takes none of them. */
+/**
+ * Like `mkdir -p`, but fsyncs the parent of each new directory, so that it survives a power loss.
+ */
 export function mkdirDurable(files: FileSystem, folder: string): void {
   const parent = dirname(folder);
   if (files.stat(parent) === undefined) mkdirDurable(files, parent);

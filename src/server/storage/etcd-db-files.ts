@@ -1,6 +1,6 @@
 /**
- * The database files of the real etcd that had this data directory before: finds, opens and removes
- * them. Its log and its .snap files are no part of them: they go on as ours.
+ * Finds, opens and removes the bbolt files that etcd left in `member/snap`, for an in-place
+ * migration. The WAL and the .snap files are not among them: etcd-ts continues to use those.
  */
 import { dirname } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
@@ -11,22 +11,19 @@ import { type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts'
 import { type DbFingerprint, printOf } from './db-fingerprint.ts';
 
 export const DATABASE = 'db';
-/** The transaction number in a file that etcd-ts wrote. etcd commits further ones when it starts. */
+/** The bbolt transaction ID of a file that etcd-ts wrote. etcd increases it when it starts. */
 const NEW_FILE_TXID = 2;
-/**
- * Names of the database, of snapshots from other members, and of what a defragmentation left
- * unfinished.
- */
-const FORMER_NAME = /^(?:db|[0-9a-f]{16}\.snap\.db|db\.tmp\..*)$/;
+/** The database, snapshots received from peers, and leftovers of an interrupted defragmentation. */
+const ETCD_FILE_NAME = /^(?:db|[0-9a-f]{16}\.snap\.db|db\.tmp\..*)$/;
 
 export class EtcdDbFiles {
   readonly #directory: string;
   readonly #files: FileSystem;
   readonly #logger: Logger;
-  /** The files that there were at the start: snapshots that come later are ours. */
+  /** The files that existed at startup. Snapshots received later belong to etcd-ts. */
   readonly #names: readonly string[];
 
-  /** Finds what there is in the folder `member/snap`; undefined when there is no database in it. */
+  /** Lists the files in `directory`, which is `member/snap`; undefined if it has no database. */
   static find(directory: string, files: FileSystem, logger: Logger): EtcdDbFiles | undefined {
     if (files.stat(`${directory}/${DATABASE}`) === undefined) return undefined;
     return new EtcdDbFiles(directory, files, logger);
@@ -36,10 +33,10 @@ export class EtcdDbFiles {
     this.#directory = directory;
     this.#files = files;
     this.#logger = logger;
-    this.#names = files.list(directory).filter((name) => FORMER_NAME.test(name));
+    this.#names = files.list(directory).filter((name) => ETCD_FILE_NAME.test(name));
   }
 
-  /** The folder that they lie in, and our state beside them. */
+  /** The `member` directory, which holds both `snap` and the state of etcd-ts. */
   get memberDirectory(): string {
     return dirname(this.#directory);
   }
@@ -65,7 +62,7 @@ export class EtcdDbFiles {
     if (snapshot === undefined) return false;
     try {
       const { meta, sizeBytes, source } = snapshot.file;
-      // A file from `snapshot save` is longer, by its digest.
+      // A file from `snapshot save` is longer, since a SHA-256 digest is appended to it.
       return meta.txid === NEW_FILE_TXID && source.sizeBytes() === sizeBytes;
     } finally {
       snapshot.close();
@@ -80,29 +77,32 @@ export class EtcdDbFiles {
     return aside;
   }
 
-  /** The database, to be closed; undefined when etcd died before it had written anything into it. */
+  /**
+   * Opens the database, which the caller must close. Undefined if the file is empty, because etcd
+   * died before writing to it.
+   */
   open(): OpenedSnapshot | undefined {
     const isEmpty = this.#files.stat(this.database)?.sizeBytes === 0;
     return isEmpty ? undefined : openSnapshot(this.#files, this.database);
   }
 
-  /** Path of the snapshot from another member that ends with entry `index`, if there is one. */
+  /** The path of the received snapshot whose last entry is `index`, if there is one. */
   snapshotAt(index: LogIndex): string | undefined {
     const name = snapshotFileName(index);
     return this.#names.includes(name) ? `${this.#directory}/${name}` : undefined;
   }
 
   /**
-   * Removes the files, for good when it returns. To be called when our own state on disk has all
-   * that they have. When the disk refuses, that is logged, and the next start tries again.
+   * Durably removes the files. Call it only when the state of etcd-ts on disk has all their
+   * content. A FileError is logged, and the next start tries again.
    */
   remove(): void {
     try {
-      // The database last: while it is there, a start knows that there may be others.
+      // The database goes last: `find` looks for the other files only while it exists.
       const inOrder = [...this.#names.filter((name) => name !== DATABASE), DATABASE];
       for (const name of inOrder) {
         const path = `${this.#directory}/${name}`;
-        // A snapshot that a newer one has made useless is gone already.
+        // A snapshot that a newer one superseded has been removed already.
         if (this.#files.stat(path) === undefined) continue;
         this.#files.remove(path);
         this.#files.syncDirectory(this.#directory);

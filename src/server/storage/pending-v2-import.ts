@@ -1,6 +1,7 @@
 /**
- * Keys of etcd's first API that a real etcd had in the directory which this member has taken over. They
- * wait in our own bucket until the cluster has taken them in, as other members must get them, too.
+ * The v2 keys found during an in-place migration from etcd. Every member must get them, so they
+ * cannot be written to the state directly. They are staged in the member-local bucket until the
+ * cluster has imported them.
  */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import { type Backend, Bucket } from '../../base/ports/backend.ts';
@@ -22,6 +23,7 @@ export async function loadPendingV2Rows(backend: Pick<Backend, 'scan'>): Promise
     .map(({ key, value }) => ({ key: key.slice(PREFIX.length), value }));
 }
 
+/** Removes staged rows that are no longer needed. */
 export function forget(writer: BucketWriter, rows: readonly Row[]): void {
   for (const { key } of rows) writer.remove(Bucket.own, fromLatin1(PREFIX + key));
 }

@@ -1,4 +1,7 @@
-/** Holds calls against the rules of `--limits-file`, and refuses those of a caller who is over one. */
+/**
+ * Enforces the rate limits of `--limits-file`. A call must pass every rule that matches it, or it
+ * is rejected with ResourceExhausted. Each member keeps its own token buckets.
+ */
 import type { Identity } from '../../../auth/index.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -15,12 +18,18 @@ import { operationOf } from '../decoded-request.ts';
 import { isRange, type Keys, keysOf, keysVisited, touches } from './request-cost.ts';
 import { type Excess, TokenBucket } from './token-bucket.ts';
 
-/** A refusal is held back at least so long: a client that asks again at once would else cost more than one that is served. */
+/**
+ * A rejection is delayed by one to two times this long. Otherwise a client that retries at once
+ * would cost more CPU than one that is served.
+ */
 const HOLD_MS = 250;
+/** Its multiples, modulo 1, spread evenly: jitter without a random source. */
 const GOLDEN_RATIO = 0.618;
+/** Rejections that may be delayed at a time. Further ones are sent without delay. */
 export const HELD_REFUSALS_MAX = 10_000;
-/** Callers that one rule tells apart; beyond it the one that came first begins anew. */
+/** Token buckets per rule. Beyond this the oldest is evicted, and its caller gets a full one. */
 export const TOKEN_BUCKETS_MAX = 10_000;
+/** Minimum time between two warnings about the same rule. */
 const REMINDER_MS = 10_000;
 
 export interface RateLimiterPorts {
@@ -30,12 +39,14 @@ export interface RateLimiterPorts {
   readonly logger: Logger;
 }
 
+/** A rule and its runtime state. */
 interface Limit {
   readonly rule: LimitRule;
   readonly span: KeySpan | undefined;
+  /** One bucket per caller if the rule has a `*`; otherwise one that all callers share. */
   readonly buckets: Map<string, TokenBucket>;
   refusals: number;
-  toldMs: number;
+  loggedMs: number;
 }
 
 export class RateLimiter {
@@ -47,19 +58,21 @@ export class RateLimiter {
     this.#ports = ports;
   }
 
-  /** Refused calls by the name of the rule. */
+  /** The number of rejected calls, by rule name. */
   get refusals(): Record<string, number> {
     return Object.fromEntries([...this.#limits].map(([name, { refusals }]) => [name, refusals]));
   }
 
-  /** Puts these rules in the place of all former ones; nobody has used anything under them. */
+  /**
+   * Replaces all rules. Buckets start full; a rule that keeps its name keeps its rejection count.
+   */
   use(rules: readonly LimitRule[]): void {
     const limitOf = (rule: LimitRule): Limit => ({
       rule,
       span: rule.prefix === undefined ? undefined : prefixSpan(utf8Bytes(rule.prefix)),
       buckets: new Map(),
       refusals: this.#limits.get(rule.name)?.refusals ?? 0,
-      toldMs: -Infinity,
+      loggedMs: -Infinity,
     });
     this.#limits = new Map(rules.map((rule) => [rule.name, limitOf(rule)]));
     this.#ports.member.shared.reloaded({ hasRateLimits: rules.length > 0 });
@@ -68,21 +81,24 @@ export class RateLimiter {
   /** Charges the call to the rules that match it and resumes it, or rejects it. */
   enforce(pending: PendingCall): void {
     const { call, method, resume } = pending;
-    // Verifying a token may be asynchronous, and no message may arrive before the handler listens.
+    // Verifying a token may be asynchronous. Pause the stream, so that no message arrives before
+    // the handler listens.
     const stream = method.requestStream ? (call as BidiCall) : undefined;
     stream?.pause();
     this.#ports.callers.find(call, (identity) => {
       if (call.cancelled) return;
-      if (!(identity instanceof CodedError) && !this.#admits(pending, identity)) return;
+      // A call that fails authentication is not charged; that error is left to its handler.
+      if (!(identity instanceof CodedError) && !this.#admit(pending, identity)) return;
       resume();
       stream?.resume();
     });
   }
 
-  #admits({ call, method, request }: PendingCall, identity: Identity): boolean {
+  /** Checks all matching rules before charging any, so that a rejected call costs no tokens. */
+  #admit({ call, method, request }: PendingCall, identity: Identity): boolean {
     const { member } = this.#ports;
     const wanted = operationOf(method, request);
-    // Whoever may not use a prefix does not use up its limit, either.
+    // A caller without permission for the keys must not drain the bucket of their prefix.
     const keys =
       wanted === undefined || keyRefusal(wanted, identity, member) !== undefined
         ? []
@@ -93,7 +109,7 @@ export class RateLimiter {
     for (const limit of this.#limits.values()) {
       const bucket = bucketOf(limit, identity.username, certifiedName(call) ?? '', keys);
       const excess = bucket?.excess(nowMs, ranges.length > 0);
-      if (excess !== undefined) return this.#refuse(call, limit, excess);
+      if (excess !== undefined) return this.#reject(call, limit, excess);
       if (bucket !== undefined) buckets.push(bucket);
     }
     if (buckets.length === 0) return true;
@@ -103,6 +119,7 @@ export class RateLimiter {
       'range-keys': () => ranges.reduce((sum, range) => sum + keysVisited(range, member.store), 0),
     };
     for (const bucket of buckets) bucket.spend(nowMs, (measure) => amounts[measure]());
+    // The size of a read's response is known only later, so its handler charges it.
     call.charge = (bytes) => {
       for (const one of buckets)
         one.spend(member.clock.monotonicMs(), (measure) => (measure === 'bytes' ? bytes : 0));
@@ -110,17 +127,18 @@ export class RateLimiter {
     return true;
   }
 
-  #refuse(call: Call, limit: Limit, { measure, perSecond, waitMs }: Excess): false {
+  #reject(call: Call, limit: Limit, { measure, perSecond, waitMs }: Excess): false {
     const { member, scheduler, logger } = this.#ports;
     const reason = `${limit.rule.name} allows ${perSecond} ${measure} a second`;
-    // Times differ, or the refused would come back all at once.
+    // Jitter, so that rejected clients do not all retry at once.
     const spreadMs = HOLD_MS * (1 + ((limit.refusals * GOLDEN_RATIO) % 1));
+    // Stay well within the call's deadline, so that the client sees this error and not a timeout.
     const holdMs =
       this.#held < HELD_REFUSALS_MAX ? Math.min(spreadMs, (call.timeoutMs ?? Infinity) / 2) : 0;
     const message = `etcdserver: too many requests: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`;
     limit.refusals++;
-    if (member.clock.monotonicMs() >= limit.toldMs + REMINDER_MS) {
-      limit.toldMs = member.clock.monotonicMs();
+    if (member.clock.monotonicMs() >= limit.loggedMs + REMINDER_MS) {
+      limit.loggedMs = member.clock.monotonicMs();
       logger.warn('refusing calls that are over a limit', {
         reason,
         user: call.user,
@@ -137,7 +155,9 @@ export class RateLimiter {
   }
 }
 
-/** Undefined when the rule does not hold for this call. */
+/**
+ * The caller's bucket for this rule, created on first use; undefined if the rule does not match.
+ */
 function bucketOf(
   { rule, span, buckets }: Limit,
   user: string,
@@ -153,6 +173,7 @@ function bucketOf(
   return bucket;
 }
 
+/** An unset field matches every caller, and `*` every caller that has such a name. */
 function matches(wanted: string | undefined, name: string): boolean {
   return wanted === undefined || wanted === name || (wanted === '*' && name !== '');
 }

@@ -1,15 +1,21 @@
-/** The keys that a request names, and the ranges that it reads. */
+/** What the rate limiter needs to know of a request: the keys it names, and how many it scans. */
 import { compareBytes } from '../../../base/bytes.ts';
 import { type KeySpan, MvccError, type Store } from '../../../mvcc/index.ts';
 import { RangeRequest } from '../../../pb/index.ts';
 import type { KeyRequest } from '../../apply/key-permissions.ts';
 
+/**
+ * One key, or the range `[key, rangeEnd)`. As in etcd, a `rangeEnd` of `\0` means no upper bound.
+ */
 export interface Keys {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
 }
 
-/** Those of a transaction are those of its comparisons and of both branches. */
+/**
+ * The keys and ranges that a request names. For a transaction, those of its comparisons and of both
+ * branches, since it is not known yet which will run.
+ */
 export function keysOf({ kind, request }: KeyRequest): Keys[] {
   if (kind === 'range' || kind === 'put' || kind === 'deleteRange') return [request];
   if (kind !== 'txn') return [];
@@ -25,6 +31,7 @@ export function isRange(keys: Keys): keys is Required<Keys> {
   return keys.rangeEnd !== undefined && keys.rangeEnd.length > 0;
 }
 
+/** Whether the key or range overlaps the span. */
 export function touches(keys: Keys, { start, end }: KeySpan): boolean {
   if (end !== undefined && compareBytes(keys.key, end) >= 0) return false;
   if (!isRange(keys)) return compareBytes(keys.key, start) >= 0;
@@ -32,7 +39,11 @@ export function touches(keys: Keys, { start, end }: KeySpan): boolean {
   return (rangeEnd.length === 1 && rangeEnd[0] === 0) || compareBytes(rangeEnd, start) > 0;
 }
 
-/** The keys that the store goes through for a range: all in it, unless a limit lets it stop early. */
+/**
+ * Estimates how many keys the store scans for a range: all keys in it, unless a limit lets the scan
+ * stop early, which sorting or a revision filter prevents. A count-only range costs 1, as does one
+ * that cannot be counted synchronously.
+ */
 export function keysVisited(range: Required<Keys> & Partial<RangeRequest>, store: Store): number {
   const {
     key,

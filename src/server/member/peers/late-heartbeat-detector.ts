@@ -1,6 +1,6 @@
 /**
- * Watches whether a leader sends its heartbeats in time. A late one is a sign of a disk, or of a
- * process, that is too slow for the cluster.
+ * Detects that a leader sends its heartbeats late, and logs etcd's warning. A late heartbeat is a
+ * sign of a slow disk or an overloaded process.
  */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -8,11 +8,11 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { type Message, MessageType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 
-/** Intervals between two heartbeats to a member from which on the second one counts as late. */
+/** A heartbeat is late if more than this many intervals have passed since the previous one. */
 const LATE_INTERVALS = 2;
 
 export class LateHeartbeatDetector {
-  /** Number of heartbeats that were sent too late. */
+  /** Number of heartbeats that were sent late. */
   late = 0;
   readonly #intervalMs: number;
   readonly #ports: { readonly clock: Clock; readonly logger: Logger };
@@ -24,12 +24,12 @@ export class LateHeartbeatDetector {
     this.#ports = ports;
   }
 
-  /** To be called with all messages that go out, at that moment. */
+  /** Must be called with all outgoing raft messages, at the time they are sent. */
   sent(messages: readonly Message[]): void {
     for (const { type, to } of messages) if (type === MessageType.MsgHeartbeat) this.#heartbeat(to);
   }
 
-  /** Forgets all heartbeats. To be called when the leader has changed, or its term. */
+  /** Must be called when the leader or the term changes, so that the gap does not count as late. */
   reset(): void {
     this.#sentMs.clear();
   }

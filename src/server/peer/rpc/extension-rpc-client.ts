@@ -1,4 +1,7 @@
-/** Asks another member one of the questions that only members of ours answer. */
+/**
+ * The client of the peer requests that only etcd-ts serves: `POST /etcd-ts/<name>`. The server is
+ * `peer/serve/extension-rpc.ts`.
+ */
 
 import { messageOf } from '../../../base/error-text.ts';
 import type { ClusterId } from '../../../base/ids.ts';
@@ -21,7 +24,12 @@ export class ExtensionRpcClient {
     this.#agents = new PeerAgents(tls);
   }
 
-  /** Tries each URL of the member. Rejects with an RpcError that names it: Unimplemented for a real etcd. */
+  /**
+   * Tries the member's peer URLs in order, each with `timeoutMs`, and resolves to the response
+   * body. Rejects with an RpcError that names the member: Unimplemented for a 404 (etcd, or the
+   * feature is off there), and Unavailable for all else, including a request that the peer
+   * rejected.
+   */
   async ask(
     member: ClusterMember,
     name: string,
@@ -29,7 +37,7 @@ export class ExtensionRpcClient {
     timeoutMs: number,
   ): Promise<Uint8Array> {
     const who = member.name || hexId(member.id);
-    const question = {
+    const request = {
       path: EXTENSION_PREFIX + name,
       method: 'POST',
       headers: this.#headers,
@@ -38,18 +46,19 @@ export class ExtensionRpcClient {
     } as const;
     let reason = '';
     for (const peerURL of member.peerURLs) {
-      const answer = await requestPeer({ ...question, peerURL }, this.#agents).catch(messageOf);
-      if (typeof answer === 'string') reason = answer;
-      else if (answer.status === 200) return new Uint8Array(answer.body);
-      else if (answer.status === 404)
+      const response = await requestPeer({ ...request, peerURL }, this.#agents).catch(messageOf);
+      if (typeof response === 'string') reason = response;
+      else if (response.status === 200) return new Uint8Array(response.body);
+      else if (response.status === 404)
         throw new RpcError('Unimplemented', `${who} does not offer this to other members`);
-      else reason = answer.body.toString('utf8', 0, 200).trim();
+      else reason = response.body.toString('utf8', 0, 200).trim();
     }
     throw new RpcError('Unavailable', `${who}: ${reason}`);
   }
 
-  readonly askText: CallPeer = async (member, question, text) =>
-    Buffer.from(await this.ask(member, question, Buffer.from(text), TEXT_TIMEOUT_MS)).toString();
+  /** {@link ask} for the short text requests of self-healing and backups. */
+  readonly askText: CallPeer = async (member, request, text) =>
+    Buffer.from(await this.ask(member, request, Buffer.from(text), TEXT_TIMEOUT_MS)).toString();
 
   close(): void {
     this.#agents.destroy();

@@ -1,5 +1,6 @@
 /**
- * Asks the leader, over its peer port, about leases and learners: only a leader can answer that.
+ * Forwards to the leader's peer port the requests that only the leader can serve: lease renewal,
+ * lease TTL and learner promotion. Paths and status codes are etcd's.
  */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
@@ -17,11 +18,11 @@ import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
 
-/** Connections to a leader; further requests wait for one of them. */
+/** Connections per peer address of the leader; further requests wait for a free one. */
 const CONNECTIONS_MAX = 8;
 /**
- * Idle connections are closed after this time. A member closes them after 5 s; a request that is
- * sent at that very moment would fail.
+ * Idle connections are closed after this time. It is below the server's 5 s, since a request that
+ * is sent just as the server closes the connection would fail.
  */
 const IDLE_MS = 4000;
 
@@ -31,7 +32,7 @@ export class HttpLeaderRequests implements LeaderRequests {
   readonly #timeoutMs: number;
   readonly #agents: PeerAgents;
 
-  /** `timeoutMs` is the time for each request, `tls` the settings for `https` URLs. */
+  /** `timeoutMs` applies to each request; `tls` is used for `https` URLs. */
   constructor(timeoutMs: number, tls?: DialTls) {
     this.#timeoutMs = timeoutMs;
     const pool = { keepAlive: true, maxSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
@@ -40,9 +41,9 @@ export class HttpLeaderRequests implements LeaderRequests {
 
   async renew(peerURLs: readonly string[], ID: LeaseId): Promise<number> {
     const body = LeaseKeepAliveRequest.encode({ ID });
-    const answer = await this.#posted(peerURLs, '/leases', body);
-    if (answer.status === 404) throw noLease();
-    return LeaseKeepAliveResponse.decode(bodyOf(answer)).TTL;
+    const response = await this.#post(peerURLs, '/leases', body);
+    if (response.status === 404) throw noLease();
+    return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
   }
 
   async timeToLive(
@@ -52,24 +53,24 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<LeaseInfo | undefined> {
     const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID, keys });
     const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
-    const answer = await this.#posted(peerURLs, '/leases/internal', body);
-    if (answer.status === 404) return undefined;
-    const found = LeaseInternalResponse.decode(bodyOf(answer)).leaseTimeToLiveResponse;
-    if (found === undefined) throw noAnswer('names no lease');
+    const response = await this.#post(peerURLs, '/leases/internal', body);
+    if (response.status === 404) return undefined;
+    const found = LeaseInternalResponse.decode(bodyOf(response)).leaseTimeToLiveResponse;
+    if (found === undefined) throw leaderError('names no lease');
     return { remainingTtlS: found.TTL, grantedTtlS: found.grantedTTL, keys: found.keys };
   }
 
   async promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
-    const answer = await this.#posted(peerURLs, `/members/promote/${id}`, undefined);
-    const text = answer.body.toString();
-    if (answer.status === 404) throw new MembershipError('MEMBERSHIP_ID_NOT_FOUND', text);
-    if (answer.status === 412 && text.includes('in sync with leader')) {
+    const response = await this.#post(peerURLs, `/members/promote/${id}`, undefined);
+    const text = response.body.toString();
+    if (response.status === 404) throw new MembershipError('MEMBERSHIP_ID_NOT_FOUND', text);
+    if (response.status === 412 && text.includes('in sync with leader')) {
       throw new ServerError('SERVER_LEARNER_NOT_READY', text);
     }
-    if (answer.status === 412 && text.includes('can only promote a learner member')) {
+    if (response.status === 412 && text.includes('can only promote a learner member')) {
       throw new MembershipError('MEMBERSHIP_NOT_LEARNER', text);
     }
-    return parseMembers(bodyOf(answer).toString());
+    return parseMembers(bodyOf(response).toString());
   }
 
   /** Closes the connections. */
@@ -77,19 +78,19 @@ export class HttpLeaderRequests implements LeaderRequests {
     this.#agents.destroy();
   }
 
-  /** Posts to one URL after the other, until one answers, whatever it says. */
-  async #posted(
+  /** Posts to each URL in order, and resolves to the first response, whatever its status. */
+  async #post(
     peerURLs: readonly string[],
     path: string,
     body: Uint8Array | undefined,
   ): Promise<PeerResponse> {
-    if (peerURLs.length === 0) throw noAnswer('has no URL');
+    if (peerURLs.length === 0) throw leaderError('has no URL');
     let failure: unknown;
     for (const peerURL of peerURLs) {
-      const asked = { peerURL, path, method: 'POST', timeoutMs: this.#timeoutMs } as const;
+      const request = { peerURL, path, method: 'POST', timeoutMs: this.#timeoutMs } as const;
       try {
         return await requestPeer(
-          { ...asked, headers: PROTOBUF, ...(body !== undefined && { body }) },
+          { ...request, headers: PROTOBUF, ...(body !== undefined && { body }) },
           this.#agents,
         );
       } catch (error) {
@@ -101,7 +102,7 @@ export class HttpLeaderRequests implements LeaderRequests {
 }
 
 function bodyOf({ status, body }: PeerResponse): Buffer {
-  if (status !== 200) throw noAnswer(`answered with status ${status}: ${body.toString()}`);
+  if (status !== 200) throw leaderError(`answered with status ${status}: ${body.toString()}`);
   return body;
 }
 
@@ -109,6 +110,6 @@ function noLease(): LeaseError {
   return new LeaseError('LEASE_NOT_FOUND', 'the leader has no such lease');
 }
 
-function noAnswer(text: string): ServerError {
+function leaderError(text: string): ServerError {
   return new ServerError('SERVER_NO_LEADER', `the leader ${text}`);
 }

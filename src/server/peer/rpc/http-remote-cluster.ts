@@ -1,4 +1,7 @@
-/** Asks running members, over their peer port, which cluster they are and of which versions. */
+/**
+ * Fetches the membership and the versions of a running member, by etcd's `GET /members` and
+ * `GET /version` on its peer port.
+ */
 import type { IncomingHttpHeaders } from 'node:http';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
@@ -7,16 +10,16 @@ import { ServerError } from '../../cluster/server-error.ts';
 import type { MemberVersions } from '../../cluster/versions.ts';
 import type { FoundCluster, RemoteCluster } from '../../storage/remote-cluster.ts';
 
-interface TextAnswer {
+interface TextResponse {
   readonly body: string;
   readonly headers: IncomingHttpHeaders;
 }
 
 export class HttpRemoteCluster implements RemoteCluster {
-  /** Makes a connection for each request: there are few, at the start of a member. */
+  /** No keep-alive: these requests are rare. */
   readonly #agents: PeerAgents;
 
-  /** `tls` has the settings for `https` URLs. */
+  /** `tls` is used for `https` URLs. */
   constructor(tls?: DialTls) {
     this.#agents = new PeerAgents(tls);
   }
@@ -43,9 +46,9 @@ export class HttpRemoteCluster implements RemoteCluster {
     return { server, cluster };
   }
 
-  async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextAnswer> {
-    const asked = { peerURL, path, method: 'GET', timeoutMs } as const;
-    const { status, headers, body } = await requestPeer(asked, this.#agents);
+  async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
+    const request = { peerURL, path, method: 'GET', timeoutMs } as const;
+    const { status, headers, body } = await requestPeer(request, this.#agents);
     if (status !== 200) throw unusable(`answered with status ${status}`);
     return { body: body.toString(), headers };
   }

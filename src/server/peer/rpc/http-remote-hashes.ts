@@ -1,19 +1,19 @@
-/** Asks members for the hash of their key space, by `GET /members/hashkv` on their peer port. */
+/** Requests a member's KV hash, by etcd's `GET /members/hashkv` on its peer port. */
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { type PeerResponse, requestPeer } from '../../client/peer-request.ts';
 import { hexId } from '../../cluster/member.ts';
 import { CorruptionError } from '../../member/corruption/corruption-error.ts';
 import type { HashRequest, PeerHash, RemoteHashes } from '../../member/corruption/peer-hashes.ts';
 
-/** Characters of an answer without a hash that go into the error; the rest is left out. */
+/** An unrecognized error response is truncated to this length in the error message. */
 const SHOWN_CHARACTERS_MAX = 200;
 
 export class HttpRemoteHashes implements RemoteHashes {
   readonly #timeoutMs: number;
-  /** Makes a connection for each request: members are asked too seldom to keep one open. */
+  /** No keep-alive: these requests are rare. */
   readonly #agents: PeerAgents;
 
-  /** `timeoutMs` is the time for each request, `tls` the settings for `https` URLs. */
+  /** `timeoutMs` applies to each request; `tls` is used for `https` URLs. */
   constructor(timeoutMs: number, tls?: DialTls) {
     this.#timeoutMs = timeoutMs;
     this.#agents = new PeerAgents(tls);
@@ -23,24 +23,25 @@ export class HttpRemoteHashes implements RemoteHashes {
     const body = Buffer.from(JSON.stringify({ revision }));
     const headers = {
       'Content-Type': 'application/json',
-      // Node sets the length of a body by itself, but not for GET.
+      // Node sets this header by itself, but not for GET.
       'Content-Length': String(body.length),
       'X-Etcd-Cluster-ID': hexId(cluster),
     };
     const timeoutMs = this.#timeoutMs + Math.ceil(moreMs);
-    const asked = { peerURL, path: '/members/hashkv', method: 'GET', timeoutMs } as const;
-    const answer = await requestPeer({ ...asked, headers, body }, this.#agents);
-    if (answer.status !== 200) throw refusal(answer);
-    return peerHash(answer.body.toString());
+    const request = { peerURL, path: '/members/hashkv', method: 'GET', timeoutMs } as const;
+    const response = await requestPeer({ ...request, headers, body }, this.#agents);
+    if (response.status !== 200) throw errorOf(response);
+    return parsePeerHash(response.body.toString());
   }
 
-  /** Closes the connections; requests that are under way fail. */
+  /** Closes the connections; requests in flight fail. */
   close(): void {
     this.#agents.destroy();
   }
 }
 
-function refusal({ status, body }: PeerResponse): CorruptionError {
+/** Maps an error response to a CorruptionError. etcd's errors differ only by status and text. */
+function errorOf({ status, body }: PeerResponse): CorruptionError {
   const text = body.toString();
   if (status === 400 && text.includes('mvcc: required revision has been compacted')) {
     const message = 'etcdserver: mvcc: required revision has been compacted';
@@ -56,24 +57,24 @@ function refusal({ status, body }: PeerResponse): CorruptionError {
   return noHash(text.slice(0, SHOWN_CHARACTERS_MAX));
 }
 
-/** Reads the answer of a member. Throws CORRUPTION_NO_HASH for JSON that no etcd writes. */
-function peerHash(json: string): PeerHash {
-  const answer = fieldsOf(parsed(json));
+/** Parses a hash response. Throws CORRUPTION_NO_HASH if it is malformed. */
+function parsePeerHash(json: string): PeerHash {
+  const response = fieldsOf(parseJson(json));
   const number = (of: Readonly<Record<string, unknown>>, name: string): number => {
-    // Go leaves out fields that are zero.
+    // Go omits fields that are zero.
     const value = of[name] ?? 0;
     if (Number.isSafeInteger(value)) return value as number;
     throw noHash(`${name} is no integer`);
   };
   return {
-    currentRevision: number(fieldsOf(answer['header'] ?? {}), 'revision'),
-    hash: number(answer, 'hash'),
-    compactRevision: number(answer, 'compact_revision'),
-    hashRevision: number(answer, 'hash_revision'),
+    currentRevision: number(fieldsOf(response['header'] ?? {}), 'revision'),
+    hash: number(response, 'hash'),
+    compactRevision: number(response, 'compact_revision'),
+    hashRevision: number(response, 'hash_revision'),
   };
 }
 
-function parsed(json: string): unknown {
+function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {

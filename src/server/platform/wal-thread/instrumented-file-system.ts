@@ -1,10 +1,10 @@
-/** Measures how long writes and syncs of the log take, for the metrics, and tells of slow syncs. */
+/** Times WAL writes and fsyncs for the metrics, and logs slow fsyncs. */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { WalMeters } from '../../meters/disk-meters.ts';
 
-/** A sync of the log that takes longer is told of, as by etcd. */
+/** A WAL fsync that takes longer is logged, as in etcd. */
 const SYNC_MS_EXPECTED = 1000;
 
 export interface InstrumentedFileSystemPorts {
@@ -12,7 +12,10 @@ export interface InstrumentedFileSystemPorts {
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-/** The same files, measured: those in `snapshotDirectory` as .snap files, all others as the log. */
+/**
+ * Wraps `files` with timing. Files in `snapshotDirectory` count as .snap files, and all others as
+ * WAL segments.
+ */
 export function instrumentedFileSystem(
   files: FileSystem,
   snapshotDirectory: string,
@@ -22,8 +25,8 @@ export function instrumentedFileSystem(
     open: (path, mode) => {
       const file = files.open(path, mode);
       return path.startsWith(`${snapshotDirectory}/`)
-        ? measuredSnapshot(file, ports.meters)
-        : measuredSegment(file, ports);
+        ? instrumentSnapshot(file, ports.meters)
+        : instrumentSegment(file, ports);
     },
     readFile: (path) => files.readFile(path),
     stat: (path) => files.stat(path),
@@ -36,13 +39,13 @@ export function instrumentedFileSystem(
   };
 }
 
-function measuredSegment(
+function instrumentSegment(
   file: FileHandle,
   { meters, logger }: InstrumentedFileSystemPorts,
 ): FileHandle {
   let isWritten = false;
   return {
-    ...forwarded(file),
+    ...delegateTo(file),
     write: (bytes, position) => {
       isWritten = true;
       const startMs = performance.now();
@@ -53,7 +56,7 @@ function measuredSegment(
     dataSync: () => {
       const startMs = performance.now();
       file.dataSync();
-      // A segment that is made ahead of need is synced too, but nobody waits for that.
+      // A preallocated segment is synced too, but no request waits for that, so it is not counted.
       if (!isWritten) return;
       isWritten = false;
       const tookMs = performance.now() - startMs;
@@ -67,9 +70,9 @@ function measuredSegment(
   };
 }
 
-function measuredSnapshot(file: FileHandle, meters: WalMeters): FileHandle {
+function instrumentSnapshot(file: FileHandle, meters: WalMeters): FileHandle {
   return {
-    ...forwarded(file),
+    ...delegateTo(file),
     dataSync: () => {
       const startMs = performance.now();
       file.dataSync();
@@ -78,8 +81,8 @@ function measuredSnapshot(file: FileHandle, meters: WalMeters): FileHandle {
   };
 }
 
-/** The same file as an object that can be spread: the methods of a class cannot. */
-function forwarded(file: FileHandle): FileHandle {
+/** Delegates to `file` from a plain object. Spreading a class instance would lose its methods. */
+function delegateTo(file: FileHandle): FileHandle {
   return {
     path: file.path,
     sizeBytes: () => file.sizeBytes(),
