@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import type { Moment, SeriesFiles } from '../../src/server/backup/archive/catalog.ts';
+import type { RestorePoint, SeriesFiles } from '../../src/server/backup/archive/catalog.ts';
 import { loadCatalog } from '../../src/server/backup/archive/manifest.ts';
 import { rangeOf } from '../../src/server/backup/restore/differences.ts';
 import { PointInTimeState } from '../../src/server/backup/restore/point-in-time-state.ts';
@@ -28,7 +28,7 @@ export interface RestoreWish extends Partial<Target> {
 export async function withRestored<T>(
   files: Map<string, Uint8Array>,
   wish: RestoreWish,
-  use: (state: MemberState, plan: RestorePlan, moment: Moment) => Promise<T>,
+  use: (state: MemberState, plan: RestorePlan, moment: RestorePoint) => Promise<T>,
 ): Promise<T> {
   const { revision = Infinity, atMs = Infinity, series = '', nowMs = Infinity } = wish;
   const [disks, backup] = [new SimDisks(), memoryStore(files)];

@@ -34,7 +34,7 @@ interface Witness extends PeerView {
 }
 
 export interface Replaced {
-  readonly former: Member;
+  readonly oldMember: Member;
   readonly added: Member | undefined;
   readonly others: readonly Member[];
 }
@@ -48,32 +48,32 @@ export async function replaceMember(
   const { pause } = ports;
   const { MemberList, MemberRemove, MemberAdd } = ClusterService.methods;
   const { members } = await session.call(MemberList, {});
-  const [former, twin] = members.filter(
+  const [oldMember, twin] = members.filter(
     ({ ID, name }) => wanted.member === name || wanted.member === hexId(ID),
   );
-  if (former === undefined)
-    throw refused(`${wanted.member} is none of the members: ${namesOf(members)}`);
-  if (twin !== undefined) throw refused(`several members are named ${wanted.member}: give the id`);
-  const others = members.filter((member) => member !== former);
-  const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : former.peerURLs)];
+  if (oldMember === undefined)
+    throw rejection(`${wanted.member} is none of the members: ${namesOf(members)}`);
+  if (twin !== undefined) throw rejection(`several members are named ${wanted.member}: give the id`);
+  const others = members.filter((member) => member !== oldMember);
+  const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
-  if (holders.length > 0) throw refused(`${namesOf(holders)} has these peer URLs`);
+  if (holders.length > 0) throw rejection(`${namesOf(holders)} has these peer URLs`);
   if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
-    throw refused(`another member is named ${wanted.name}`);
+    throw rejection(`another member is named ${wanted.name}`);
   // Checked before each attempt: the member may come back while the cluster rejects its removal.
   await retryUnhealthy(async () => {
-    await checkPeerViews(ports, former, members);
-    await session.call(MemberRemove, { ID: former.ID });
+    await checkPeerViews(ports, oldMember, members);
+    await session.call(MemberRemove, { ID: oldMember.ID });
   }, pause);
   try {
     const { member } = await retryUnhealthy(
-      () => session.call(MemberAdd, { peerURLs, isLearner: former.isLearner }),
+      () => session.call(MemberAdd, { peerURLs, isLearner: oldMember.isLearner }),
       pause,
     );
-    return { former, added: member, others };
+    return { oldMember, added: member, others };
   } catch (error) {
     const rest = `etcdctl member add ${wanted.member} --peer-urls ${peerURLs.join()}`;
-    throw refused(
+    throw rejection(
       `${wanted.member} is removed, but no member added (${messageOf(error)}); run: ${rest}`,
     );
   }
@@ -81,19 +81,19 @@ export async function replaceMember(
 
 async function checkQuorum(
   probe: MemberProbe,
-  former: Member,
+  oldMember: Member,
   members: readonly Member[],
 ): Promise<Member[]> {
-  const answers = await Promise.all(members.map((member) => probe.isRunning(member)));
-  const dead = members.filter((_, at) => answers[at] !== true);
-  if (!dead.includes(former)) throw refused(`${namesOf([former])} is still running: stop it first`);
+  const isRunning = await Promise.all(members.map((member) => probe.isRunning(member)));
+  const dead = members.filter((_, at) => isRunning[at] !== true);
+  if (!dead.includes(oldMember)) throw rejection(`${namesOf([oldMember])} is still running: stop it first`);
   const voters = votersOf(members);
   const [alive, quorum] = [
     voters.filter((voter) => !dead.includes(voter)).length,
     majorityOf(voters.length),
   ];
   if (alive >= quorum) return members.filter((member) => !dead.includes(member));
-  throw refused(
+  throw rejection(
     `${alive} of ${voters.length} voters answer, and the quorum is ${quorum}; silent: ${namesOf(dead)}. ` +
       'Start one of them, or restore the cluster from a backup',
   );
@@ -102,10 +102,10 @@ async function checkQuorum(
 /** Rejects unless the running members show that `former` is down, and that it can be replaced. */
 async function checkPeerViews(
   { probe, pause }: ReplacePorts,
-  former: Member,
+  oldMember: Member,
   members: readonly Member[],
 ): Promise<void> {
-  const running = await checkQuorum(probe, former, members);
+  const running = await checkQuorum(probe, oldMember, members);
   const readViews = () => Promise.all(running.map((member) => probe.readPeerView(member)));
   let before = await readViews();
   for (let windows = 1; ; windows++) {
@@ -114,9 +114,9 @@ async function checkPeerViews(
     const witnesses = running.flatMap(
       (member, at) => witnessOf(member, before[at], after[at]) ?? [],
     );
-    const objection = objectToRemoval(former, witnesses) ?? objectToAdd(former, members, witnesses);
+    const objection = objectToRemoval(oldMember, witnesses) ?? objectToAdd(oldMember, members, witnesses);
     if (objection === undefined) return;
-    if (windows === WINDOWS) throw refused(`${objection}; nothing was changed`);
+    if (windows === WINDOWS) throw rejection(`${objection}; nothing was changed`);
     before = after;
   }
 }
@@ -129,9 +129,9 @@ function witnessOf(member: Member, before?: PeerView, after?: PeerView): Witness
   return { ...after, member, senders, isLeader: before.isLeader && after.isLeader };
 }
 
-function objectToRemoval(former: Member, witnesses: readonly Witness[]): string | undefined {
-  const name = namesOf([former]);
-  const receivers = witnesses.filter(({ senders }) => senders.includes(hexId(former.ID)));
+function objectToRemoval(oldMember: Member, witnesses: readonly Witness[]): string | undefined {
+  const name = namesOf([oldMember]);
+  const receivers = witnesses.filter(({ senders }) => senders.includes(hexId(oldMember.ID)));
   if (receivers.length > 0)
     return `${name} is still running: it sends messages to ${namesOf(receivers.map(({ member }) => member))}. Stop it first`;
   // Silence proves something only if the window had a heartbeat, to which the other followers responded.
@@ -149,11 +149,11 @@ function objectToRemoval(former: Member, witnesses: readonly Witness[]): string 
 
 /** The rules of `--strict-reconfig-check`, applied to the cluster without `former`. Any member may get the request. */
 function objectToAdd(
-  former: Member,
+  oldMember: Member,
   members: readonly Member[],
   witnesses: readonly Witness[],
 ): string | undefined {
-  const voters = votersOf(members).filter((voter) => voter !== former);
+  const voters = votersOf(members).filter((voter) => voter !== oldMember);
   for (const { member, activePeers, needsAllVoters } of witnesses) {
     const absent = voters.filter(
       (voter) => voter !== member && !activePeers.includes(hexId(voter.ID)),
@@ -193,6 +193,6 @@ function namesOf(members: readonly Member[]): string {
   return members.map(({ name, ID }) => name || hexId(ID)).join(', ');
 }
 
-function refused(reason: string): RepairError {
+function rejection(reason: string): RepairError {
   return new RepairError('REPAIR_REJECTED', reason);
 }

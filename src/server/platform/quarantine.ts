@@ -1,7 +1,7 @@
 /** Saves a diverged state in the data directory before it is replaced. */
 import { open, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { sealed } from '../backup/archive/store.ts';
+import { appendChecksum } from '../backup/archive/store.ts';
 import type { Config } from '../config/config.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { freePath } from '../storage/free-path.ts';
@@ -20,7 +20,7 @@ export async function quarantineState(
   const partial = resolve(dataDir, 'wrong-state.tmp');
   const file = await open(partial, 'w', 0o600);
   try {
-    await writeFile(file, sealed(state.chunks()));
+    await writeFile(file, appendChecksum(state.chunks()));
     await file.sync();
     const path = freePath(files, resolve(dataDir, 'wrong-state'), '.db');
     files.rename(partial, path);

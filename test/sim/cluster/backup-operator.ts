@@ -118,8 +118,8 @@ export class BackupOperator {
     };
     const ports = { files: disks.files, logger: new RecordingLogger() };
     const series = this.#ownSpans(this.files).at(-1)?.series ?? 'none';
-    const done = withRestored(this.files, { series }, (state, plan, moment) =>
-      writeRestoredMember({ state, plan, moment }, options, ports).then(() => true),
+    const done = withRestored(this.files, { series }, (state, plan, point) =>
+      writeRestoredMember({ state, plan, point }, options, ports).then(() => true),
     );
     if ((await done.catch(unlessExplained)) !== true) return;
     await this.#runBeside('drills', disks, {

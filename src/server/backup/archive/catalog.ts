@@ -5,13 +5,13 @@
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 
 /** The state after an entry, and a wall-clock time by which that entry was applied. */
-export interface Moment {
+export interface RestorePoint {
   readonly index: LogIndex;
   readonly revision: Revision;
   readonly atMs: number;
 }
 
-export interface Stamp extends Moment {
+export interface Stamp extends RestorePoint {
   /** How long the history had been running, by monotonic clocks. Ages are measured by this alone. 0 in format 1. */
   readonly uptimeMs: number;
 }

@@ -34,10 +34,10 @@ export class LogArchive {
   #knownIndex: LogIndex = 0;
   /** The term in which a leader last sent its head. */
   #knownTerm: Term = 0;
-  #lookedMs = -Infinity;
+  #lastRunMs = -Infinity;
   /** Monotonic time of the oldest entry that was seen to wait, even if it has been discarded since. */
   #waitingSinceMs: number | undefined;
-  #keepsEntries = false;
+  #retainsEntries = false;
   /** Writes run one after the other. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -45,13 +45,13 @@ export class LogArchive {
     const { member } = ports;
     this.#intervalMs = intervalMs;
     this.#ports = ports;
-    member.observers.push({ entry: (entry) => this.#note(entry, member.store.currentRevision) });
+    member.observers.push({ entry: (entry) => this.#record(entry, member.store.currentRevision) });
   }
 
   /** Takes the log as it was read at the start: its end may have missed the backup in a crash. */
   remember(entries: readonly Entry[]): void {
     const { appliedIndex } = this.#ports.member.raft;
-    for (const entry of entries) if (entry.index <= appliedIndex) this.#note(entry, 0);
+    for (const entry of entries) if (entry.index <= appliedIndex) this.#record(entry, 0);
   }
 
   get isInCharge(): boolean {
@@ -79,17 +79,17 @@ export class LogArchive {
   }
 
   /** To be called when more can be restored than before. */
-  saved(): void {
+  resetUnsavedAge(): void {
     this.#waitingSinceMs = undefined;
   }
 
   /** Keeps archived entries in {@link recent} while `work` runs. */
-  async keepingEntries<T>(work: () => Promise<T>): Promise<T> {
-    this.#keepsEntries = true;
+  async retainEntriesDuring<T>(work: () => Promise<T>): Promise<T> {
+    this.#retainsEntries = true;
     try {
       return await work();
     } finally {
-      this.#keepsEntries = false;
+      this.#retainsEntries = false;
     }
   }
 
@@ -97,7 +97,7 @@ export class LogArchive {
     const { clock, raft } = this.#ports.member;
     const nowMs = clock.monotonicMs();
     const intervalMs = raft.isLeader || raft.term === this.#knownTerm ? Infinity : FIRST_HEAD_MS;
-    const isDue = nowMs >= this.#lookedMs + Math.min(intervalMs, this.#intervalMs);
+    const isDue = nowMs >= this.#lastRunMs + Math.min(intervalMs, this.#intervalMs);
     const isUrgent =
       this.recent.bytes >= SEGMENT_BYTES || (this.isInCharge && this.series === undefined);
     if (!isDue && !isUrgent) return;
@@ -106,7 +106,7 @@ export class LogArchive {
       await this.flush();
       if (isDue) await this.#enqueue(async () => this.#currentSession?.check.markIfNeeded());
     } else await this.#follow();
-    if (isDue) this.#lookedMs = nowMs;
+    if (isDue) this.#lastRunMs = nowMs;
   }
 
   /** As leader, writes all that is applied by now. */
@@ -157,7 +157,7 @@ export class LogArchive {
     return result;
   }
 
-  #note(entry: Entry, revision: number): void {
+  #record(entry: Entry, revision: number): void {
     const monotonicMs = this.#ports.member.clock.monotonicMs();
     this.recent.add({ entry, index: entry.index, revision, monotonicMs });
   }
@@ -181,7 +181,7 @@ export class LogArchive {
   async #append(writer: SeriesWriter, mayWrite: () => boolean): Promise<void> {
     const { appliedIndex } = this.#ports.member.raft;
     for (;;) {
-      this.#reached(writer.index, writer.base !== undefined);
+      this.#advanceTo(writer.index, writer.base !== undefined);
       if (!mayWrite() || writer.index >= appliedIndex) return;
       const entries = this.recent.segmentAfter(writer.index);
       if (entries.length === 0) return;
@@ -189,10 +189,10 @@ export class LogArchive {
     }
   }
 
-  #reached(index: LogIndex, isRestorable: boolean): void {
+  #advanceTo(index: LogIndex, isRestorable: boolean): void {
     this.#knownIndex = index;
-    if (!this.#keepsEntries) this.recent.dropBefore(index);
-    if (isRestorable) this.saved();
+    if (!this.#retainsEntries) this.recent.dropBefore(index);
+    if (isRestorable) this.resetUnsavedAge();
   }
 
   /** After a loss the series is opened again, which finds that it needs a snapshot. */
@@ -216,6 +216,6 @@ export class LogArchive {
     if (head === 0 || this.isInCharge) return;
     this.#knownTerm = term;
     if (typeof head === 'object') this.#known = this.#writerAt(head);
-    this.#reached(typeof head === 'object' ? head.index : head, true);
+    this.#advanceTo(typeof head === 'object' ? head.index : head, true);
   }
 }

@@ -17,12 +17,12 @@ import {
 import { Entry, EntryType } from '../../../pb/index.ts';
 import { decodeEntry, isLogin } from '../../apply/entry-data.ts';
 import { BackupError } from './backup-error.ts';
-import type { Moment } from './catalog.ts';
+import type { RestorePoint } from './catalog.ts';
 import { decrypt, encrypt } from './encryption.ts';
-import { type BackupStore, checked, gather, hex, SEAL_BYTES, sealed } from './store.ts';
+import { type BackupStore, verifyChecksum, gather, hex, CHECKSUM_BYTES, appendChecksum } from './store.ts';
 
 /** Its revision is 0 where that is not known: for an entry that was applied before the member's start. */
-export interface ArchivedEntry extends Moment {
+export interface ArchivedEntry extends RestorePoint {
   readonly entry: Entry;
 }
 
@@ -70,11 +70,11 @@ export async function encodeSegment(
   const last = fingerprintOf((entries.at(-1) as ArchivedEntry).entry, isEncrypted);
   const header: SegmentHeader = { name, previous, last, isEncrypted };
   const body = await gather(encrypt([encodeRecords(entries)], recipients));
-  return gather(sealed([FORMAT_2, fromLatin1(`${JSON.stringify(header)}\n`), body]));
+  return gather(appendChecksum([FORMAT_2, fromLatin1(`${JSON.stringify(header)}\n`), body]));
 }
 
 export function hashOf(file: Uint8Array): string {
-  return hex(file.subarray(-SEAL_BYTES));
+  return hex(file.subarray(-CHECKSUM_BYTES));
 }
 
 function encodeRecords(entries: readonly ArchivedEntry[]): Uint8Array {
@@ -98,10 +98,10 @@ function withoutToken(entry: Entry): Entry {
 
 /** Rejects with BACKUP_DAMAGED, BACKUP_MISSING and BACKUP_STORE. */
 export async function readSegment(store: BackupStore, name: string): Promise<Segment> {
-  const file = await gather(checked(store.read(name), name));
+  const file = await gather(verifyChecksum(store.read(name), name));
   const [format, rest] = [
     file.subarray(0, FORMAT_2.length),
-    file.subarray(FORMAT_2.length, -SEAL_BYTES),
+    file.subarray(FORMAT_2.length, -CHECKSUM_BYTES),
   ];
   const hash = hashOf(file);
   if (equalBytes(format, FORMAT_1)) {

@@ -4,7 +4,7 @@ import { isEncrypted, recordName, type SnapshotFile } from './catalog.ts';
 import { loadCatalog } from './manifest.ts';
 import { supersededFiles } from './retention.ts';
 import type { SnapshotArchivePorts } from './snapshot-archive.ts';
-import { type BackupStore, checked, readWhole, verify } from './store.ts';
+import { type BackupStore, verifyChecksum, readWhole, verify } from './store.ts';
 
 export class Pruning {
   readonly #backupRetentionMs: number;
@@ -55,5 +55,5 @@ async function verifyAgain(store: BackupStore, file: SnapshotFile): Promise<void
     const [sha256 = ''] = latin1(await readWhole(store, recordName(file))).split(' ');
     return verify(store, file.name, sha256);
   }
-  for await (const _ of checked(store.read(file.name), file.name));
+  for await (const _ of verifyChecksum(store.read(file.name), file.name));
 }

@@ -38,12 +38,12 @@ export class RecentEntries {
   }
 
   dropBefore(index: LogIndex): void {
-    for (const dropped of this.#entries.splice(0, this.#placeOf(index)))
+    for (const dropped of this.#entries.splice(0, this.#offsetOf(index)))
       this.#bytes -= bytesOf(dropped);
   }
 
   at(index: LogIndex): AppliedEntry | undefined {
-    return this.#entries[this.#placeOf(index)];
+    return this.#entries[this.#offsetOf(index)];
   }
 
   /** Whether the entries from `first` to `last` are all here, and change nothing. */
@@ -57,7 +57,7 @@ export class RecentEntries {
 
   /** Entries for one segment. It never ends with an empty one, which would not identify a history. */
   segmentAfter(index: LogIndex, bytesMax = SEGMENT_BYTES): AppliedEntry[] {
-    const start = Math.max(0, this.#placeOf(index + 1));
+    const start = Math.max(0, this.#offsetOf(index + 1));
     let end = start;
     for (let at = start, bytes = 0; at < this.#entries.length && bytes < bytesMax; at++) {
       const size = bytesOf(this.#entries[at] as AppliedEntry);
@@ -68,7 +68,7 @@ export class RecentEntries {
     return this.#entries.slice(start, end);
   }
 
-  #placeOf(index: LogIndex): number {
+  #offsetOf(index: LogIndex): number {
     return index - (this.first?.index ?? 0);
   }
 }

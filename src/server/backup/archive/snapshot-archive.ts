@@ -10,7 +10,7 @@ import { isEncrypted, recordName, type SnapshotFile, snapshotName } from './cata
 import { encrypt } from './encryption.ts';
 import type { LogArchive } from './log-archive.ts';
 import type { SeriesWriter } from './series-writer.ts';
-import { type BackupStore, type Chunks, isLost, sealed, verify } from './store.ts';
+import { type BackupStore, type Chunks, isLost, appendChecksum, verify } from './store.ts';
 
 /** A snapshot that can be neither verified nor removed blocks the next one for an interval, and at least this long. */
 const UNVERIFIED_MS = 600_000;
@@ -110,7 +110,7 @@ export class SnapshotArchive {
 
   async #pinState(): Promise<{ state: StateSnapshot; revision: number }> {
     const { member, log } = this.#ports;
-    return log.keepingEntries(async () => {
+    return log.retainEntriesDuring(async () => {
       const state = await member.stateSnapshot();
       // A revision later than the true one only keeps a restore from beginning here.
       const known = log.recent.at(state.facts.index)?.revision ?? 0;
@@ -124,14 +124,14 @@ export class SnapshotArchive {
   ): Promise<void> {
     const { member, store } = this.#ports;
     const { recipients, backupIntervalMs } = this.#config;
-    const plain = sealed(this.#whileOpen(snapshot.series, state.chunks()));
+    const plain = appendChecksum(this.#whileOpen(snapshot.series, state.chunks()));
     // From its last byte on the file may be in the store, even if the response is lost.
     const noteUnverified = (hash: Hash): void => {
       const expiresMs = member.clock.monotonicMs() + Math.max(backupIntervalMs, UNVERIFIED_MS);
       const sha256 = hash.digest('hex');
       this.#unverified = { ...snapshot, sha256, sizeBytes: state.sizeBytes, expiresMs };
     };
-    await store.write(snapshot.file.name, hashing(encrypt(plain, recipients), noteUnverified));
+    await store.write(snapshot.file.name, hashChunks(encrypt(plain, recipients), noteUnverified));
   }
 
   /** The next leader takes a snapshot of its own, and a member that stops must not wait for this one. */
@@ -159,7 +159,7 @@ export class SnapshotArchive {
     this.#unverified = undefined;
     this.#statesSent = statesSent;
     series.base = file;
-    if (log.series === series) log.saved();
+    if (log.series === series) log.resetUnsavedAge();
     logger.info('saved and verified a snapshot in the backup', {
       name: file.name,
       size: humanBytes(sizeBytes),
@@ -167,7 +167,7 @@ export class SnapshotArchive {
   }
 }
 
-async function* hashing(content: Chunks, onEnd: (hash: Hash) => void): AsyncIterable<Uint8Array> {
+async function* hashChunks(content: Chunks, onEnd: (hash: Hash) => void): AsyncIterable<Uint8Array> {
   const hash = createHash('sha256');
   for await (const chunk of content) {
     hash.update(chunk);

@@ -19,9 +19,9 @@ export interface BackupStore {
   close(): void;
 }
 
-export const SEAL_BYTES = 32;
+export const CHECKSUM_BYTES = 32;
 
-export async function* sealed(content: Chunks): AsyncIterable<Uint8Array> {
+export async function* appendChecksum(content: Chunks): AsyncIterable<Uint8Array> {
   const hash = createHash('sha256');
   for await (const chunk of content) {
     hash.update(chunk);
@@ -31,14 +31,14 @@ export async function* sealed(content: Chunks): AsyncIterable<Uint8Array> {
 }
 
 /** Passes a sealed file through, its seal too. At its end, throws BACKUP_DAMAGED if they do not match. */
-export async function* checked(content: Chunks, name: string): AsyncIterable<Uint8Array> {
+export async function* verifyChecksum(content: Chunks, name: string): AsyncIterable<Uint8Array> {
   const hash = createHash('sha256');
   let tail = EMPTY_BYTES;
   for await (const chunk of content) {
     yield chunk;
     const bytes = concatBytes([tail, chunk]);
-    hash.update(bytes.subarray(0, -SEAL_BYTES));
-    tail = bytes.slice(-SEAL_BYTES);
+    hash.update(bytes.subarray(0, -CHECKSUM_BYTES));
+    tail = bytes.slice(-CHECKSUM_BYTES);
   }
   if (!equalBytes(tail, hash.digest())) throw mismatch(name);
 }

@@ -53,12 +53,12 @@ async function nextEntries(
 ): Promise<ArchivedEntry[]> {
   const { baseIndex, reached, hashes } = chain;
   const checkFirst = (first: LogIndex): void => {
-    if (first > reached + 1) throw damaged(`the log before entry ${first} is missing`);
+    if (first > reached + 1) throw corruption(`the log before entry ${first} is missing`);
   };
   checkFirst(firstIndex);
   const segment = await readSegment(backup, name);
   if (firstIndex > baseIndex + 1 && !hashes.has(segment.header.previous))
-    throw damaged(`${name} does not continue the segment before it`);
+    throw corruption(`${name} does not continue the segment before it`);
   const entries = await entriesOf(segment, identities);
   // Names of format 1 do not have the first index.
   checkFirst(entries[0]?.index ?? 0);
@@ -67,6 +67,6 @@ async function nextEntries(
   return entries.filter((one) => one.index > reached);
 }
 
-function damaged(message: string): BackupError {
+function corruption(message: string): BackupError {
   return new BackupError('BACKUP_DAMAGED', message);
 }

@@ -40,7 +40,7 @@ export async function* keysUnder(
 }
 
 export async function* differences(
-  former: AsyncIterable<KeyValue>,
+  earlier: AsyncIterable<KeyValue>,
   current: AsyncGenerator<KeyValue, undefined>,
 ): AsyncIterable<Difference> {
   let present = (await current.next()).value;
@@ -50,7 +50,7 @@ export async function* differences(
       present = (await current.next()).value;
     }
   }
-  for await (const past of former) {
+  for await (const past of earlier) {
     const { key, value } = past;
     yield* createdBefore(key);
     if (present === undefined || !equalBytes(present.key, key)) {

@@ -11,11 +11,11 @@ import { importSnapshot } from '../../snapshot/import-snapshot.ts';
 import { placeOf } from '../../snapshot/snapshot-facts.ts';
 import { openSnapshot } from '../../snapshot/snapshot-file.ts';
 import { BackupError } from '../archive/backup-error.ts';
-import { endOf, isEncrypted, type Moment, type SnapshotFile } from '../archive/catalog.ts';
+import { endOf, isEncrypted, type RestorePoint, type SnapshotFile } from '../archive/catalog.ts';
 import { decrypt } from '../archive/encryption.ts';
-import { checked, isLost } from '../archive/store.ts';
+import { verifyChecksum, isLost } from '../archive/store.ts';
 import { archivedEntries, type BackupSource } from './archived-log.ts';
-import { momentText, type RestorePlan } from './restore-plan.ts';
+import { restorePointText, type RestorePlan } from './restore-plan.ts';
 
 const PROGRESS_MS = 2000;
 
@@ -25,7 +25,7 @@ export interface PointInTimeStatePorts
   readonly logger: Logger;
 }
 
-type UseState = (state: MemberState, moment: Moment) => Promise<void>;
+type UseState = (state: MemberState, point: RestorePoint) => Promise<void>;
 
 export class PointInTimeState {
   readonly #plan: RestorePlan;
@@ -33,29 +33,29 @@ export class PointInTimeState {
   #reached = { index: 0, atMs: 0 };
   /** The entry that leads beyond the target revision, once one without a recorded revision has shown to. */
   #stopIndex: LogIndex = Infinity;
-  #toldMs: number;
+  #progressLoggedMs: number;
 
   constructor(plan: RestorePlan, ports: PointInTimeStatePorts) {
     this.#plan = plan;
     this.#ports = ports;
-    this.#toldMs = ports.clock.monotonicMs();
+    this.#progressLoggedMs = ports.clock.monotonicMs();
   }
 
   /** Lends the state to `use`, with its moment. `folder` is made for it, and removed in the end. */
-  async lend(folder: string, use: UseState): Promise<void> {
-    if (await this.#attempt(folder, use)) return;
+  async lend(directory: string, use: UseState): Promise<void> {
+    if (await this.#attempt(directory, use)) return;
     this.#ports.logger.info('starting over, to stop before the entry of the next revision');
-    await this.#attempt(folder, use);
+    await this.#attempt(directory, use);
   }
 
   /** Resolves to false, without calling `use`, if an entry has led beyond the target. */
-  async #attempt(folder: string, use: UseState): Promise<boolean> {
+  async #attempt(directory: string, use: UseState): Promise<boolean> {
     const { files, openBackend } = this.#ports;
-    files.makeDirectory(`${folder}/state`);
-    const backend = await openBackend(`${folder}/state`, 'create');
+    files.makeDirectory(`${directory}/state`);
+    const backend = await openBackend(`${directory}/state`, 'create');
     let offline: OfflineState | undefined;
     try {
-      const { confState } = await this.#import(`${folder}/base.db`, backend);
+      const { confState } = await this.#import(`${directory}/base.db`, backend);
       const stored = { backend, confState, meta: await loadMeta(backend), cluster: 0n, member: 0n };
       offline = await OfflineState.open(stored, this.#ports);
       const { store, buffer } = offline.state;
@@ -70,7 +70,7 @@ export class PointInTimeState {
     } finally {
       await offline?.close();
       await backend.close();
-      files.removeTree(folder);
+      files.removeTree(directory);
     }
   }
 
@@ -79,13 +79,13 @@ export class PointInTimeState {
     this.#reached = await this.#fetchBase(path);
     const snapshot = openSnapshot(files, path);
     try {
-      const place = placeOf(snapshot.facts);
-      await importSnapshot(snapshot.file, place, {
+      const position = placeOf(snapshot.facts);
+      await importSnapshot(snapshot.file, position, {
         backend,
         yieldTurn,
-        onProgress: ({ rows }) => this.#tell('reading the snapshot', { rows }),
+        onProgress: ({ rows }) => this.#logProgress('reading the snapshot', { rows }),
       });
-      return place;
+      return position;
     } finally {
       snapshot.close();
       files.remove(path);
@@ -124,10 +124,10 @@ export class PointInTimeState {
       const stored = backup.read(name);
       const plain = isEncrypted(base) ? decrypt(stored, identities, name) : stored;
       let bytes = 0;
-      for await (const chunk of checked(plain, name)) {
+      for await (const chunk of verifyChecksum(plain, name)) {
         file.write(chunk, bytes);
         bytes += chunk.length;
-        this.#tell('fetching', { fetched: humanBytes(bytes) });
+        this.#logProgress('fetching', { fetched: humanBytes(bytes) });
       }
     } finally {
       file.close();
@@ -161,7 +161,7 @@ export class PointInTimeState {
           return;
         }
         this.#reached = next;
-        this.#tell('applying the log', { revision });
+        this.#logProgress('applying the log', { revision });
       }
       if (store.currentRevision < (endOf(history)?.revision ?? 0))
         throw new BackupError('BACKUP_DAMAGED', 'the log ends before the next snapshot');
@@ -174,7 +174,7 @@ export class PointInTimeState {
   /** Throws BACKUP_DAMAGED unless the keys of the target revision have been reached. */
   #stopAtDefect(defect: string, { currentRevision: revision }: Store): void {
     if (revision !== this.#plan.target.revision) {
-      const whole = momentText({ ...this.#reached, revision });
+      const whole = restorePointText({ ...this.#reached, revision });
       throw new BackupError('BACKUP_DAMAGED', `${defect}; the backup is whole up to ${whole}`);
     }
     this.#ports.logger.warn(
@@ -183,10 +183,10 @@ export class PointInTimeState {
     );
   }
 
-  #tell(message: string, fields: LogFields): void {
+  #logProgress(message: string, fields: LogFields): void {
     const { clock, logger } = this.#ports;
-    if (clock.monotonicMs() < this.#toldMs + PROGRESS_MS) return;
-    this.#toldMs = clock.monotonicMs();
+    if (clock.monotonicMs() < this.#progressLoggedMs + PROGRESS_MS) return;
+    this.#progressLoggedMs = clock.monotonicMs();
     logger.info(message, fields);
   }
 }

@@ -4,7 +4,7 @@ import { BackupError } from '../archive/backup-error.ts';
 import {
   endOf,
   filesOf,
-  type Moment,
+  type RestorePoint,
   type SegmentFile,
   type SnapshotFile,
 } from '../archive/catalog.ts';
@@ -16,7 +16,7 @@ import { follows, isContinuation } from './succession.ts';
 const SKEW_MS = 1000;
 
 /** The moment to restore; Infinity where it is not bounded. */
-export type Target = Pick<Moment, 'revision' | 'atMs'>;
+export type Target = Pick<RestorePoint, 'revision' | 'atMs'>;
 
 export interface RestoreRequest {
   readonly target: Target;
@@ -47,9 +47,9 @@ export function selectHistories(all: readonly Series[], prefix: string): History
 export function planRestore(all: readonly Series[], request: RestoreRequest): RestorePlan {
   const { target } = request;
   const usable = selectHistories(all, request.series).filter((one) => one.snapshots.length > 0);
-  const refused = (reason: string): BackupError =>
+  const rejection = (reason: string): BackupError =>
     new BackupError('BACKUP_REJECTED', [reason, ...usable.map(historyText)].join('\n'));
-  if (usable.length === 0) throw refused('there is no backup at this place');
+  if (usable.length === 0) throw rejection('there is no backup at this place');
   const plans = usable.flatMap((history) => planIn(history, target) ?? []);
   // A history that lacks the files of that moment may be the one that was meant.
   const pruned = usable.filter(
@@ -57,16 +57,16 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
       !plans.some((one) => one.history === history) &&
       (wasRunningAt(history, target.atMs) || plans.every((one) => mayHaveHad(history, one))),
   );
-  if (plans.length === 0) throw refused('the backup does not have that moment, but these:');
+  if (plans.length === 0) throw rejection('the backup does not have that moment, but these:');
   if (pruned.length > 0)
-    throw refused('the backup does not have that moment of every history; choose with --series:');
+    throw rejection('the backup does not have that moment of every history; choose with --series:');
   const plan = plans.findLast((one) =>
     plans.every(
       (other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history),
     ),
   );
   if (plan === undefined) {
-    throw refused(
+    throw rejection(
       new Set(plans.map(({ history }) => history.tip.origin)).size > 1
         ? 'these are backups of several clusters; choose with --series:'
         : 'these histories overlap in time, as those of a cluster and of a drill or a clone do; choose with --series:',
@@ -118,7 +118,7 @@ function checkClock({ history, target, dueIndex }: HistoryPlan, nowMs: number): 
   if (odd === undefined || last === undefined) return;
   throw new BackupError(
     'BACKUP_REJECTED',
-    `a clock was set back, so that time is ambiguous: it is before ${momentText(odd)}, ` +
+    `a clock was set back, so that time is ambiguous: it is before ${restorePointText(odd)}, ` +
       `and also after revision ${last.revision}; choose with --to-revision`,
   );
 }
@@ -131,9 +131,9 @@ export function historyText(history: History): string {
   const how = relation === 'restore' ? 'restored from' : 'branched off';
   const isBranch = relation === 'restore' || relation === 'copy';
   const origin = isBranch ? `, ${how} ${series} at r${revision}` : '';
-  return `${name}: from ${momentText(first)} to ${momentText(last)}${origin}`;
+  return `${name}: from ${restorePointText(first)} to ${restorePointText(last)}${origin}`;
 }
 
-export function momentText({ revision, atMs }: Target): string {
+export function restorePointText({ revision, atMs }: Target): string {
   return `revision ${revision} (${new Date(atMs).toISOString()})`;
 }

@@ -4,7 +4,7 @@ import type { MemberState } from '../../member/state/member-state.ts';
 import { writeSnapshotFile } from '../../offline/export/save-snapshot.ts';
 import { type RestoreOptions, restoreSnapshot } from '../../offline/restore-snapshot.ts';
 import type { DataDirPorts } from '../../offline/write-data-dir.ts';
-import { endOf, type Moment } from '../archive/catalog.ts';
+import { endOf, type RestorePoint } from '../archive/catalog.ts';
 import { descendantOf } from '../archive/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../archive/manifest.ts';
 import type { RestorePlan } from './restore-plan.ts';
@@ -15,7 +15,7 @@ const BUMP_STEP = 1_000_000_000;
 export interface RestoredState {
   readonly state: MemberState;
   readonly plan: RestorePlan;
-  readonly moment: Moment;
+  readonly point: RestorePoint;
 }
 
 /** `options.path` is used as a scratch file. Rejects as {@link restoreSnapshot} does. */
@@ -24,20 +24,20 @@ export async function writeRestoredMember(
   options: RestoreOptions,
   ports: DataDirPorts,
 ): Promise<void> {
-  const { state, plan, moment } = restored;
+  const { state, plan, point } = restored;
   const { chain, tip } = plan.history;
-  const manifest = descendantOf(tip, 'restore', moment.revision);
+  const manifest = descendantOf(tip, 'restore', point.revision);
   const memberFiles = new Map([[RESTORED_FROM, encodeManifest(manifest)]]);
   // Not the tip: the source may restart between the restores of two members.
-  const source = chain.find((series) => (endOf(series)?.index ?? 0) >= moment.index) ?? tip;
-  const stateId = [source.name, moment.index, options.bumpsRevision].join();
+  const source = chain.find((series) => (endOf(series)?.index ?? 0) >= point.index) ?? tip;
+  const stateId = [source.name, point.index, options.bumpsRevision].join();
   await writeSnapshotFile(state.backend, options.path, ports.files);
   await restoreSnapshot({ ...options, stateId, memberFiles }, ports);
   warnOfConsequences(restored, options, ports);
 }
 
 function warnOfConsequences(
-  { plan: { target, history }, moment: { revision } }: RestoredState,
+  { plan: { target, history }, point: { revision } }: RestoredState,
   { bumpsRevision, cluster }: RestoreOptions,
   { logger }: DataDirPorts,
 ): void {

@@ -23,7 +23,7 @@ const KEY_REJECTED =
   /too many operations|too many requests|too large|larger than max|permission denied/;
 const LEASE_GONE = 'lease not found';
 
-export type Fate = 'recreate' | 'revert' | 'delete' | 'new' | 'expired' | 'conflict' | 'failed';
+export type KeyOutcome = 'recreate' | 'revert' | 'delete' | 'new' | 'expired' | 'conflict' | 'failed';
 
 /** A compare cannot tell a key that stayed absent from one that was created and deleted again; the history can. */
 export interface LaterWrites {
@@ -41,7 +41,7 @@ export interface WriteBackOptions {
   /** Whether a key whose lease has ended comes back, without one. */
   readonly outlivesLeases: boolean;
   /** `reason` is the server's error for a key that failed. */
-  readonly report: (key: Uint8Array, fate: Fate, reason?: string) => void;
+  readonly report: (key: Uint8Array, outcome: KeyOutcome, reason?: string) => void;
 }
 
 export class WriteBack {
@@ -87,7 +87,7 @@ export class WriteBack {
     return equalBytes(past.value, present.value) && present.lease === this.#leaseFor(past);
   }
 
-  #reasonAgainst({ key, past, present, isConflict }: Difference): Fate | undefined {
+  #reasonAgainst({ key, past, present, isConflict }: Difference): KeyOutcome | undefined {
     const { deletesNew, outlivesLeases } = this.#options;
     if (past === undefined && !deletesNew) return 'new';
     if (past !== undefined && this.#leaseFor(past) !== past.lease && !outlivesLeases)
@@ -104,7 +104,7 @@ export class WriteBack {
     for (const one of pending) {
       const reason = this.#reasonAgainst(one);
       if (reason === undefined && this.#options.applies) batch.push(one);
-      else this.#options.report(one.key, reason ?? fateOf(one));
+      else this.#options.report(one.key, reason ?? plannedOutcome(one));
     }
     return batch;
   }
@@ -113,19 +113,19 @@ export class WriteBack {
     const batch = await this.#select(candidates);
     const [first] = batch;
     if (first === undefined) return;
-    const outcome = await this.#attempt(batch);
-    if (outcome === true) {
-      for (const one of batch) this.#options.report(one.key, fateOf(one));
+    const result = await this.#attempt(batch);
+    if (result === true) {
+      for (const one of batch) this.#options.report(one.key, plannedOutcome(one));
     } else if (batch.length > 1) {
       await this.#write(batch.slice(0, batch.length >> 1));
       await this.#write(batch.slice(batch.length >> 1));
-    } else if (outcome === false) {
+    } else if (result === false) {
       this.#options.report(first.key, 'conflict');
-    } else if (outcome.includes(LEASE_GONE) && first.past && this.#leaseFor(first.past) !== 0n) {
+    } else if (result.includes(LEASE_GONE) && first.past && this.#leaseFor(first.past) !== 0n) {
       this.#isAlive.set(first.past.lease, false);
       await this.#write(batch);
     } else {
-      this.#options.report(first.key, 'failed', outcome);
+      this.#options.report(first.key, 'failed', result);
     }
   }
 
@@ -155,7 +155,7 @@ export class WriteBack {
   }
 }
 
-function fateOf({ past, present }: Difference): Fate {
+function plannedOutcome({ past, present }: Difference): KeyOutcome {
   if (past === undefined) return 'delete';
   return present === undefined ? 'recreate' : 'revert';
 }

@@ -14,17 +14,17 @@ export interface AwsSettings {
 type Section = Readonly<Record<string, string | undefined>>;
 
 /** Rejects if the CA bundle cannot be read. */
-export async function loadAwsSettings(place: BucketPlace): Promise<AwsSettings> {
+export async function loadAwsSettings(location: BucketPlace): Promise<AwsSettings> {
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = variable('AWS_PROFILE') ?? 'default';
   const profile: Section = { ...configFile[name], ...credentialsFile[name] };
   const endpoint =
-    place.endpoint ??
+    location.endpoint ??
     variable('AWS_ENDPOINT_URL_S3') ??
     variable('AWS_ENDPOINT_URL') ??
     configuredEndpoint(profile, configFile[`services.${profile['services']}`]);
-  const style = place.addressingStyle ?? profile['s3.addressing_style'];
-  const region = nonEmpty(place.region) ?? variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION');
+  const style = location.addressingStyle ?? profile['s3.addressing_style'];
+  const region = nonEmpty(location.region) ?? variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION');
   return {
     endpoint,
     region: region ?? profile['region'] ?? 'us-east-1',

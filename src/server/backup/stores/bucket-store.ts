@@ -22,19 +22,19 @@ const SILENCE_MS = 30_000;
 
 export class BucketStore implements BackupStore {
   readonly #client: S3Client;
-  readonly #place: BucketPlace;
+  readonly #location: BucketPlace;
   #isClosed = false;
 
-  static async open(place: BucketPlace): Promise<BucketStore> {
-    return new BucketStore(place, await loadAwsSettings(place));
+  static async open(location: BucketPlace): Promise<BucketStore> {
+    return new BucketStore(location, await loadAwsSettings(location));
   }
 
-  private constructor(place: BucketPlace, { endpoint, region, forcePathStyle, ca }: AwsSettings) {
+  private constructor(location: BucketPlace, { endpoint, region, forcePathStyle, ca }: AwsSettings) {
     // The client would write a text of its own between the lines of the log.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
     const httpAgent = new ProxyAwareAgent('http', ca, CONNECT_MS);
     const httpsAgent = new ProxyAwareAgent('https', ca, CONNECT_MS);
-    this.#place = place;
+    this.#location = location;
     this.#client = new S3Client({
       ...(endpoint !== undefined && { endpoint }),
       region,
@@ -65,7 +65,7 @@ export class BucketStore implements BackupStore {
   }
 
   async write(name: string, content: Chunks): Promise<void> {
-    const params = { ...this.#object(name), Body: Readable.from(copies(content)) };
+    const params = { ...this.#object(name), Body: Readable.from(copyChunks(content)) };
     // `Upload` reports an error of the source only while it reads; an unhandled one would exit the process.
     params.Body.on('error', () => undefined);
     const closed = new Promise((resolve) => params.Body.once('close', resolve));
@@ -104,7 +104,7 @@ export class BucketStore implements BackupStore {
   }
 
   async #listNames(start: string, delimiter?: string): Promise<string[]> {
-    const { bucket, prefix } = this.#place;
+    const { bucket, prefix } = this.#location;
     const request = { Bucket: bucket, Prefix: prefix + start, Delimiter: delimiter };
     const keys: string[] = [];
     for await (const page of paginateListObjectsV2({ client: this.#client }, { ...request })) {
@@ -118,10 +118,10 @@ export class BucketStore implements BackupStore {
   }
 
   #object(name: string) {
-    return { Bucket: this.#place.bucket, Key: this.#place.prefix + name };
+    return { Bucket: this.#location.bucket, Key: this.#location.prefix + name };
   }
 }
 
-async function* copies(content: Chunks): AsyncIterable<Buffer> {
+async function* copyChunks(content: Chunks): AsyncIterable<Buffer> {
   for await (const chunk of content) yield Buffer.from(chunk);
 }

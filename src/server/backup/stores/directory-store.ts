@@ -15,13 +15,13 @@ const ABANDONED_MS = 86_400_000;
 const SPACE_CHECK_BYTES = 1024 * 1024;
 
 export class DirectoryStore implements BackupStore {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #monotonicMs: () => number;
   /** The size and mtime of each unfinished file, and since when this process has seen them unchanged. */
   #unfinished = new Map<string, { readonly state: string; readonly sinceMs: number }>();
 
-  constructor(folder: string, monotonicMs = () => performance.now()) {
-    this.#folder = folder;
+  constructor(directory: string, monotonicMs = () => performance.now()) {
+    this.#directory = directory;
     this.#monotonicMs = monotonicMs;
   }
 
@@ -34,33 +34,33 @@ export class DirectoryStore implements BackupStore {
     const names: string[] = [];
     // One call at a time: a mount that hangs keeps a thread of the pool for each, and the backend needs some.
     for (const one of series) {
-      for (const name of await namesIn(join(this.#folder, one))) names.push(`${one}/${name}`);
+      for (const name of await namesIn(join(this.#directory, one))) names.push(`${one}/${name}`);
     }
     return names.filter((name) => name.startsWith(prefix));
   }
 
   async directories(): Promise<string[]> {
-    return (await namesIn(this.#folder)).filter((name) => SERIES.test(name));
+    return (await namesIn(this.#directory)).filter((name) => SERIES.test(name));
   }
 
   async write(name: string, content: Chunks): Promise<void> {
-    const path = join(this.#folder, name);
-    const unfinished = join(this.#folder, `unfinished-${randomUUID()}`);
+    const path = join(this.#directory, name);
+    const unfinished = join(this.#directory, `unfinished-${randomUUID()}`);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await this.#removeAbandoned();
     try {
-      await writeFile(unfinished, whileSpaceLasts(this.#folder, content), { mode: 0o600 });
+      await writeFile(unfinished, whileSpaceLasts(this.#directory, content), { mode: 0o600 });
       await sync(unfinished);
       await rename(unfinished, path);
     } finally {
       await rm(unfinished, { force: true });
     }
     await sync(dirname(path));
-    await sync(this.#folder);
+    await sync(this.#directory);
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
-    const path = join(this.#folder, name);
+    const path = join(this.#directory, name);
     try {
       yield* createReadStream(path);
     } catch (error) {
@@ -70,7 +70,7 @@ export class DirectoryStore implements BackupStore {
   }
 
   async remove(name: string): Promise<void> {
-    const path = join(this.#folder, name);
+    const path = join(this.#directory, name);
     await rm(path, { force: true });
     // Succeeds with the last file of a series.
     await rmdir(dirname(path)).catch(() => undefined);
@@ -84,8 +84,8 @@ export class DirectoryStore implements BackupStore {
   async #removeAbandoned(): Promise<void> {
     const previous = this.#unfinished;
     const current: typeof previous = new Map();
-    for (const name of (await namesIn(this.#folder)).filter((one) => UNFINISHED.test(one))) {
-      const path = join(this.#folder, name);
+    for (const name of (await namesIn(this.#directory)).filter((one) => UNFINISHED.test(one))) {
+      const path = join(this.#directory, name);
       const found = await stat(path).catch(() => undefined);
       if (found === undefined) continue;
       const [state, seen, nowMs] = [
@@ -115,8 +115,8 @@ async function* whileSpaceLasts(path: string, content: Chunks): AsyncIterable<Ui
   }
 }
 
-function namesIn(folder: string): Promise<string[]> {
-  return readdir(folder).catch((error: NodeJS.ErrnoException) => {
+function namesIn(directory: string): Promise<string[]> {
+  return readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });

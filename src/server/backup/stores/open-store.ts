@@ -7,16 +7,16 @@ import type { BackupStore } from '../archive/store.ts';
 import { DirectoryStore } from './directory-store.ts';
 
 /** Never throws. If the store cannot be set up, the call that needs it rejects and the next call tries again. */
-export function openStore(place: BackupLocation): BackupStore {
-  const createStore = storeFactory(place);
+export function openStore(location: BackupLocation): BackupStore {
+  const createStore = storeFactory(location);
   let opening: Promise<BackupStore> | undefined;
   const open = (): Promise<BackupStore> =>
     (opening ??= createStore().catch((error: unknown) => {
       opening = undefined;
       throw error;
     }));
-  const failed = (error: unknown): never => {
-    const name = 'folder' in place ? place.folder : `s3://${place.bucket}/${place.prefix}`;
+  const rethrow = (error: unknown): never => {
+    const name = 'folder' in location ? location.folder : `s3://${location.bucket}/${location.prefix}`;
     throw error instanceof CodedError
       ? error
       : new BackupError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
@@ -25,35 +25,35 @@ export function openStore(place: BackupLocation): BackupStore {
     list: (prefix) =>
       open()
         .then((store) => store.list(prefix))
-        .catch(failed),
+        .catch(rethrow),
     directories: () =>
       open()
         .then((store) => store.directories())
-        .catch(failed),
+        .catch(rethrow),
     write: (name, content) =>
       open()
         .then((store) => store.write(name, content))
-        .catch(failed),
+        .catch(rethrow),
     remove: (name) =>
       open()
         .then((store) => store.remove(name))
-        .catch(failed),
+        .catch(rethrow),
     close: () => void opening?.then((store) => store.close()).catch(() => undefined),
     async *read(name) {
       try {
         yield* (await open()).read(name);
       } catch (error) {
-        failed(error);
+        rethrow(error);
       }
     },
   };
 }
 
-function storeFactory(place: BackupLocation): () => Promise<BackupStore> {
-  if ('folder' in place) return async () => new DirectoryStore(place.folder);
+function storeFactory(location: BackupLocation): () => Promise<BackupStore> {
+  if ('folder' in location) return async () => new DirectoryStore(location.folder);
   // Loaded now: a follower may first need the client after an upgrade has replaced its files.
   const loading = import('./bucket-store.ts');
   // A failure is reported by the first call that needs the store.
   loading.catch(() => undefined);
-  return async () => (await loading).BucketStore.open(place);
+  return async () => (await loading).BucketStore.open(location);
 }

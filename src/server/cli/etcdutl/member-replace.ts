@@ -26,15 +26,15 @@ async function replace(
 ): Promise<void> {
   const peerURLs = flags.texts('peer-urls').map((url) => parseMemberUrl(url.trim()).text);
   const {
-    former,
-    added = former,
+    oldMember,
+    added = oldMember,
     others,
   } = await replaceMember(
     session,
     { member, name: flags.text('name'), peerURLs },
     { probe: memberProbe(session.options), pause: ports.pause },
   );
-  const name = flags.text('name') || former.name || hexId(added.ID);
+  const name = flags.text('name') || oldMember.name || hexId(added.ID);
   const all = [...others, { ...added, name }].flatMap((one) =>
     one.peerURLs.map((url) => `${one.name || hexId(one.ID)}=${url}`),
   );
@@ -45,7 +45,7 @@ async function replace(
     INITIAL_CLUSTER_STATE: 'existing',
   };
   print(
-    `# Member ${hexId(added.ID)} has replaced ${hexId(former.ID)}. Start it on an empty data directory with:\n`,
+    `# Member ${hexId(added.ID)} has replaced ${hexId(oldMember.ID)}. Start it on an empty data directory with:\n`,
   );
   for (const [variable, value] of Object.entries(variables))
     print(`ETCD_${variable}="${value.replace(/["$`\\]/g, '\\$&')}"\n`);

@@ -3,7 +3,11 @@ import { printableBytes } from '../../../base/printable-bytes.ts';
 import { type KeyValue, KVService } from '../../../pb/index.ts';
 import { differences, keysUnder } from '../../backup/restore/differences.ts';
 import { withRateLimitRetry } from '../../backup/restore/rate-limit-retry.ts';
-import { type Fate, WriteBack, type WriteBackOptions } from '../../backup/restore/write-back.ts';
+import {
+  type KeyOutcome,
+  WriteBack,
+  type WriteBackOptions,
+} from '../../backup/restore/write-back.ts';
 import type { Session } from '../../client/session.ts';
 import { CommandError, type CommandFlag } from '../cobra/flag.ts';
 import type { CommandCall } from './command.ts';
@@ -22,7 +26,7 @@ export const BRING_BACK_FLAGS: readonly CommandFlag[] = [
   },
 ];
 
-const MEANINGS: Readonly<Record<Fate, string>> = {
+const MEANINGS: Readonly<Record<KeyOutcome, string>> = {
   recreate: 'deleted since',
   revert: 'overwritten since',
   delete: 'created since',
@@ -32,27 +36,27 @@ const MEANINGS: Readonly<Record<Fate, string>> = {
   failed: 'rejected by the cluster',
 };
 
-export type FateCounts = ReadonlyMap<Fate, number>;
+export type OutcomeCounts = ReadonlyMap<KeyOutcome, number>;
 
 /** Runs a write-back with the options of the flags; prints a line for each key, then the totals. */
 export async function printWriteBack(
   { flags, print }: Pick<CommandCall, 'flags' | 'print'>,
   applies: boolean,
   run: (options: WriteBackOptions) => Promise<void>,
-): Promise<FateCounts> {
-  const counts = new Map<Fate, number>();
+): Promise<OutcomeCounts> {
+  const counts = new Map<KeyOutcome, number>();
   await run({
     applies,
     deletesNew: flags.isSet('delete-new'),
     outlivesLeases: flags.isSet('outlive-leases'),
-    report: (key, fate, reason) => {
-      counts.set(fate, (counts.get(fate) ?? 0) + 1);
+    report: (key, outcome, reason) => {
+      counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
       print(
-        `${fate.padEnd(8)} ${printableBytes(key)}${reason === undefined ? '' : ` (${reason})`}\n`,
+        `${outcome.padEnd(8)} ${printableBytes(key)}${reason === undefined ? '' : ` (${reason})`}\n`,
       );
     },
   });
-  for (const [fate, count] of counts) print(`${fate}: ${count}, ${MEANINGS[fate]}\n`);
+  for (const [outcome, count] of counts) print(`${outcome}: ${count}, ${MEANINGS[outcome]}\n`);
   if (counts.size === 0) print('No key differs.\n');
   if (counts.has('failed'))
     throw new CommandError('the cluster rejected some keys; the others were processed as listed');

@@ -2,16 +2,16 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import type { Moment } from '../../backup/archive/catalog.ts';
+import type { RestorePoint } from '../../backup/archive/catalog.ts';
 import { parseIdentities } from '../../backup/archive/encryption.ts';
 import { loadCatalog } from '../../backup/archive/manifest.ts';
 import { keysUnder } from '../../backup/restore/differences.ts';
 import { PointInTimeState } from '../../backup/restore/point-in-time-state.ts';
 import {
   historyText,
-  momentText,
   planRestore,
   type RestorePlan,
+  restorePointText,
   selectHistories,
 } from '../../backup/restore/restore-plan.ts';
 import { warnOfPlan } from '../../backup/restore/restore-warnings.ts';
@@ -92,12 +92,12 @@ async function run(call: CommandCall): Promise<void> {
     const plan = planRestore(all, request);
     warnOfPlan(plan, histories, logger);
     const past = new PointInTimeState(plan, { ...ports, backup, identities, logger });
-    await past.lend(folder, async (state, moment) => {
+    await past.lend(folder, async (state, point) => {
       const { hash } = await ownHash(state.store);
       print(
-        `The state of ${momentText(moment)} has ${state.store.keyCount} keys and the hash ${hash}.\n`,
+        `The state of ${restorePointText(point)} has ${state.store.keyCount} keys and the hash ${hash}.\n`,
       );
-      await use?.(state, plan, moment);
+      await use?.(state, plan, point);
     });
   } finally {
     backup.close();
@@ -110,7 +110,7 @@ async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> 
   return (await Promise.all(keys)).flat();
 }
 
-type UseState = (state: MemberState, plan: RestorePlan, moment: Moment) => Promise<void>;
+type UseState = (state: MemberState, plan: RestorePlan, point: RestorePoint) => Promise<void>;
 
 /** Checks the flags that say where the state goes, before anything is fetched. */
 async function useOf(call: CommandCall, folder: string): Promise<UseState | undefined> {
@@ -126,8 +126,8 @@ async function useOf(call: CommandCall, folder: string): Promise<UseState | unde
   if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must lie outside of --data-dir', ExitCode.badArguments);
   }
-  return (state, plan, moment) =>
-    writeRestoredMember({ state, plan, moment }, options, { files, logger });
+  return (state, plan, point) =>
+    writeRestoredMember({ state, plan, point }, options, { files, logger });
 }
 
 function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {

@@ -8,7 +8,7 @@ import type { Session } from '../../client/session.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
-import { BRING_BACK_FLAGS, type FateCounts, printWriteBack } from './restore-keys.ts';
+import { BRING_BACK_FLAGS, type OutcomeCounts, printWriteBack } from './restore-keys.ts';
 import { undoCommandLine } from './undo-command-line.ts';
 
 const FROM_BACKUP = 'a backup may have it: etcdutl-ts restore --prefix';
@@ -126,10 +126,10 @@ function preview(
   call: Pick<CommandCall, 'flags' | 'print'>,
   undo: Undo,
   range: RevisionRange,
-): Promise<FateCounts> {
+): Promise<OutcomeCounts> {
   return printWriteBack(call, false, (options) => undo.run(range, options));
 }
 
-function hasWrites(counts: FateCounts): boolean {
+function hasWrites(counts: OutcomeCounts): boolean {
   return counts.has('recreate') || counts.has('revert') || counts.has('delete');
 }

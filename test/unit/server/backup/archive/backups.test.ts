@@ -21,9 +21,9 @@ import {
 } from '../../../../../src/server/backup/archive/recent-entries.ts';
 import { SNAPSHOTS_KEPT } from '../../../../../src/server/backup/archive/retention.ts';
 import {
+  appendChecksum,
   type BackupStore,
   gather,
-  sealed,
 } from '../../../../../src/server/backup/archive/store.ts';
 import { timeOf } from '../../../../../src/server/cli/etcdutl/restore-target.ts';
 import { backupLocation } from '../../../../../src/server/config/backup-url.ts';
@@ -281,7 +281,7 @@ describe('backups: a store that fails', () => {
     const name = named(files, /-r3-.*log/);
     const body = (files.get(name) ?? assert.fail()).slice(0, -32);
     body[body.lastIndexOf('3'.charCodeAt(0))] = 'x'.charCodeAt(0);
-    files.set(name, await gather(sealed([body])));
+    files.set(name, await gather(appendChecksum([body])));
     await assert.rejects(valueAt(files), /does not continue the segment before it/);
   });
 
