@@ -1,41 +1,65 @@
 /**
- * The names of a backup's files, which hold what is needed to choose among them. A series is a directory that one
- * running cluster writes: log segments, snapshots along them, and marks.
+ * Builds and parses the names of backup files. The names carry all that is needed to choose files
+ * for a restore or for deletion, so neither has to download snapshots or segments to decide.
+ *
+ *   <cluster ID>-<number>-<time>-<random ID>/    a series; format 1 has no random ID
+ *     series.json                                its manifest
+ *     <stamp>.db, <stamp>.db.age                 a snapshot, plain or encrypted
+ *     <snapshot>.verified, <snapshot>.confirmed  the snapshot's verification record
+ *     <stamp>-from<first index>.log              a log segment; format 1 has no -from
+ *     <stamp>.mark                               a mark
+ *
+ * A stamp is `<raft index, 16 digits>-r<revision>-<time>-up<uptime in ms>`; format 1 has no uptime.
+ * Times are UTC, as in `20260131T120000.000Z`.
  */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 
-/** The state after an entry, and a wall-clock time by which that entry was applied. */
+/**
+ * The state after the raft entry `index`, and a wall-clock time by which that entry was applied.
+ */
 export interface RestorePoint {
   readonly index: LogIndex;
   readonly revision: Revision;
   readonly atMs: number;
 }
 
+/** What a file name records. A revision of 0 means unknown. */
 export interface Stamp extends RestorePoint {
-  /** How long the history had been running, by monotonic clocks. Ages are measured by this alone. 0 in format 1. */
+  /**
+   * How long the history had been running, summed from monotonic clocks; 0 in format 1. Retention
+   * and the snapshot schedule use only this, so a wall-clock step cannot affect them (BACKUP-I5).
+   */
   readonly uptimeMs: number;
 }
 
-/** A file, with the moment at its end. */
+/** A file, stamped with the last raft entry that it covers. `name` is `series/file`. */
 export interface BackupFile extends Stamp {
   readonly name: string;
 }
 
-/** `verified`: it was read back. `confirmed`: a majority had the same hash, too. */
+/**
+ * - `verified`: the snapshot was read back after its upload, and its checksum matched.
+ * - `confirmed`: in addition, a majority of voters had the same KV hash as the member that took it.
+ */
 export type Verification = 'verified' | 'confirmed';
 
 export interface SnapshotFile extends BackupFile {
+  /** Undefined if the snapshot has no verification record. Format 1 counts as `verified`. */
   verification: Verification | undefined;
 }
 
 export interface SegmentFile extends BackupFile {
-  /** Undefined in format 1. */
+  /** Index of the segment's first entry. Undefined in format 1. */
   readonly firstIndex: LogIndex | undefined;
 }
 
+/** The files of one series, as far as a listing describes them. */
 export interface SeriesFiles {
   readonly name: string;
-  /** Orders the series of a location by their start, whatever clocks say. */
+  /**
+   * One more than the highest number at the location when the series started. Orders series without
+   * relying on clocks.
+   */
   readonly number: number;
   /** ID of the cluster, in hex. */
   readonly cluster: string;
@@ -46,7 +70,7 @@ export interface SeriesFiles {
   readonly segments: SegmentFile[];
   /** Empty files which show that the cluster was running at their time. */
   readonly marks: BackupFile[];
-  /** Every file of the directory that has a name of this format. */
+  /** Every recognized file of the series, including the manifest and verification records. */
   readonly names: string[];
 }
 
@@ -56,7 +80,7 @@ const SERIES = /^(?<cluster>[\da-f]+)-(?<number>\d+)-(?<time>\d{8}T[\d.]+Z)(?<id
 const FILE =
   /^(?<index>\d{16})-r(?<revision>\d+)-(?<time>\d{8}T\d{6}\.\d{3}Z)(?:-up(?<uptime>\d+))?(?:-from(?<first>\d+))?\.(?<kind>db|db\.age|log|mark)(?:\.(?<record>verified|confirmed))?$/;
 
-/** `id` is random, so that two clusters never write to one series. */
+/** `id` is random, so two clusters that choose the same number still get different directories. */
 export function seriesName(cluster: string, number: number, atMs: number, id: number): string {
   const suffix = id.toString(16).padStart(8, '0');
   return `${cluster}-${String(number).padStart(4, '0')}-${timeText(atMs)}-${suffix}`;
@@ -74,7 +98,10 @@ export function isEncrypted({ name }: Pick<SnapshotFile, 'name'>): boolean {
   return name.endsWith('.age');
 }
 
-/** The file that records a snapshot's verification. It holds the SHA-256 of the stored bytes. */
+/**
+ * Name of a snapshot's verification record, which holds the SHA-256 of the stored bytes in the
+ * format of `sha256sum`. `verification` must be set.
+ */
 export function recordName({ name, verification }: SnapshotFile): string {
   return `${name}.${verification}`;
 }
@@ -99,10 +126,13 @@ function parseTime(text = ''): number {
   return Date.parse(text.replace(/^(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'));
 }
 
-/** The series among these names, in the order of their start. Other files are ignored. */
+/**
+ * Groups a store listing into series, ordered by series number. Unrecognized names are ignored, so
+ * retention never deletes a file that is not part of a backup.
+ */
 export function catalogOf(names: readonly string[]): SeriesFiles[] {
   const all = new Map<string, SeriesFiles>();
-  // Sorted, so that a record comes after its snapshot.
+  // Sorting puts a verification record right after its snapshot, which `addFile` relies on.
   for (const name of names.toSorted()) {
     const [directory = '', file = '', deeper] = name.split('/');
     const series = all.get(directory) ?? emptySeries(directory);
@@ -132,6 +162,7 @@ function emptySeries(name: string): SeriesFiles | undefined {
   };
 }
 
+/** Adds a file to the matching list of `series`. Returns false if the name is not recognized. */
 function addFile(series: SeriesFiles, name: string, fileName: string): boolean {
   const { index, revision, time, uptime, first, kind, record } = FILE.exec(fileName)?.groups ?? {};
   const atMs = parseTime(time);
@@ -150,6 +181,7 @@ function addFile(series: SeriesFiles, name: string, fileName: string): boolean {
   return true;
 }
 
+/** Orders by raft index, then by uptime: an idle cluster writes several files at one index. */
 export function inLogOrder(a: Stamp, b: Stamp): number {
   return a.index - b.index || a.uptimeMs - b.uptimeMs;
 }
@@ -160,7 +192,10 @@ export function filesOf({ snapshots, segments, marks }: FileLists): BackupFile[]
   return [...segments, ...snapshots, ...marks];
 }
 
-/** The last moment in these files, with the highest revision and uptime of any of them. */
+/**
+ * The index and time of the last file in log order, with the highest revision and uptime of any
+ * file (the last file's revision may be unknown). Undefined if there are no files.
+ */
 export function endOf(lists: FileLists): Stamp | undefined {
   return filesOf(lists).reduce<Stamp | undefined>((end = ZERO, file) => {
     const { index, atMs } = inLogOrder(end, file) > 0 ? end : file;
@@ -171,10 +206,14 @@ export function endOf(lists: FileLists): Stamp | undefined {
 
 const ZERO: Stamp = { index: 0, revision: 0, atMs: 0, uptimeMs: 0 };
 
-/** The newest verified snapshot, unless a segment between it and `index` is missing. */
+/**
+ * The newest verified snapshot, if the log can be replayed from it up to `index`. Undefined if
+ * there is none, or a segment in between is missing. Checks names only, not contents.
+ */
 export function intactBase(lists: FileLists, index: LogIndex): SnapshotFile | undefined {
   const base = lists.snapshots.findLast(({ verification }) => verification !== undefined);
   if (base === undefined || base.index >= index) return base;
+  // The last indexes of the segments that are reachable from `base` without a gap.
   const ends = new Set<LogIndex>();
   for (const { firstIndex = 0, index: last } of lists.segments)
     if (firstIndex <= base.index + 1 || ends.has(firstIndex - 1)) ends.add(last);

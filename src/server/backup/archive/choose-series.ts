@@ -1,7 +1,9 @@
 /**
- * Decides which series a new leader writes to. A clone has the same cluster ID and the same log as its original, so
- * nothing on disk can entitle a member to a series. Only the memory of the running cluster does: after a start of all
- * members, a new series begins, and names its ancestor.
+ * Decides whether a new leader appends to an existing series or starts a new one (BACKUP-I1).
+ *
+ * A clone has the same cluster ID and raft log as its original, so nothing on disk can prove that a
+ * series belongs to this cluster. A leader therefore appends only to a series that a running member
+ * remembers. After a restart of all members none does, and a new series starts.
  */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import { endOf, type SegmentFile } from './catalog.ts';
@@ -11,7 +13,10 @@ import type { Ancestor, Manifest, Series } from './manifest.ts';
 import type { RecentEntries } from './recent-entries.ts';
 import { type BackupStore, isLost } from './store.ts';
 
-/** A segment whose last entry is in this member's log, so that the next segment can be chained to it. */
+/**
+ * A segment whose last entry is also in this member's raft log, so the next segment can be chained
+ * to its `hash`.
+ */
 export interface Link {
   readonly segment: SegmentFile;
   readonly hash: string;
@@ -21,23 +26,37 @@ export type SeriesChoice =
   | { readonly kind: 'append'; readonly series: Series; readonly link: Link }
   | {
       readonly kind: 'begin';
-      /** Undefined for the first series of a history that has no known ancestor. */
+      /** Undefined if the new series has no known ancestor. */
       readonly manifest: Manifest | undefined;
+      /** Set if the new series continues the hash chain of its ancestor. */
       readonly link: Link | undefined;
+      /** Why a new series is needed, for the server log. */
       readonly reason: string;
     };
 
+/** What the new leader knows about itself. */
 export interface Candidate {
   /** ID of the cluster, in hex. */
   readonly cluster: string;
   readonly appliedIndex: LogIndex;
   readonly revision: Revision;
   readonly recent: RecentEntries;
-  /** The series that this member, or another one of the running cluster, remembers writing or following. */
+  /** Names of the series that this member and its reachable peers hold in memory. */
   readonly remembered: readonly string[];
+  /** The manifest that a point-in-time restore left in the data directory, if any. */
   readonly restoredFrom: Manifest | undefined;
 }
 
+/**
+ * Considers the series that have this cluster's ID and at least one segment. The first rule that
+ * applies decides:
+ *
+ * 1. A running member remembers a series: append to it, or start a `failover` series.
+ * 2. A segment ends with an entry of this member's log: start a `restart` or `copy` series.
+ * 3. Start a `restore` series if the data directory was restored, else one without an ancestor.
+ *
+ * Only reads from `store`. Rejects with BACKUP_STORE.
+ */
 export async function chooseSeries(
   all: readonly Series[],
   own: Candidate,
@@ -64,12 +83,20 @@ export async function chooseSeries(
   };
 }
 
-/** A previous leader may have begun a series of which no running member knows. */
+/**
+ * Follows `failover` successors to the last one. A previous leader may have started a series and
+ * died before any follower learned its name.
+ */
 function lastFailoverOf(series: Series, all: readonly Series[]): Series {
   const next = successorsOf(series, all).findLast((one) => one.ancestor?.relation === 'failover');
   return next === undefined ? series : lastFailoverOf(next, all);
 }
 
+/**
+ * Appends to `series` if its last segment ends with an entry of this member's log. If that cannot
+ * be checked (the entry is no longer in memory, or the segment is lost), starts a `failover`
+ * series. Undefined if `series` contradicts this member's log or is ahead of it.
+ */
 async function afterFailover(
   series: Series,
   own: Candidate,
@@ -85,7 +112,12 @@ async function afterFailover(
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 
-/** Finds the series that shares most with this member's log. */
+/**
+ * Chooses as ancestor the series that matches this member's log up to the highest index; the newer
+ * series wins a tie. The relation is `restart` if the match is at the ancestor's last segment and
+ * only empty entries are between that and its last file. Otherwise the ancestor has writes that
+ * this member may lack, and the relation is `copy`. Undefined if no series matches.
+ */
 async function afterStart(
   related: readonly Series[],
   own: Candidate,
@@ -109,9 +141,13 @@ async function afterStart(
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 
-/** The entries that a clone adds when it starts may hide this many segments of its original. */
+/**
+ * How many segments of a series are downloaded in search of a match. The newest is not enough: a
+ * clone appends its own entries at startup, at indexes where its original archived different ones.
+ */
 const SEGMENTS_COMPARED = 8;
 
+/** The newest matching segment among those whose last index is still in `recent`. */
 async function lastLinkTo(
   { segments }: Series,
   { recent }: Candidate,
@@ -125,6 +161,10 @@ async function lastLinkTo(
   return undefined;
 }
 
+/**
+ * Compares the last entry of `segment` with this member's entry at the same index. `unknown` means
+ * that the entry is not in memory, or that the segment is corrupt or missing.
+ */
 async function linkTo(
   segment: SegmentFile | undefined,
   recent: RecentEntries,
@@ -141,6 +181,10 @@ async function linkTo(
   }
 }
 
+/**
+ * The manifest for a new series whose ancestor is `series`, recording where `series` ends now.
+ * `revision` is the last revision that the two share; it defaults to the ancestor's last.
+ */
 export function descendantOf(
   series: Series,
   relation: Ancestor['relation'],
@@ -157,7 +201,11 @@ export function descendantOf(
   return { origin: series.origin, ancestor };
 }
 
-/** The ancestor's cluster may have run between the restore and the start of the restored one. */
+/**
+ * Updates the ancestor's end in a restore's manifest. The old cluster may have kept running between
+ * the restore and the start of the restored cluster. With the stale end, the two would look
+ * concurrent, and later restores would require `--series`.
+ */
 function withPresentEnd(
   manifest: Manifest | undefined,
   all: readonly Series[],

@@ -1,4 +1,7 @@
-/** Encryption of backups in the age format. The library is loaded only when keys are given. */
+/**
+ * Encrypts and decrypts backup files in the age format. Members have only public keys (recipients);
+ * private keys (identities) are needed only to restore. The library is imported on first use.
+ */
 import { CodedError } from '../../../base/coded-error.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { BackupError } from './backup-error.ts';
@@ -6,7 +9,10 @@ import type { Chunks } from './store.ts';
 
 type Stream = ReadableStream<Uint8Array>;
 
-/** Rejects with BACKUP_REJECTED, and never quotes the text: it may be a private key. */
+/**
+ * Rejects with BACKUP_REJECTED if a recipient is not an age public key. The error gives its
+ * position, never its text, which may be a private key passed by mistake.
+ */
 export async function checkRecipients(recipients: readonly string[]): Promise<void> {
   if (recipients.length > 0) await encrypterFor(recipients);
 }
@@ -26,7 +32,7 @@ async function encrypterFor(recipients: readonly string[]) {
   return encrypter;
 }
 
-/** Passes `content` through unchanged if there are no recipients. */
+/** Encrypts so that any one of `recipients` can decrypt. Without any, passes `content` through. */
 export async function* encrypt(
   content: Chunks,
   recipients: readonly string[],
@@ -36,7 +42,10 @@ export async function* encrypt(
   yield* transform(content, (stream) => encrypter.encrypt(stream));
 }
 
-/** The private keys in an identity file, as `age-keygen` writes it. Rejects with BACKUP_REJECTED. */
+/**
+ * Returns the private keys of an identity file as `age-keygen` writes it. Rejects with
+ * BACKUP_REJECTED if it has none, or an invalid line. `path` is only for error messages.
+ */
 export async function parseIdentities(bytes: Uint8Array, path: string): Promise<string[]> {
   const decrypter = new (await import('age-encryption')).Decrypter();
   // PowerShell's `>` writes UTF-16.
@@ -60,7 +69,10 @@ export async function parseIdentities(bytes: Uint8Array, path: string): Promise<
   return identities;
 }
 
-/** Rejects with BACKUP_REJECTED without the right key, with BACKUP_DAMAGED, and with the errors of `content`. */
+/**
+ * Throws BACKUP_REJECTED if no identity matches, and BACKUP_DAMAGED if the ciphertext is corrupt.
+ * Coded errors of `content` pass through, so a store outage is not mistaken for corruption.
+ */
 export async function* decrypt(
   content: Chunks,
   identities: readonly string[],
@@ -80,7 +92,10 @@ export async function* decrypt(
   }
 }
 
-/** When this generator has finished, no read of `content` is in flight. */
+/**
+ * Pipes `content` through a web stream transformation. When this generator has finished, no read of
+ * `content` is in flight, so the caller may close the source.
+ */
 async function* transform(
   content: Chunks,
   through: (stream: Stream) => Promise<Stream>,

@@ -1,34 +1,48 @@
-/** A history is a chain of series in which each one continues the one before from its very end. */
+/**
+ * Links series into histories. A history is a chain of series, each of which continues the previous
+ * one from its very end. Restores read across a whole history, and retention stays within one.
+ */
 import { endOf, type FileLists, inLogOrder } from './catalog.ts';
 import type { Ancestor, Series } from './manifest.ts';
 
+/** The file lists are those of all series of the chain, merged in log order. */
 export interface History extends FileLists {
-  /** The oldest first. */
+  /** Oldest first. Series that retention has deleted are not included. */
   readonly chain: readonly Series[];
   /** The last series of the chain. */
   readonly tip: Series;
 }
 
-/** Whether the cluster that wrote `parent` kept running after a series had branched off it. */
+/**
+ * Whether `parent` has a file beyond the end that a descendant recorded for it. If so, its cluster
+ * kept running after the descendant started, and the descendant is a clone or a restore drill.
+ */
 export function hasOutlived(parent: Series, { endIndex, endUptimeMs }: Ancestor): boolean {
   const end = endOf(parent);
   return end !== undefined && (end.index > endIndex || end.uptimeMs > endUptimeMs);
 }
 
-/** Whether `child` holds all that `parent` holds, so that a snapshot of it supersedes `parent`. */
+/**
+ * Whether `child` is the same cluster as `parent`, later on, so that a snapshot in `child`
+ * supersedes `parent`. Never true of a `copy` or a `restore`, which may lack writes of `parent`.
+ */
 export function continues(child: Series, parent: Series): boolean {
   const { ancestor } = child;
   if (ancestor?.series !== parent.name || child.number <= parent.number) return false;
-  // A deposed leader of the same cluster may still finish an upload.
+  // No `hasOutlived` check: a deposed leader of the same cluster may still finish an upload.
   if (ancestor.relation === 'failover') return true;
   return ancestor.relation === 'restart' && !hasOutlived(parent, ancestor);
 }
 
-/** The series that continue `parent`. One that has no more than its manifest is an aborted start. */
+/**
+ * The series that continue `parent`. A series with only a manifest is an aborted start and is
+ * ignored. Several successors mean that the cluster was cloned while it was stopped.
+ */
 export function successorsOf(parent: Series, all: readonly Series[]): Series[] {
   return all.filter((child) => continues(child, parent) && endOf(child) !== undefined);
 }
 
+/** The history that ends in `tip`: `tip` and the series that it continues, transitively. */
 export function historyOf(tip: Series, all: readonly Series[]): History {
   const chain: Series[] = [];
   let series: Series | undefined = tip;
@@ -46,7 +60,10 @@ export function historyOf(tip: Series, all: readonly Series[]): History {
   };
 }
 
-/** The histories that end in one of `selected`, in the order in which their last series began. */
+/**
+ * One history for each non-empty series in `selected` that no other selected series continues, in
+ * the order of `selected`. Ancestors are looked up in `all`; two histories may share some.
+ */
 export function historiesOf(all: readonly Series[], selected = all): History[] {
   return selected
     .filter((series) => endOf(series) !== undefined && successorsOf(series, selected).length === 0)

@@ -1,7 +1,20 @@
 /**
- * A log segment: a line that names the format, a line of JSON (the header), the records, and the SHA-256 of all that.
- * A record is the time, revision and length of an entry, and the entry. Only the records are ever encrypted, so that
- * members, which have no private key, can follow the chain. Format 1 has no header.
+ * The file format of a log segment, which holds consecutive applied raft entries:
+ *
+ *   "etcd-ts log 2\n"
+ *   header    SegmentHeader as one line of JSON; absent in format 1
+ *   body      the records; one age file if the header says isEncrypted
+ *   checksum  SHA-256 of all preceding bytes
+ *
+ * A record, with big-endian integers:
+ *
+ *   u64  wall-clock time at which the entry was applied, in Unix milliseconds
+ *   u64  revision after the entry; 0 if unknown
+ *   u32  length of the entry
+ *   the entry, a raftpb.Entry
+ *
+ * The checksum is also the segment's hash, which the next segment names as `previous`. The header
+ * is never encrypted: members have no private key, but must follow the hash chain.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -19,23 +32,31 @@ import { decodeEntry, isLogin } from '../../apply/entry-data.ts';
 import { BackupError } from './backup-error.ts';
 import type { RestorePoint } from './catalog.ts';
 import { decrypt, encrypt } from './encryption.ts';
-import { type BackupStore, verifyChecksum, gather, hex, CHECKSUM_BYTES, appendChecksum } from './store.ts';
+import {
+  appendChecksum,
+  type BackupStore,
+  CHECKSUM_BYTES,
+  gather,
+  hex,
+  verifyChecksum,
+} from './store.ts';
 
-/** Its revision is 0 where that is not known: for an entry that was applied before the member's start. */
+/** `revision` is 0 (unknown) if the entry was applied before the archiving member started. */
 export interface ArchivedEntry extends RestorePoint {
   readonly entry: Entry;
 }
 
 export interface SegmentHeader {
-  /** The name that the file was written under. */
+  /** The name that the file was written under, to detect a renamed or misplaced file. */
   readonly name: string;
-  /** Hash of the segment that ends right before this one; empty if there is none. */
+  /** Hash of the preceding segment; empty if the series started without a link to one. */
   readonly previous: string;
   /** {@link fingerprintOf} the last entry. */
   readonly last: string;
   readonly isEncrypted: boolean;
 }
 
+/** A segment whose checksum has been verified. `body` is still encrypted if the file was. */
 export interface Segment {
   readonly header: SegmentHeader;
   readonly hash: string;
@@ -48,8 +69,9 @@ const RECORD_HEAD_BYTES = 20;
 const NEWLINE = 10;
 
 /**
- * Distinguishes an entry from those of other histories. Beside encrypted records it covers the request's ID in place
- * of its content, since a digest of the content would let a reader test guesses of a secret.
+ * Identifies an entry across histories. Index and term are not enough, since a clone reuses them
+ * for different entries. In an encrypted segment a request is identified by its ID instead of a
+ * digest: a digest in the plaintext header would let a reader test guesses of a secret value.
  */
 export function fingerprintOf(entry: Entry, isEncrypted: boolean): string {
   const { index, term, type, data = new Uint8Array() } = entry;
@@ -60,7 +82,7 @@ export function fingerprintOf(entry: Entry, isEncrypted: boolean): string {
   return `${index}/${term}/${identity}`;
 }
 
-/** The whole file. */
+/** Returns the complete file, checksum included. `entries` must not be empty. */
 export async function encodeSegment(
   { name, previous }: Pick<SegmentHeader, 'name' | 'previous'>,
   entries: readonly ArchivedEntry[],
@@ -73,6 +95,7 @@ export async function encodeSegment(
   return gather(appendChecksum([FORMAT_2, fromLatin1(`${JSON.stringify(header)}\n`), body]));
 }
 
+/** The trailing checksum of an encoded segment, in hex. Does not verify it. */
 export function hashOf(file: Uint8Array): string {
   return hex(file.subarray(-CHECKSUM_BYTES));
 }
@@ -89,14 +112,20 @@ function encodeRecords(entries: readonly ArchivedEntry[]): Uint8Array {
   return concatBytes(parts);
 }
 
-/** A login holds a valid token and changes nothing that is stored, so an empty entry takes its index. */
+/**
+ * Replaces a login entry with an empty one (BACKUP-I9). It contains a valid auth token and changes
+ * no stored state. The empty entry keeps the indexes consecutive.
+ */
 function withoutToken(entry: Entry): Entry {
   const { index, term, type, data } = entry;
   const hasToken = type === EntryType.EntryNormal && data !== undefined && isLogin(data);
   return hasToken ? Entry.create({ index, term }) : entry;
 }
 
-/** Rejects with BACKUP_DAMAGED, BACKUP_MISSING and BACKUP_STORE. */
+/**
+ * Downloads a segment and verifies its checksum and name. Needs no private key. For format 1 the
+ * header is synthesized. Rejects with BACKUP_DAMAGED, BACKUP_MISSING and BACKUP_STORE.
+ */
 export async function readSegment(store: BackupStore, name: string): Promise<Segment> {
   const file = await gather(verifyChecksum(store.read(name), name));
   const [format, rest] = [
@@ -118,7 +147,7 @@ export async function readSegment(store: BackupStore, name: string): Promise<Seg
   return { header, hash, body: rest.subarray(headerBytes) };
 }
 
-/** Rejects as {@link decrypt} does. */
+/** Decrypts the records if necessary, and decodes them. Rejects as {@link decrypt} does. */
 export async function entriesOf(
   { header, body }: Segment,
   identities: readonly string[],

@@ -1,14 +1,20 @@
-/** `series.json`, the first file of a series: where its history comes from. It is never rewritten. */
+/**
+ * The manifest, `series.json`, records which series a series descends from. It is written before
+ * any other file of the series and never changed. Format:
+ * `{ "format": 2, "origin": …, "ancestor": { … } }`, as in {@link Manifest}.
+ */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { catalogOf, MANIFEST, type SeriesFiles } from './catalog.ts';
 import { type BackupStore, isLost, readWhole } from './store.ts';
 
 /**
- * - `failover`: the running cluster that wrote the ancestor could not append to it.
- * - `restart`: a cluster started with a log that holds the ancestor's last entry. It may be a clone.
- * - `copy`: a cluster started with a log that holds only an earlier entry of the ancestor.
- * - `restore`: a cluster started on a point-in-time restore of the ancestor.
+ * How a series relates to its ancestor. Only the first two can continue the ancestor's history.
+ *
+ * - `failover`: the cluster that wrote the ancestor kept running, but could not append to it.
+ * - `restart`: a cluster started with a log that has the ancestor's last entry. It may be a clone.
+ * - `copy`: a cluster started with a log that has only an earlier entry of the ancestor.
+ * - `restore`: a cluster started from a point-in-time restore of the ancestor.
  */
 const RELATIONS = ['failover', 'restart', 'copy', 'restore'] as const;
 
@@ -17,27 +23,33 @@ export interface Ancestor {
   readonly relation: (typeof RELATIONS)[number];
   /** The last revision that the two series are known to share. */
   readonly revision: Revision;
-  /** Where the ancestor ended when the series began. A file beyond that shows that its cluster kept running. */
+  /**
+   * With `endUptimeMs`, where the ancestor ended when this series started. A file beyond that shows
+   * that the ancestor's cluster kept running.
+   */
   readonly endIndex: LogIndex;
   readonly endUptimeMs: number;
 }
 
 export interface Manifest {
-  /** The same in all series that descend from one first series. */
+  /**
+   * Shared by all series that descend from one first series, even after retention has deleted that
+   * series. It is that series' name, or its cluster ID in format 1.
+   */
   readonly origin: string;
   readonly ancestor: Ancestor | undefined;
 }
 
 export type Series = SeriesFiles & Manifest;
 
-/** The file in `member/` by which a restore passes the manifest of its first series to the new cluster. */
+/** The file in `member/` in which a restore leaves the manifest for the new cluster's series. */
 export const RESTORED_FROM = 'restored-from.json';
 
 export function encodeManifest({ origin, ancestor }: Manifest): Uint8Array {
   return utf8Bytes(`${JSON.stringify({ format: 2, origin, ancestor }, undefined, 2)}\n`);
 }
 
-/** Undefined for bytes that are no manifest. */
+/** Undefined if `bytes` are not a valid manifest. */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   try {
     const { origin, ancestor } = JSON.parse(new TextDecoder().decode(bytes)) as Manifest;
@@ -52,7 +64,11 @@ export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   }
 }
 
-/** All series of a location, in the order of their start. One whose manifest is lost has no ancestor. */
+/**
+ * Lists all series in the store and reads their manifests; ordered by series number. A series whose
+ * manifest is corrupt or missing gets no ancestor, so it starts a history of its own, and its
+ * writer deletes nothing of older series. Rejects with BACKUP_STORE.
+ */
 export async function loadCatalog(store: BackupStore): Promise<Series[]> {
   const all: Series[] = [];
   for (const series of catalogOf(await store.list())) {

@@ -1,4 +1,7 @@
-/** Gives a new leader its series: asks the other members, chooses, and writes the manifest of a new one. */
+/**
+ * Opens the series for a new leader: collects the heads that the members remember, lets
+ * `chooseSeries` decide, and prepares the manifest if a new series is needed.
+ */
 import type { Random } from '../../../base/ports/random.ts';
 import { hexId } from '../../cluster/member.ts';
 import { awaitReadIndex } from '../../member/tasks/async-calls.ts';
@@ -13,33 +16,39 @@ import { type BackupStore, Upload } from './store.ts';
 export interface OpenSeriesPorts extends TaskPorts {
   readonly store: BackupStore;
   readonly random: Random;
-  /** What a restore has left in the data directory. */
+  /** The manifest that a point-in-time restore left in the data directory, if any. */
   readonly restoredFrom: () => Manifest | undefined;
 }
 
 export interface OpenedSeries {
   readonly head: SeriesHead;
-  /** Of a new series: to be finished before anything else is written. */
+  /** Set for a new series. The caller must finish this upload before it writes any other file. */
   readonly manifest?: Upload;
 }
 
-/** With this text, the peer request `archived` returns the head as JSON in place of its index. */
+/** Body of the peer request `archived` that asks for the whole head, not just its index. */
 export const HEAD_REQUEST = 'head';
 
-/** A member without a series, or of a version that knows no heads, responds with an index alone. */
+/** A member that knows no series, or whose version has no heads, responds with a bare index. */
 export function parseHead(response: string): SeriesHead | number {
   return JSON.parse(response) as SeriesHead | number;
 }
 
+/**
+ * Returns the head to write from, without writing to the store. `own` is the head that this member
+ * remembers. Rejects if the store or the ReadIndex fails; unreachable peers are skipped.
+ */
 export async function openSeries(
   own: SeriesHead | undefined,
   recent: RecentEntries,
   ports: OpenSeriesPorts,
 ): Promise<OpenedSeries> {
   const { member, store, logger } = ports;
-  // The others may have begun a later series while this member was cut off.
+  // Ask even if `own` is set: a later series may have started while this member was partitioned.
   const heads = [...(own === undefined ? [] : [own]), ...(await headsOfOthers(ports))];
   const all = await loadCatalog(store);
+  // After the listing, so that this member has applied every entry that its cluster had archived. A
+  // series that is still ahead of this member must then belong to another history.
   await awaitReadIndex(member);
   const candidate = {
     cluster: hexId(member.cluster.id),
@@ -50,6 +59,7 @@ export async function openSeries(
     restoredFrom: ports.restoredFrom(),
   };
   const choice = await chooseSeries(all, candidate, store);
+  // The file names of an idle cluster lag its uptime; the remembered heads kept counting.
   const uptimeOf = (name: string | undefined, atLeastMs = 0): number =>
     Math.max(atLeastMs, ...heads.filter(({ series }) => series === name).map((h) => h.uptimeMs));
   if (choice.kind === 'begin') {
@@ -87,6 +97,7 @@ function beginSeries(
   const series = seriesName(cluster, number, member.clock.wallMs(), random.below(2 ** 32));
   logger.info('beginning a series of the backup', { series, reason });
   const bytes = encodeManifest(manifest ?? { origin: series, ancestor: undefined });
+  // Without a link, archive everything that is still buffered.
   const index = link?.segment.index ?? (recent.first?.index ?? member.raft.appliedIndex + 1) - 1;
   const revision = link?.segment.revision ?? 0;
   return {

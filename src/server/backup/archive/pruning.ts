@@ -1,15 +1,19 @@
-/** After each new snapshot, the leader deletes what the retention no longer needs. */
+/** Enforces the retention: deletes the files that `retention.ts` finds superseded. */
 import { latin1 } from '../../../base/bytes.ts';
 import { isEncrypted, recordName, type SnapshotFile } from './catalog.ts';
 import { loadCatalog } from './manifest.ts';
 import { supersededFiles } from './retention.ts';
 import type { SnapshotArchivePorts } from './snapshot-archive.ts';
-import { type BackupStore, verifyChecksum, readWhole, verify } from './store.ts';
+import { type BackupStore, readWhole, verify, verifyChecksum } from './store.ts';
 
+/**
+ * A periodic task that acts only on the leader, once for each new base snapshot. After a failure or
+ * an interruption, the next run recomputes what to delete from a fresh listing.
+ */
 export class Pruning {
   readonly #backupRetentionMs: number;
   readonly #ports: SnapshotArchivePorts;
-  /** The newest snapshot at the last complete run. */
+  /** Name of the base snapshot at the last complete run. */
   #prunedFor: string | undefined;
   #isClosing = false;
 
@@ -18,6 +22,7 @@ export class Pruning {
     this.#ports = ports;
   }
 
+  /** Deletes nothing, and rejects, if the superseding snapshot fails verification (BACKUP-I2). */
   async run(): Promise<void> {
     const { store, log, witness, logger } = this.#ports;
     const { series } = log;
@@ -44,13 +49,18 @@ export class Pruning {
     this.#prunedFor = newest;
   }
 
+  /** Makes a run in progress stop before its next deletion. */
   close(): void {
     this.#isClosing = true;
   }
 }
 
-/** Days may have passed since the snapshot was written. Rejects with BACKUP_DAMAGED and BACKUP_MISSING. */
+/**
+ * Reads the whole snapshot: it may be days old, and is about to become the oldest restorable state.
+ * Rejects with BACKUP_DAMAGED, BACKUP_MISSING and BACKUP_STORE.
+ */
 async function verifyAgain(store: BackupStore, file: SnapshotFile): Promise<void> {
+  // The trailing checksum is inside the encryption, so use the one in the verification record.
   if (isEncrypted(file)) {
     const [sha256 = ''] = latin1(await readWhole(store, recordName(file))).split(' ');
     return verify(store, file.name, sha256);

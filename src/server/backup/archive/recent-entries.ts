@@ -1,21 +1,30 @@
-/** The applied entries that may not be in the backup yet. Every member keeps them: it may lead next. */
+/**
+ * The in-memory buffer of applied entries that may not be in the backup yet. Followers keep it too,
+ * so that a new leader can continue the series where the previous one stopped.
+ */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import type { Entry } from '../../../pb/index.ts';
 
 export interface AppliedEntry {
   readonly entry: Entry;
   readonly index: LogIndex;
-  /** 0 for an entry that was applied before the member's start. */
+  /** The revision after the entry; 0 (unknown) if it was applied before the member started. */
   readonly revision: Revision;
+  /** When the entry was applied, or read from the WAL at startup. */
   readonly monotonicMs: number;
 }
 
-/** Beyond this the older half is discarded, and the backup continues with a new series. */
+/**
+ * Bounds memory while the store is unreachable. Above it the older half of the entries is
+ * discarded, and the backup has to continue with a new series and a new snapshot.
+ */
 export const RECENT_BYTES_MAX: number = 128 * 1024 * 1024;
+/** Target size of a segment. The entry that reaches it is still included. */
 export const SEGMENT_BYTES: number = 4 * 1024 * 1024;
-/** Memory of the objects around an entry's data. */
+/** Estimated memory overhead per entry, and thus the accounted size of an empty entry. */
 const ENTRY_BYTES = 256;
 
+/** Invariant: the buffered entries have consecutive indexes. */
 export class RecentEntries {
   readonly #entries: AppliedEntry[] = [];
   #bytes = 0;
@@ -28,7 +37,9 @@ export class RecentEntries {
     return this.#entries[0];
   }
 
-  /** Entries before a gap, which a snapshot of another member leaves, are discarded. */
+  /**
+   * Appends an entry. After a gap, which a snapshot from the leader leaves, older ones are dropped.
+   */
   add(applied: AppliedEntry): void {
     if (this.#entries.at(-1)?.index !== applied.index - 1) this.dropBefore(applied.index);
     this.#entries.push(applied);
@@ -37,6 +48,7 @@ export class RecentEntries {
       this.dropBefore(applied.index - (this.#entries.length >> 1));
   }
 
+  /** Discards the entries below `index`; the entry at `index` stays. */
   dropBefore(index: LogIndex): void {
     for (const dropped of this.#entries.splice(0, this.#offsetOf(index)))
       this.#bytes -= bytesOf(dropped);
@@ -46,7 +58,9 @@ export class RecentEntries {
     return this.#entries[this.#offsetOf(index)];
   }
 
-  /** Whether the entries from `first` to `last` are all here, and change nothing. */
+  /**
+   * Whether all entries in [first, last] are buffered and have no data. True for an empty range.
+   */
   areEmpty(first: LogIndex, last: LogIndex): boolean {
     for (let index = first; index <= last; index++) {
       const applied = this.at(index);
@@ -55,7 +69,11 @@ export class RecentEntries {
     return true;
   }
 
-  /** Entries for one segment. It never ends with an empty one, which would not identify a history. */
+  /**
+   * The entries after `index` for one segment of about `bytesMax`. Trailing empty entries, such as
+   * a new leader's no-op, are left for the next segment: a clone can have an identical one, so it
+   * would not identify a history. The result is empty if only such entries remain.
+   */
   segmentAfter(index: LogIndex, bytesMax = SEGMENT_BYTES): AppliedEntry[] {
     const start = Math.max(0, this.#offsetOf(index + 1));
     let end = start;

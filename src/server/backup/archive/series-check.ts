@@ -1,17 +1,22 @@
-/** The leader's regular check that its series is still there, and that no other cluster passes for its successor. */
+/**
+ * The leader's checks at each log interval: that its series can still be restored, and whether
+ * another cluster has started a series at the same location.
+ */
 import type { TaskPorts } from '../../member/tasks/task-ports.ts';
 import { catalogOf, intactBase, isSeriesName } from './catalog.ts';
 import type { SeriesWriter } from './series-writer.ts';
 import type { BackupStore } from './store.ts';
 
-/** Listing all segments takes many requests, so only every so many checks do it. */
+/** Listing a whole series can take many requests, so only one check in this many does it. */
 const CHECKS_PER_LISTING = 30;
-/** A last file that is so far in the future was named by a clock that has been corrected since. */
+/** If the last file's time is this far in the future, the wall clock has been set back. */
 const CLOCK_STEP_MS = 10_000;
 
+/** One instance per leader session. Its methods reject with BACKUP_STORE. */
 export class SeriesCheck {
   readonly #writer: SeriesWriter;
   readonly #ports: Pick<TaskPorts, 'member' | 'logger'> & { readonly store: BackupStore };
+  /** Names of the other series at the previous listing. */
   #others = new Set<string>();
   #hasListed = false;
   #checks = 0;
@@ -21,7 +26,10 @@ export class SeriesCheck {
     this.#ports = ports;
   }
 
-  /** Whether the newest snapshot, and now and then each segment after it, still exists. */
+  /**
+   * Whether the base snapshot still exists or, at a full listing, whether a verified snapshot and
+   * all segments after it do. Contents are not read. True while there is no base snapshot to lose.
+   */
   async isIntact(): Promise<boolean> {
     const { store } = this.#ports;
     const { name, base, index } = this.#writer;
@@ -33,8 +41,13 @@ export class SeriesCheck {
   }
 
   /**
-   * An idle cluster writes nothing, so a series that a drill or a clone begins would look like its successor. A mark
-   * shows that the two ran at the same time. It also gives the last writes a true time after a clock was set back.
+   * Writes a mark in two cases:
+   *
+   * - Another series has appeared (at the first call, any other series counts). An idle cluster
+   *   writes no segments, so the series of a clone or a restore drill would look like its
+   *   successor. The mark proves that this cluster was still running (BACKUP-I4).
+   * - The wall clock was set back. The last writes then have times in the future, and a restore to
+   *   the present time would omit them. The mark gives their index a correct time.
    */
   async markIfNeeded(): Promise<void> {
     const { store, member, logger } = this.#ports;

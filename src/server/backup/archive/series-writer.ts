@@ -1,4 +1,4 @@
-/** Appends to one series: segments, each chained to the one before, and marks. */
+/** Appends hash-chained log segments, and marks, to one series. */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import { markName, type SnapshotFile, type Stamp, segmentName } from './catalog.ts';
@@ -6,7 +6,10 @@ import { encodeSegment, hashOf } from './log-segment.ts';
 import type { AppliedEntry } from './recent-entries.ts';
 import { type BackupStore, Upload } from './store.ts';
 
-/** How far a series has come. The leader sends it to followers, as JSON. */
+/**
+ * All that is needed to continue a series. Sent between members as JSON, so its field names are
+ * part of the peer protocol.
+ */
 export interface SeriesHead {
   readonly series: string;
   /** The last archived entry, the revision after it, and the hash of its segment. */
@@ -14,7 +17,10 @@ export interface SeriesHead {
   readonly revision: Revision;
   readonly hash: string;
   readonly uptimeMs: number;
-  /** The newest snapshot from which the log leads to `index`. Without one the newest writes cannot be restored. */
+  /**
+   * The base snapshot: the newest verified one from which the log can be replayed up to `index`.
+   * Without one, new segments are uploaded but may not be restorable.
+   */
   readonly base: SnapshotFile | undefined;
 }
 
@@ -24,14 +30,20 @@ export interface SeriesWriterPorts {
   readonly recipients: readonly string[];
 }
 
+/**
+ * Holds a series' head and advances it. The caller must serialize writes. Followers keep an
+ * instance too, so that the uptime keeps counting on their own monotonic clock.
+ */
 export class SeriesWriter {
   readonly name: string;
+  /** See {@link SeriesHead.base}. Set once a snapshot is verified; cleared if it is lost. */
   base: SnapshotFile | undefined;
   /** Wall-clock time in the name of the last segment or mark of this writer. */
   stampedMs = -Infinity;
   readonly #ports: SeriesWriterPorts;
   readonly #uptimeOffsetMs: number;
   #end: Pick<SeriesHead, 'index' | 'revision' | 'hash'>;
+  /** The segment whose upload has not been verified yet. */
   #pending: { upload: Upload; stamp: Stamp; hash: string } | undefined;
 
   constructor(head: SeriesHead, ports: SeriesWriterPorts) {
@@ -47,6 +59,7 @@ export class SeriesWriter {
     return this.#end.index;
   }
 
+  /** The uptime of the initial head, plus the monotonic time since. */
   get uptimeMs(): number {
     return Math.ceil(this.#ports.clock.monotonicMs() + this.#uptimeOffsetMs);
   }
@@ -56,8 +69,9 @@ export class SeriesWriter {
   }
 
   /**
-   * Writes and verifies a segment of `entries`, which follow {@link index}. After a failure the next call finishes that
-   * same file instead, so that failures leave no pile of overlapping segments.
+   * Uploads and verifies a segment of `entries`, which must be non-empty and start at `index + 1`.
+   * After a failure, the next call ignores its argument and retries the same file, so overlapping
+   * segments do not pile up (BACKUP-I6). Callers must therefore re-read {@link index} afterwards.
    */
   async append(entries: readonly AppliedEntry[]): Promise<void> {
     this.#pending ??= await this.#encode(entries);
@@ -68,7 +82,7 @@ export class SeriesWriter {
     this.stampedMs = stamp.atMs;
   }
 
-  /** Records that the cluster is running now. */
+  /** Writes an empty file whose name records that the cluster is running now, at this index. */
   async mark(): Promise<void> {
     const { store, clock } = this.#ports;
     const atMs = Math.floor(clock.wallMs());
@@ -78,7 +92,7 @@ export class SeriesWriter {
 
   async #encode(entries: readonly AppliedEntry[]) {
     const { store, clock, recipients } = this.#ports;
-    // One reading of the wall clock for all, so that times never go back within a segment.
+    // Convert all times with one offset, so that they never decrease within a segment.
     const offsetMs = clock.wallMs() - clock.monotonicMs();
     const archived = entries.map(({ entry, index, revision, monotonicMs }) => ({
       entry,

@@ -1,4 +1,7 @@
-/** The leader's snapshots in the backup: when one is due, its upload and its verification. */
+/**
+ * Takes, uploads and verifies the leader's periodic snapshots. The file is an etcd snapshot (a
+ * bbolt database followed by its SHA-256), encrypted as a whole if there are recipients.
+ */
 import { createHash, type Hash } from 'node:crypto';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -10,14 +13,17 @@ import { isEncrypted, recordName, type SnapshotFile, snapshotName } from './cata
 import { encrypt } from './encryption.ts';
 import type { LogArchive } from './log-archive.ts';
 import type { SeriesWriter } from './series-writer.ts';
-import { type BackupStore, type Chunks, isLost, appendChecksum, verify } from './store.ts';
+import { appendChecksum, type BackupStore, type Chunks, isLost, verify } from './store.ts';
 
-/** A snapshot that can be neither verified nor removed blocks the next one for an interval, and at least this long. */
+/**
+ * A snapshot that can be neither verified nor removed blocks the next one for `--backup-interval`,
+ * but at least this long.
+ */
 const UNVERIFIED_MS = 600_000;
 
-/** What backups need of auto-repair. */
+/** The part of auto-repair that keeps a diverged state out of the backup (BACKUP-I7). */
 export interface StateWitness {
-  /** Rejects unless a majority of voters has this member's hash. */
+  /** Rejects unless a majority of voters has this member's KV hash. */
   confirmState(): Promise<void>;
   /** How often this member has sent its state to repair another. */
   readonly statesSent: number;
@@ -36,15 +42,19 @@ interface Unverified {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly statesSent: number;
-  /** Monotonic time from which it is abandoned, and another one taken. */
+  /** Monotonic time at which verification is abandoned, so that a new snapshot can be taken. */
   readonly expiresMs: number;
 }
 
+/**
+ * A periodic task that acts only while this member writes a series. A snapshot becomes the series'
+ * base only after it has been read back and its verification record is written.
+ */
 export class SnapshotArchive {
   readonly #config: BackupConfig;
   readonly #ports: SnapshotArchivePorts;
   #unverified: Unverified | undefined;
-  /** The witness's count when the last verified snapshot was taken. */
+  /** `witness.statesSent` when the last verified snapshot was taken. */
   #statesSent = 0;
   #isClosing = false;
 
@@ -53,6 +63,7 @@ export class SnapshotArchive {
     this.#ports = ports;
   }
 
+  /** Takes a snapshot if one is due, or retries the verification of the previous upload. */
   async run(): Promise<void> {
     const { log, member } = this.#ports;
     const { series } = log;
@@ -63,10 +74,16 @@ export class SnapshotArchive {
     if (this.#unverified !== undefined) await this.#verify(this.#unverified);
   }
 
+  /** Aborts an upload in progress at its next chunk. */
   close(): void {
     this.#isClosing = true;
   }
 
+  /**
+   * A snapshot is due if there is no base, or the base is older than `--backup-interval`, or it
+   * predates enabling encryption or auto-repair. One is also due after this member has repaired
+   * another, since the base may have been taken by the member that diverged.
+   */
   #isDue({ base, uptimeMs }: SeriesWriter): boolean {
     const { witness } = this.#ports;
     const { backupIntervalMs, recipients } = this.#config;
@@ -88,10 +105,12 @@ export class SnapshotArchive {
         atMs: Math.ceil(member.clock.wallMs()),
         uptimeMs: series.uptimeMs,
       };
-      // A snapshot is never ahead of the segments, by which a restarted cluster recognizes the series.
+      // Upload the log first. A restarted cluster recognizes its series by the last segment, and
+      // would take a series with a snapshot beyond that segment for another history.
       await log.flush();
       await witness?.confirmState();
-      // A compaction in between could have removed a diverged value from the hash, but not from the snapshot.
+      // The hash was computed after the snapshot was pinned. A compaction or a state replacement in
+      // between could have removed a diverged value from the hash, but not from the snapshot.
       if (witness !== undefined && (member.store !== store || store.compactRevision > revision))
         throw new BackupError(
           'BACKUP_REJECTED',
@@ -108,11 +127,13 @@ export class SnapshotArchive {
     }
   }
 
+  /** Opens a consistent view of the backend and finds its revision. The caller closes `state`. */
   async #pinState(): Promise<{ state: StateSnapshot; revision: number }> {
     const { member, log } = this.#ports;
     return log.retainEntriesDuring(async () => {
       const state = await member.stateSnapshot();
-      // A revision later than the true one only keeps a restore from beginning here.
+      // The fallback may be higher than the snapshot's revision. That is safe: a restore to a
+      // revision in between just starts from an older snapshot.
       const known = log.recent.at(state.facts.index)?.revision ?? 0;
       return { state, revision: known > 0 ? known : member.store.currentRevision };
     });
@@ -125,7 +146,8 @@ export class SnapshotArchive {
     const { member, store } = this.#ports;
     const { recipients, backupIntervalMs } = this.#config;
     const plain = appendChecksum(this.#whileOpen(snapshot.series, state.chunks()));
-    // From its last byte on the file may be in the store, even if the response is lost.
+    // Runs when the last byte has been produced, not when the write returns: from then on the file
+    // may be in the store even if the response is lost.
     const noteUnverified = (hash: Hash): void => {
       const expiresMs = member.clock.monotonicMs() + Math.max(backupIntervalMs, UNVERIFIED_MS);
       const sha256 = hash.digest('hex');
@@ -134,7 +156,10 @@ export class SnapshotArchive {
     await store.write(snapshot.file.name, hashChunks(encrypt(plain, recipients), noteUnverified));
   }
 
-  /** The next leader takes a snapshot of its own, and a member that stops must not wait for this one. */
+  /**
+   * Aborts the upload at shutdown, which must not wait for it, or when this member stops writing
+   * `series`. The next leader takes its own snapshot if one is due.
+   */
   async *#whileOpen(series: SeriesWriter, chunks: Chunks): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
       if (this.#isClosing || this.#ports.log.series !== series)
@@ -143,7 +168,11 @@ export class SnapshotArchive {
     }
   }
 
-  /** While this fails no other snapshot is uploaded, so that unusable ones do not pile up. */
+  /**
+   * Reads the snapshot back and writes its verification record. A corrupt file is deleted, and the
+   * next run takes a new snapshot. If the store itself fails, the next run verifies again instead
+   * of uploading, so unusable snapshots do not pile up (BACKUP-I6).
+   */
   async #verify({ file, series, sha256, sizeBytes, statesSent }: Unverified): Promise<void> {
     const { store, log, logger } = this.#ports;
     try {
@@ -167,7 +196,11 @@ export class SnapshotArchive {
   }
 }
 
-async function* hashChunks(content: Chunks, onEnd: (hash: Hash) => void): AsyncIterable<Uint8Array> {
+/** Passes `content` through, and calls `onEnd` with its SHA-256 if it was consumed completely. */
+async function* hashChunks(
+  content: Chunks,
+  onEnd: (hash: Hash) => void,
+): AsyncIterable<Uint8Array> {
   const hash = createHash('sha256');
   for await (const chunk of content) {
     hash.update(chunk);

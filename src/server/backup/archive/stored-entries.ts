@@ -1,4 +1,4 @@
-/** The entries on disk that a crash may have kept from the backup. */
+/** Recovers from the WAL the entries that a crash may have kept from the backup. */
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Entry } from '../../../pb/index.ts';
@@ -6,8 +6,12 @@ import { entriesBefore } from '../../../wal/index.ts';
 import type { OpenedStorage } from '../../storage/open-storage.ts';
 
 /**
- * The entries before those of `storage`: under load, raft takes snapshots more often than segments are uploaded. To be
- * called before anything is written to the WAL.
+ * The committed entries up to the last raft snapshot, which a normal start does not load. Under
+ * load, raft snapshots are more frequent than segment uploads, so the backup may end before the
+ * snapshot. Without these entries the member could not link its new series to the previous one.
+ *
+ * Reads at most two WAL segments. Must be called before anything is written to the WAL. A failure
+ * is only logged, since the worst result is that the backup starts a new history.
  */
 export function entriesBeforeSnapshot(
   { position, snapshot }: Pick<OpenedStorage, 'position' | 'snapshot'>,
