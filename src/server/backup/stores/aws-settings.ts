@@ -1,11 +1,16 @@
-/** Resolves the settings of the S3 client: from the URL, else the environment, else the AWS config file. */
+/**
+ * Resolves the S3 client's settings. Precedence: the parameters of `--backup-url`, the environment,
+ * the AWS config files. Credentials are left to the SDK's default chain. See docs/object-stores.md.
+ */
 import { readFile } from 'node:fs/promises';
 import { loadSharedConfigFiles } from '@smithy/core/config';
 import type { BucketPlace } from '../../config/backup-url.ts';
 
 export interface AwsSettings {
+  /** Undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string;
+  /** Puts the bucket in the path instead of the host name. The default with a custom endpoint. */
   readonly forcePathStyle: boolean;
   /** PEM bundles that replace Node's CAs. */
   readonly ca: string[] | undefined;
@@ -13,7 +18,7 @@ export interface AwsSettings {
 
 type Section = Readonly<Record<string, string | undefined>>;
 
-/** Rejects if the CA bundle cannot be read. */
+/** Reads the config files again on each call. Rejects if the CA bundle cannot be read. */
 export async function loadAwsSettings(location: BucketPlace): Promise<AwsSettings> {
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = variable('AWS_PROFILE') ?? 'default';
@@ -24,7 +29,8 @@ export async function loadAwsSettings(location: BucketPlace): Promise<AwsSetting
     variable('AWS_ENDPOINT_URL') ??
     configuredEndpoint(profile, configFile[`services.${profile['services']}`]);
   const style = location.addressingStyle ?? profile['s3.addressing_style'];
-  const region = nonEmpty(location.region) ?? variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION');
+  const region =
+    nonEmpty(location.region) ?? variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION');
   return {
     endpoint,
     region: region ?? profile['region'] ?? 'us-east-1',
@@ -33,6 +39,7 @@ export async function loadAwsSettings(location: BucketPlace): Promise<AwsSetting
   };
 }
 
+/** The endpoint from the config file: that of the profile's `services` section, else its own. */
 function configuredEndpoint(profile: Section, services: Section = {}): string | undefined {
   const ignores =
     variable('AWS_IGNORE_CONFIGURED_ENDPOINT_URLS') ?? profile['ignore_configured_endpoint_urls'];
@@ -42,7 +49,8 @@ function configuredEndpoint(profile: Section, services: Section = {}): string | 
 async function readCaBundles(path: string | undefined): Promise<string[] | undefined> {
   if (path === undefined) return undefined;
   const bundle = await readFile(path, 'utf8');
-  // Node drops its extra CAs when `ca` is given, and only warns if their file is unreadable.
+  // Node ignores NODE_EXTRA_CA_CERTS when `ca` is given, so add it here. An unreadable file is not
+  // an error, just as it is none for Node.
   const extra = await readFile(variable('NODE_EXTRA_CA_CERTS') ?? '', 'utf8').catch(() => '');
   return extra === '' ? [bundle] : [bundle, extra];
 }

@@ -1,4 +1,4 @@
-/** A backup in a bucket of S3, or of a server that speaks its protocol. */
+/** A backup in a bucket of Amazon S3 or an S3-compatible server. */
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -15,22 +15,31 @@ import { addContentMd5 } from './content-md5.ts';
 import { ProxyAwareAgent } from './proxy-aware-agent.ts';
 import { download } from './resumed-download.ts';
 
-/** With S3's 10 000 parts a snapshot may have 156 GiB. */
+/** Part size of multipart uploads. S3 allows 10,000 parts, which limits a snapshot to 156 GiB. */
 const PART_BYTES = 16 * 1024 * 1024;
 const CONNECT_MS = 5000;
+/** A request or download fails if no data moves for this long. There is no overall deadline. */
 const SILENCE_MS = 30_000;
 
+/**
+ * Stores each file as the object `<prefix><name>`. S3 makes an object visible only when its upload
+ * is complete, which gives `write` its atomicity. SDK errors pass through; `openStore` wraps them.
+ */
 export class BucketStore implements BackupStore {
   readonly #client: S3Client;
   readonly #location: BucketPlace;
   #isClosed = false;
 
+  /** Sends no request, so a wrong bucket or wrong credentials show only at the first call. */
   static async open(location: BucketPlace): Promise<BucketStore> {
     return new BucketStore(location, await loadAwsSettings(location));
   }
 
-  private constructor(location: BucketPlace, { endpoint, region, forcePathStyle, ca }: AwsSettings) {
-    // The client would write a text of its own between the lines of the log.
+  private constructor(
+    location: BucketPlace,
+    { endpoint, region, forcePathStyle, ca }: AwsSettings,
+  ) {
+    // Otherwise the SDK prints a plain-text warning into the structured server log.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
     const httpAgent = new ProxyAwareAgent('http', ca, CONNECT_MS);
     const httpsAgent = new ProxyAwareAgent('https', ca, CONNECT_MS);
@@ -66,13 +75,13 @@ export class BucketStore implements BackupStore {
 
   async write(name: string, content: Chunks): Promise<void> {
     const params = { ...this.#object(name), Body: Readable.from(copyChunks(content)) };
-    // `Upload` reports an error of the source only while it reads; an unhandled one would exit the process.
+    // `Upload` handles source errors only while it reads. An unhandled one would crash the process.
     params.Body.on('error', () => undefined);
     const closed = new Promise((resolve) => params.Body.once('close', resolve));
     try {
       await new Upload({ client: this.#client, params, partSize: PART_BYTES, queueSize: 2 }).done();
     } finally {
-      // The caller closes the source next, of which nothing may be awaited then.
+      // Wait until no read of `content` is in flight: the caller closes its source next.
       params.Body.destroy();
       await closed;
     }
@@ -82,6 +91,7 @@ export class BucketStore implements BackupStore {
     return download(
       name,
       async (conditions) => {
+        // Without this check, a download that `close` has cut would resume on a new connection.
         if (this.#isClosed)
           throw new BackupError('BACKUP_STORE', `failed to read ${name}: the store is closed`);
         const command = new GetObjectCommand({ ...this.#object(name), ...conditions });
@@ -103,6 +113,7 @@ export class BucketStore implements BackupStore {
     this.#client.destroy();
   }
 
+  /** Names relative to the location's prefix. With `delimiter`, also directories, as `name/`. */
   async #listNames(start: string, delimiter?: string): Promise<string[]> {
     const { bucket, prefix } = this.#location;
     const request = { Bucket: bucket, Prefix: prefix + start, Delimiter: delimiter };
@@ -122,6 +133,7 @@ export class BucketStore implements BackupStore {
   }
 }
 
+/** `Upload` keeps chunks until a part is full, while the producer may reuse their buffers. */
 async function* copyChunks(content: Chunks): AsyncIterable<Buffer> {
   for await (const chunk of content) yield Buffer.from(chunk);
 }

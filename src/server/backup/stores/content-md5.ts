@@ -1,11 +1,15 @@
-/** Adds `Content-MD5` to uploads. Object Lock requires a checksum, and many stores reject the newer ones. */
+/**
+ * Adds `Content-MD5` to uploads. Buckets with Object Lock require a checksum, and many
+ * S3-compatible servers reject the newer `x-amz-checksum-*` headers.
+ */
 import { setImmediate as yieldTurn } from 'node:timers/promises';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { Md5 } from '@smithy/core/checksum';
 
-/** Hashed in one turn of the event loop. */
+/** Bytes hashed per event loop iteration, so that hashing a part does not stall raft or clients. */
 const SLICE_BYTES = 256 * 1024;
 
+/** Installs middleware that sets `ContentMD5` on every PutObject and UploadPart of `client`. */
 export function addContentMd5(client: S3Client): void {
   client.middlewareStack.add(
     (next, { commandName }) =>

@@ -1,4 +1,4 @@
-/** A backup in a folder, which may be a network's. */
+/** A backup in a directory, typically a network mount that all members share. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
@@ -7,17 +7,23 @@ import { checkSpaceAsync } from '../../platform/disk-space.ts';
 import { BackupError } from '../archive/backup-error.ts';
 import type { BackupStore, Chunks } from '../archive/store.ts';
 
+/** Names of series directories. Other entries, such as `lost+found`, are never opened. */
 const SERIES = /^[\da-f]+-\d+-[\dT.]+Z(-[\da-f]+)?$/;
-/** Files that are being written; one that has not changed for a day was left by a crash. */
+/** Names of the temporary files that `write` creates in the top-level directory. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
+/** A temporary file that stays unchanged for this long was left by a crash, and is deleted. */
 const ABANDONED_MS = 86_400_000;
 /** Bytes written between two checks of the free space. */
 const SPACE_CHECK_BYTES = 1024 * 1024;
 
+/**
+ * Keeps each series in a subdirectory that only the owner can read. A missing directory lists as
+ * empty, and the first write creates it. File system errors pass through; `openStore` wraps them.
+ */
 export class DirectoryStore implements BackupStore {
   readonly #directory: string;
   readonly #monotonicMs: () => number;
-  /** The size and mtime of each unfinished file, and since when this process has seen them unchanged. */
+  /** Size and mtime of each temporary file, and since when this process has seen them unchanged. */
   #unfinished = new Map<string, { readonly state: string; readonly sinceMs: number }>();
 
   constructor(directory: string, monotonicMs = () => performance.now()) {
@@ -32,7 +38,8 @@ export class DirectoryStore implements BackupStore {
       (one) => SERIES.test(one) && (slash >= 0 || one.startsWith(prefix)),
     );
     const names: string[] = [];
-    // One call at a time: a mount that hangs keeps a thread of the pool for each, and the backend needs some.
+    // Sequential on purpose: on a hung mount, each call blocks a thread of libuv's pool, which the
+    // backend needs too.
     for (const one of series) {
       for (const name of await namesIn(join(this.#directory, one))) names.push(`${one}/${name}`);
     }
@@ -43,6 +50,10 @@ export class DirectoryStore implements BackupStore {
     return (await namesIn(this.#directory)).filter((name) => SERIES.test(name));
   }
 
+  /**
+   * Writes a temporary file, fsyncs and renames it, then fsyncs the series directory and its
+   * parent, in case the series directory is new.
+   */
   async write(name: string, content: Chunks): Promise<void> {
     const path = join(this.#directory, name);
     const unfinished = join(this.#directory, `unfinished-${randomUUID()}`);
@@ -72,7 +83,7 @@ export class DirectoryStore implements BackupStore {
   async remove(name: string): Promise<void> {
     const path = join(this.#directory, name);
     await rm(path, { force: true });
-    // Succeeds with the last file of a series.
+    // Removes the series directory if that was its last file, and fails harmlessly otherwise.
     await rmdir(dirname(path)).catch(() => undefined);
   }
 
@@ -80,7 +91,11 @@ export class DirectoryStore implements BackupStore {
     // Nothing stays open between calls.
   }
 
-  /** An mtime is never compared with the wall clock, which may step or differ from the file server's. */
+  /**
+   * Deletes the temporary files that this process has seen unchanged for `ABANDONED_MS`. Any other
+   * may belong to an upload by another member. An mtime is never compared with the wall clock,
+   * which may step or differ from the file server's.
+   */
   async #removeAbandoned(): Promise<void> {
     const previous = this.#unfinished;
     const current: typeof previous = new Map();
@@ -102,7 +117,7 @@ export class DirectoryStore implements BackupStore {
   }
 }
 
-/** Fails before the disk is full, since the member's data may be on the same one. */
+/** Passes `content` through, but fails before the disk is full: the WAL may be on the same disk. */
 async function* whileSpaceLasts(path: string, content: Chunks): AsyncIterable<Uint8Array> {
   let checkedBytes = 0;
   for await (const chunk of content) {

@@ -1,4 +1,4 @@
-/** Opens the place of a backup. The client of S3 is loaded only for a bucket. */
+/** Opens a backup location. The AWS SDK is loaded only if the location is a bucket. */
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { BackupLocation } from '../../config/backup-url.ts';
@@ -6,7 +6,11 @@ import { BackupError } from '../archive/backup-error.ts';
 import type { BackupStore } from '../archive/store.ts';
 import { DirectoryStore } from './directory-store.ts';
 
-/** Never throws. If the store cannot be set up, the call that needs it rejects and the next call tries again. */
+/**
+ * Returns a store that is set up on first use, so an unusable location cannot keep a member from
+ * starting. If the setup fails, that call rejects and the next one tries again. Errors without a
+ * code become BACKUP_STORE, prefixed with the location.
+ */
 export function openStore(location: BackupLocation): BackupStore {
   const createStore = storeFactory(location);
   let opening: Promise<BackupStore> | undefined;
@@ -16,7 +20,8 @@ export function openStore(location: BackupLocation): BackupStore {
       throw error;
     }));
   const rethrow = (error: unknown): never => {
-    const name = 'folder' in location ? location.folder : `s3://${location.bucket}/${location.prefix}`;
+    const name =
+      'folder' in location ? location.folder : `s3://${location.bucket}/${location.prefix}`;
     throw error instanceof CodedError
       ? error
       : new BackupError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
@@ -51,7 +56,8 @@ export function openStore(location: BackupLocation): BackupStore {
 
 function storeFactory(location: BackupLocation): () => Promise<BackupStore> {
   if ('folder' in location) return async () => new DirectoryStore(location.folder);
-  // Loaded now: a follower may first need the client after an upgrade has replaced its files.
+  // Import now, not on first use: a follower may first need the SDK when it is elected, after an
+  // upgrade has replaced the installed files.
   const loading = import('./bucket-store.ts');
   // A failure is reported by the first call that needs the store.
   loading.catch(() => undefined);

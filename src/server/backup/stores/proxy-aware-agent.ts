@@ -1,4 +1,7 @@
-/** An HTTP agent that connects through the proxy of `HTTP_PROXY` or `HTTPS_PROXY`, unless `NO_PROXY` names the host. */
+/**
+ * An HTTP agent that honors `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` as the AWS CLI does. The AWS
+ * SDK for JavaScript does not read these variables itself.
+ */
 import { type ClientRequest, Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { isIP, isIPv6 } from 'node:net';
@@ -9,6 +12,7 @@ import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
 
+/** Serves one URL scheme, and chooses between the proxy and a direct connection for each host. */
 export class ProxyAwareAgent extends Agent {
   readonly #trust: { readonly ca?: string[] };
   readonly #connectMs: number;
@@ -16,6 +20,10 @@ export class ProxyAwareAgent extends Agent {
   readonly #secure: HttpsAgent;
   readonly #scheme: 'http' | 'https';
 
+  /**
+   * `ca` replaces Node's CAs, for the server and for an HTTPS proxy. `connectMs` limits the time to
+   * get a connection through the proxy.
+   */
   constructor(scheme: 'http' | 'https', ca: string[] | undefined, connectMs: number) {
     super({ keepAlive: true });
     this.#trust = ca === undefined ? {} : { ca };
@@ -33,7 +41,8 @@ export class ProxyAwareAgent extends Agent {
     const { secureEndpoint, host = '', port } = options;
     const proxy = proxyFor(this.#scheme, host, port);
     if (proxy === undefined) return secureEndpoint ? this.#secure : this.#plain;
-    // A request that has no socket yet cannot close the connection to a proxy that hangs.
+    // The SDK's timeout destroys the request, but a request that has no socket yet cannot close the
+    // connection to a hung proxy. Abort that connection here, or it would leak.
     const abort = new AbortController();
     const timer = setTimeout(() => abort.abort(), this.#connectMs).unref();
     request.once('socket', () => clearTimeout(timer));
@@ -42,7 +51,7 @@ export class ProxyAwareAgent extends Agent {
     return new HttpsProxyAgent(proxy, toProxy).connect(request, {
       ...options,
       ...this.#trust,
-      // For an IP address the library passes no name on, and Node would verify `localhost`.
+      // For an IP address the library passes no host name, and Node would verify `localhost`.
       checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
     });
   }
@@ -54,12 +63,15 @@ export class ProxyAwareAgent extends Agent {
   }
 }
 
+/** The URL of the proxy, or undefined for a direct connection. */
 function proxyFor(scheme: string, host: string, port: number): string | undefined {
   const variable = `${scheme}_proxy`;
-  // The library also follows ALL_PROXY, which the AWS tools ignore and which often names a SOCKS proxy.
+  // proxy-from-env falls back to ALL_PROXY, which the AWS tools ignore and which often names a
+  // SOCKS proxy.
   if ([variable, variable.toUpperCase()].every((name) => (process.env[name] ?? '') === ''))
     return undefined;
-  // For the AWS tools `example.com` in NO_PROXY covers its subdomains; for the library it does not.
+  // For the AWS tools, `example.com` in NO_PROXY covers its subdomains; for proxy-from-env it does
+  // not. So look up the host and each parent domain, and connect directly if any is exempt.
   const names =
     isIP(host) === 0
       ? host.split('.').map((_, at, labels) => labels.slice(at).join('.'))

@@ -1,16 +1,25 @@
-/** Downloads an object, and resumes at the same offset when the response is cut or stalls. */
+/**
+ * Downloads an object, and resumes at the same offset if the response is cut or stalls. The SDK
+ * retries only until it has response headers, so one dropped connection would fail a large
+ * snapshot.
+ */
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GetObjectCommandInput, GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import { BackupError } from '../archive/backup-error.ts';
 
-/** Responses in a row that may fail without delivering a new byte. */
+/** The download fails after this many consecutive failures without a new byte in between. */
 const ATTEMPTS = 5;
+/** Delay before the first resumption; it doubles with each consecutive failure. */
 const BACKOFF_MS = 100;
 
 type Conditions = Pick<GetObjectCommandInput, 'Range' | 'IfMatch'>;
 
-/** `get` retries by itself until it has a response, so its rejection is final. */
+/**
+ * Yields each byte of the object exactly once. Throws BACKUP_STORE if the ETag changes or a
+ * response starts after the requested offset, so two versions are never spliced together. `get`
+ * must do its own retries: its rejection is final.
+ */
 export async function* download(
   name: string,
   get: (conditions: Conditions) => Promise<GetObjectCommandOutput>,
@@ -32,6 +41,7 @@ export async function* download(
     }
     try {
       for await (const chunk of chunksOf(body, silenceMs)) {
+        // Skip the bytes that an earlier response has already delivered.
         const fresh = chunk.subarray(offset - position);
         position += chunk.length;
         if (fresh.length === 0) continue;
@@ -40,6 +50,7 @@ export async function* download(
       }
       return;
     } catch (error) {
+      // All bytes have arrived. A Range request from here would fail with 416.
       if (offset === ContentLength) return;
       if (++failures === ATTEMPTS) throw error;
     }
@@ -48,7 +59,7 @@ export async function* download(
   }
 }
 
-/** The time that the consumer takes for a chunk does not count as silence. */
+/** Fails `body` if it sends nothing for `silenceMs`. Time spent in the consumer does not count. */
 async function* chunksOf(body: Readable, silenceMs: number): AsyncIterable<Uint8Array> {
   const arm = () =>
     setTimeout(
