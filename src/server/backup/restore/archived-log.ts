@@ -1,4 +1,7 @@
-/** Reads the entries after a snapshot from the segments of a history, and checks the chain of their hashes. */
+/**
+ * Reads the raft entries after a snapshot from the log segments of a history, and verifies that
+ * they form an unbroken hash chain (BACKUP-I3).
+ */
 import type { LogIndex } from '../../../base/ids.ts';
 import { BackupError } from '../archive/backup-error.ts';
 import type { SegmentFile } from '../archive/catalog.ts';
@@ -12,8 +15,12 @@ export interface BackupSource {
 }
 
 /**
- * Yields consecutive entries from `baseIndex + 1` on. Segments of two members may overlap, and then one can stand in for
- * the other. Throws BACKUP_DAMAGED at the first entry that no intact segment has.
+ * Yields consecutive entries from `baseIndex + 1` on; `segments` must be in log order. Segments are
+ * downloaded on demand, so a defect beyond the point where the caller stops does no harm.
+ *
+ * Segments written by different members may overlap, so a bad one is skipped in case another has
+ * the same entries. If none does, this throws BACKUP_DAMAGED or BACKUP_MISSING after the last entry
+ * before the gap. It never yields an entry after a gap.
  */
 export async function* archivedEntries(
   segments: readonly SegmentFile[],
@@ -28,6 +35,7 @@ export async function* archivedEntries(
       entries = await nextEntries(file, chain, source);
     } catch (error) {
       if (!isLost(error)) throw error;
+      // Keep the first error, which is the cause: later segments fail only because of the gap.
       if (file.index > chain.reached) defect ??= error;
       continue;
     }
@@ -37,15 +45,19 @@ export async function* archivedEntries(
   if (defect !== undefined) throw defect;
 }
 
-/** How far the segments that were read lead. */
+/** The segments that have been accepted so far. */
 interface Chain {
   readonly baseIndex: LogIndex;
+  /** The last index that they, or the snapshot, cover. */
   reached: LogIndex;
-  /** Of those segments. The empty one stands before a series that could not be linked to its ancestor. */
+  /**
+   * Their hashes: the valid values of the next segment's `previous`. Includes the empty string,
+   * which format 1 uses, as does the first segment of a series that is not linked to its ancestor.
+   */
   readonly hashes: Set<string>;
 }
 
-/** Adds a segment to `chain`, and resolves to its entries that are new. */
+/** Verifies a segment, adds it to `chain`, and returns its entries after `chain.reached`. */
 async function nextEntries(
   { name, index, firstIndex = 0 }: SegmentFile,
   chain: Chain,
@@ -57,10 +69,11 @@ async function nextEntries(
   };
   checkFirst(firstIndex);
   const segment = await readSegment(backup, name);
+  // A segment that directly follows or spans the snapshot has no predecessor to check against.
   if (firstIndex > baseIndex + 1 && !hashes.has(segment.header.previous))
     throw corruption(`${name} does not continue the segment before it`);
   const entries = await entriesOf(segment, identities);
-  // Names of format 1 do not have the first index.
+  // Again by content, because file names of format 1 lack the first index.
   checkFirst(entries[0]?.index ?? 0);
   hashes.add(segment.hash);
   chain.reached = Math.max(reached, index);

@@ -1,13 +1,17 @@
-/** Finds how the keys under a prefix differ from those of an earlier moment, page by page. */
+/**
+ * Compares the keys under a prefix at two points in time. Both sides are read a page at a time and
+ * merged in key order, so memory does not grow with the number of keys.
+ */
 import { compareBytes, equalBytes, keySuccessor } from '../../../base/bytes.ts';
 import { prefixSpan } from '../../../mvcc/index.ts';
 import { KeyValue, RangeRequest, type RangeResponse } from '../../../pb/index.ts';
 
 const PAGE_KEYS = 128;
 
+/** Executes a Range request, on a running cluster or on a restored state. */
 export type ReadRange = (request: RangeRequest) => Promise<RangeResponse>;
 
-/** A key that was deleted, created, or given another value or lease since. */
+/** A key that was deleted (no `present`), created (no `past`), or given another value or lease. */
 export interface Difference {
   readonly key: Uint8Array;
   readonly past: KeyValue | undefined;
@@ -16,12 +20,16 @@ export interface Difference {
   readonly isConflict?: boolean;
 }
 
+/** The range of `etcdctl get --prefix`. An empty prefix selects all keys. */
 export function rangeOf(prefix: Uint8Array): Pick<RangeRequest, 'key' | 'rangeEnd'> {
   const open = Uint8Array.of(0);
   return { key: prefix.length === 0 ? open : prefix, rangeEnd: prefixSpan(prefix).end ?? open };
 }
 
-/** All of one revision; 0 stands for that of the first page. */
+/**
+ * Yields the keys under `prefix` at `revision`, in key order. Revision 0 means the current one, and
+ * is pinned by the first page so that all pages are consistent.
+ */
 export async function* keysUnder(
   prefix: Uint8Array,
   revision: number,
@@ -39,6 +47,10 @@ export async function* keysUnder(
   }
 }
 
+/**
+ * Yields the keys that differ, in key order; both inputs must be in key order. Only values and
+ * leases are compared, so a key that was rewritten with the same value is not a difference.
+ */
 export async function* differences(
   earlier: AsyncIterable<KeyValue>,
   current: AsyncGenerator<KeyValue, undefined>,

@@ -1,4 +1,7 @@
-/** Reads the history of the keys under a prefix with a watch. */
+/**
+ * Reads the MVCC history of the keys under a prefix, with a watch from a past revision. Unlike a
+ * Range request, a watch shows deletions and the revisions at which they happened.
+ */
 import { RpcError } from '../../../grpc/index.ts';
 import {
   Event,
@@ -12,7 +15,11 @@ import {
 import type { Session } from '../../client/session.ts';
 import { rangeOf } from './differences.ts';
 
-/** A server responds to a progress request only when it has sent all history. */
+/**
+ * Interval of progress requests. If the last revision did not touch the prefix, only a progress
+ * response shows that all events have arrived. A server ignores the request while the watcher is
+ * unsynced, so it has to be repeated.
+ */
 const PROGRESS_MS = 250;
 
 export interface KeyEvent {
@@ -22,8 +29,9 @@ export interface KeyEvent {
 }
 
 /**
- * Visits the events of the revisions `start` to `end` in order; some after `end` may follow. Resolves to the compact
- * revision if `start` is compacted. Rejects with RpcError.
+ * Calls `visit` for the events of the revisions [start, end] in order, and possibly for some later
+ * ones. Resolves to undefined, or to the compact revision if the watch was canceled because history
+ * that it needs is compacted. Rejects with RpcError.
  */
 export type ReadHistory = (
   start: number,
@@ -31,6 +39,7 @@ export type ReadHistory = (
   visit: (event: KeyEvent) => void,
 ) => Promise<number | undefined>;
 
+/** Each call of the returned function opens its own watch stream, and cancels it when done. */
 export function historyOf(session: Pick<Session, 'open'>, prefix: Uint8Array): ReadHistory {
   return (startRevision, end, visit) => {
     let reached = 0;
@@ -53,6 +62,7 @@ export function historyOf(session: Pick<Session, 'open'>, prefix: Uint8Array): R
             reached = event.revision;
             visit(event);
           }
+          // A progress response: all events up to its revision have been sent.
           if (events.length === 0 && !created) reached = header?.revision ?? 0;
           if (reached >= end) resolve(undefined);
         },

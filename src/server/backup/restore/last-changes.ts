@@ -1,18 +1,27 @@
-/** Finds the last revisions that changed keys under a prefix. */
+/** Finds the last revisions that changed keys under a prefix, for an undo without revisions. */
 import { latin1 } from '../../../base/bytes.ts';
 import type { ReadHistory } from './key-history.ts';
 
+/** How many are kept. The ones before the last serve to recognize an earlier undo. */
 const CHANGES = 10;
 
+/** What one revision did under the prefix. */
 export interface Change {
   readonly revision: number;
   puts: number;
   deletes: number;
-  /** The revisions that had last changed the same keys; 0 if the history has none for a key. */
+  /**
+   * For each key that it changed, the revision of that key's previous change; 0 if there is none,
+   * or it is compacted.
+   */
   readonly previous: Set<number>;
 }
 
-/** Oldest first, up to revision `end`; only those whose preceding revision is not compacted. Rejects with RpcError. */
+/**
+ * The last changes, oldest first. Reads all uncompacted history of the prefix through revision
+ * `end`; changes made after `end` may be included. A change at the compact revision is omitted,
+ * because the state before it cannot be read. Rejects with RpcError.
+ */
 export async function lastChanges(readHistory: ReadHistory, end: number): Promise<Change[]> {
   for (let start = 1; start <= end; ) {
     const changes: Change[] = [];

@@ -1,4 +1,7 @@
-/** Builds the state of a moment from a backup, in a directory of its own: a snapshot, and the log after it. */
+/**
+ * Executes a restore plan: imports a snapshot into a scratch backend, and replays the archived log
+ * up to the target with the apply code of a running member.
+ */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
@@ -13,10 +16,11 @@ import { openSnapshot } from '../../snapshot/snapshot-file.ts';
 import { BackupError } from '../archive/backup-error.ts';
 import { endOf, isEncrypted, type RestorePoint, type SnapshotFile } from '../archive/catalog.ts';
 import { decrypt } from '../archive/encryption.ts';
-import { verifyChecksum, isLost } from '../archive/store.ts';
+import { isLost, verifyChecksum } from '../archive/store.ts';
 import { archivedEntries, type BackupSource } from './archived-log.ts';
-import { restorePointText, type RestorePlan } from './restore-plan.ts';
+import { type RestorePlan, restorePointText } from './restore-plan.ts';
 
+/** Minimum interval between progress messages. */
 const PROGRESS_MS = 2000;
 
 export interface PointInTimeStatePorts
@@ -27,11 +31,17 @@ export interface PointInTimeStatePorts
 
 type UseState = (state: MemberState, point: RestorePoint) => Promise<void>;
 
+/** The state at a plan's target. It exists only during {@link lend}; use an instance once. */
 export class PointInTimeState {
   readonly #plan: RestorePlan;
   readonly #ports: PointInTimeStatePorts;
+  /** The last entry that is part of the restored state. */
   #reached = { index: 0, atMs: 0 };
-  /** The entry that leads beyond the target revision, once one without a recorded revision has shown to. */
+  /**
+   * The first entry that must not be applied. An entry whose revision was not recorded turns out to
+   * exceed the target only once it is applied. That cannot be undone, so its index is noted here
+   * and the restore starts over.
+   */
   #stopIndex: LogIndex = Infinity;
   #progressLoggedMs: number;
 
@@ -41,14 +51,18 @@ export class PointInTimeState {
     this.#progressLoggedMs = ports.clock.monotonicMs();
   }
 
-  /** Lends the state to `use`, with its moment. `folder` is made for it, and removed in the end. */
+  /**
+   * Builds the state in `directory` and calls `use` with it and the point that was reached.
+   * `directory` is created here and always removed afterwards, so `use` must not keep the state.
+   * Rejects with BackupError if the backup cannot produce the target.
+   */
   async lend(directory: string, use: UseState): Promise<void> {
     if (await this.#attempt(directory, use)) return;
     this.#ports.logger.info('starting over, to stop before the entry of the next revision');
     await this.#attempt(directory, use);
   }
 
-  /** Resolves to false, without calling `use`, if an entry has led beyond the target. */
+  /** Resolves to false, without calling `use`, if an applied entry exceeded the target revision. */
   async #attempt(directory: string, use: UseState): Promise<boolean> {
     const { files, openBackend } = this.#ports;
     files.makeDirectory(`${directory}/state`);
@@ -92,7 +106,10 @@ export class PointInTimeState {
     }
   }
 
-  /** Takes an older snapshot for one that is corrupt or missing: the log leads on from that one, too. */
+  /**
+   * Downloads the newest usable snapshot to `path`. If one is corrupt or missing, the next older
+   * one is tried: it gives the same state after a longer replay.
+   */
   async #fetchBase(path: string): Promise<SnapshotFile> {
     const { files, logger } = this.#ports;
     for (const base of this.#plan.bases) {
@@ -116,6 +133,7 @@ export class PointInTimeState {
     throw new BackupError('BACKUP_DAMAGED', 'all snapshots before that moment are damaged');
   }
 
+  /** Decrypts the snapshot if necessary, and verifies its trailing checksum. */
   async #download(base: SnapshotFile, path: string): Promise<void> {
     const { files, backup, identities } = this.#ports;
     const { name } = base;
@@ -135,8 +153,9 @@ export class PointInTimeState {
   }
 
   /**
-   * The entries that belong to the target. Those of a revision are all before the next revision: users, roles and leases
-   * change without one. Each entry is applied to `store` before the next one is asked for.
+   * Yields the entries up to the target. For a target revision, that is every entry before the one
+   * that creates the next revision, because users, roles and leases change without a new revision
+   * (BACKUP-I8). The consumer must apply each entry to `store` before it requests the next.
    */
   async *#entries(store: Store): AsyncIterable<Entry> {
     const { target, history, dueIndex } = this.#plan;
@@ -150,6 +169,7 @@ export class PointInTimeState {
         if (next.index >= this.#stopIndex || (isBeyond && next.index > dueIndex)) return;
         yield next.entry;
         const revision = store.currentRevision;
+        // The replay has diverged from what the archiving member computed.
         if (next.revision !== 0 && next.revision !== revision) {
           throw new BackupError(
             'BACKUP_REJECTED',
@@ -163,6 +183,7 @@ export class PointInTimeState {
         this.#reached = next;
         this.#logProgress('applying the log', { revision });
       }
+      // A snapshot or mark has a later revision than the log leads to, so segments are missing.
       if (store.currentRevision < (endOf(history)?.revision ?? 0))
         throw new BackupError('BACKUP_DAMAGED', 'the log ends before the next snapshot');
     } catch (error) {
@@ -171,7 +192,11 @@ export class PointInTimeState {
     }
   }
 
-  /** Throws BACKUP_DAMAGED unless the keys of the target revision have been reached. */
+  /**
+   * Handles a gap or corruption in the log. If the target revision has been reached, its keys are
+   * complete, so this only warns. Otherwise it throws BACKUP_DAMAGED with the last restorable
+   * point.
+   */
   #stopAtDefect(defect: string, { currentRevision: revision }: Store): void {
     if (revision !== this.#plan.target.revision) {
       const whole = restorePointText({ ...this.#reached, revision });

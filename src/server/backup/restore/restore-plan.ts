@@ -1,4 +1,7 @@
-/** Chooses the history and the files of a backup that lead to a moment. It never guesses between histories. */
+/**
+ * Plans a point-in-time restore from the catalog alone: which history, which snapshots, and how far
+ * to replay. If several histories could be meant, it fails instead of guessing (BACKUP-I4).
+ */
 import type { LogIndex } from '../../../base/ids.ts';
 import { BackupError } from '../archive/backup-error.ts';
 import {
@@ -15,12 +18,14 @@ import { follows, isContinuation } from './succession.ts';
 /** The clocks of two members may differ by this much without making a time ambiguous. */
 const SKEW_MS = 1000;
 
-/** The moment to restore; Infinity where it is not bounded. */
+/**
+ * `--to-revision` and `--to-time`. Each is Infinity if not given; both are for the newest state.
+ */
 export type Target = Pick<RestorePoint, 'revision' | 'atMs'>;
 
 export interface RestoreRequest {
   readonly target: Target;
-  /** Only histories up to a series whose name begins so are considered. */
+  /** `--series`: only histories that end in a series with this name prefix count. Empty for all. */
   readonly series: string;
   readonly nowMs: number;
 }
@@ -28,22 +33,36 @@ export interface RestoreRequest {
 export interface RestorePlan {
   readonly target: Target;
   readonly history: History;
-  /** Snapshots from which the log leads to the target, the nearest first. */
+  /** Snapshots at or before the target, newest first. All but the first are fallbacks. */
   readonly bases: readonly SnapshotFile[];
-  /** The entries up to this one belong to the target, whatever times they have. */
+  /**
+   * The highest index that a file name shows to be at or before the target. Entries up to it are
+   * replayed even if their own times are later, as they are after a clock was set back.
+   */
   readonly dueIndex: LogIndex;
-  /** Other histories that have the target, too, and ended before this one began. */
+  /** Other histories that also contain the target, but that the chosen one has succeeded. */
   readonly earlier: readonly History[];
 }
 
 type HistoryPlan = Omit<RestorePlan, 'earlier'>;
 
+/** The histories that end in a series whose name starts with `prefix`, with their ancestors. */
 export function selectHistories(all: readonly Series[], prefix: string): History[] {
   const selected = all.filter(({ name }) => name.startsWith(prefix));
   return historiesOf(all, selected);
 }
 
-/** Throws BACKUP_REJECTED with what there is instead. */
+/**
+ * Chooses the history that contains the target and {@link follows} every other one that does,
+ * unless the two give the same state. Throws BACKUP_REJECTED if:
+ *
+ * - no history contains the target;
+ * - a history that may have been meant lacks the files for the target;
+ * - the histories that contain it overlap in time or are unrelated;
+ * - the target time is ambiguous because a clock was set back.
+ *
+ * In the first three cases the message lists the available histories.
+ */
 export function planRestore(all: readonly Series[], request: RestoreRequest): RestorePlan {
   const { target } = request;
   const usable = selectHistories(all, request.series).filter((one) => one.snapshots.length > 0);
@@ -51,7 +70,8 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
     new BackupError('BACKUP_REJECTED', [reason, ...usable.map(historyText)].join('\n'));
   if (usable.length === 0) throw rejection('there is no backup at this place');
   const plans = usable.flatMap((history) => planIn(history, target) ?? []);
-  // A history that lacks the files of that moment may be the one that was meant.
+  // Without this check, a target that production has deleted or never uploaded would silently be
+  // restored from a clone that has it.
   const pruned = usable.filter(
     (history) =>
       !plans.some((one) => one.history === history) &&
@@ -77,10 +97,15 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   return { ...plan, earlier: others.map(({ history }) => history) };
 }
 
+/**
+ * Undefined if the target revision is beyond the end of `history`, or no snapshot precedes the
+ * target. A target time beyond the end is accepted, since the cluster may just have been idle.
+ */
 function planIn(history: History, target: Target): HistoryPlan | undefined {
   if (target.revision !== Infinity && target.revision > (endOf(history)?.revision ?? 0))
     return undefined;
-  // A revision of 0 is unknown. A file from before the target proves that all entries up to it are, too.
+  // A file at or before the target proves that all entries up to its index are too. Revision 0
+  // means unknown, and proves nothing about a target revision.
   const dueIndex = filesOf(history)
     .filter(
       ({ revision, atMs }) => (revision || Infinity) <= target.revision && atMs <= target.atMs,
@@ -90,12 +115,21 @@ function planIn(history: History, target: Target): HistoryPlan | undefined {
   return bases.length === 0 ? undefined : { target, history, bases, dueIndex };
 }
 
+/**
+ * Whether a history that cannot restore the time `atMs` may have been running then: it had started
+ * by then, or its start is unknown because its earlier series are deleted.
+ */
 function wasRunningAt({ chain: [first] }: History, atMs: number): boolean {
   if (first === undefined || atMs === Infinity) return false;
   return first.startMs <= atMs || isContinuation(first);
 }
 
-/** Whether `history` may have had the target, too: before its first snapshot that is kept, or after its last upload. */
+/**
+ * Whether `history`, which cannot restore the target, may once have reached it, so that `plan` is
+ * not the only candidate. False if the plan's history has succeeded it. Otherwise true if retention
+ * may have deleted the target revision from it, or if it started before the plan's history: it is
+ * then likely the original, and may have reached the target after its last upload.
+ */
 function mayHaveHad(history: History, plan: HistoryPlan): boolean {
   const [[first], [base], [rival]] = [history.chain, history.snapshots, plan.history.chain];
   if (follows(plan.history, history)) return false;
@@ -103,13 +137,18 @@ function mayHaveHad(history: History, plan: HistoryPlan): boolean {
   return isPruned || (first?.number ?? 0) < (rival?.number ?? 0);
 }
 
-/** The file in which the target ends. Two histories that share it give the same state. */
+/**
+ * The segment in which the replay stops, or the last series if the whole log is replayed. Two plans
+ * with the same result stop in an ancestor that their histories share, and give one state.
+ */
 function lastFileOf({ history, dueIndex }: HistoryPlan): SegmentFile | Series {
   return history.segments.find(({ index }) => index > dueIndex) ?? history.tip;
 }
 
 /**
- * After a clock was set back, a time occurs twice in the log. Times later than now are evidently wrong, and ignored.
+ * Throws BACKUP_REJECTED if a segment that would be replayed is stamped later than the target time
+ * by more than `SKEW_MS`. A clock was then set back, and the target time occurs twice in the log.
+ * Times after `nowMs` are evidently wrong, and are ignored.
  */
 function checkClock({ history, target, dueIndex }: HistoryPlan, nowMs: number): void {
   const due = history.segments.filter(({ index }) => index <= dueIndex);
@@ -123,6 +162,9 @@ function checkClock({ history, target, dueIndex }: HistoryPlan, nowMs: number): 
   );
 }
 
+/**
+ * One line for `--list` and for errors: the last series, the restorable range, the branch point.
+ */
 export function historyText(history: History): string {
   const [first, last] = [history.snapshots[0], endOf(history)];
   const { name } = history.tip;

@@ -1,9 +1,13 @@
-/** What an operator has to know about the history that a restore has chosen. */
+/** Warnings for a restore that can proceed, but may not be what the operator expects. */
 import type { Logger } from '../../../base/ports/logger.ts';
 import { endOf } from '../archive/catalog.ts';
 import type { History } from '../archive/history.ts';
 import { historyText, type RestorePlan } from './restore-plan.ts';
 
+/**
+ * Logs which history was chosen if `all` has several. Warns if earlier histories also contain the
+ * target, if a later one has no snapshot, or if the backup ends before the target time.
+ */
 export function warnOfPlan(
   { target, history, earlier }: RestorePlan,
   all: readonly History[],

@@ -1,4 +1,7 @@
-/** Writes the data directory of one member of a restored cluster. */
+/**
+ * Writes the data directory of one member of a restored cluster, by exporting the restored state as
+ * a snapshot file and passing that to the code of `snapshot restore`.
+ */
 
 import type { MemberState } from '../../member/state/member-state.ts';
 import { writeSnapshotFile } from '../../offline/export/save-snapshot.ts';
@@ -9,7 +12,10 @@ import { descendantOf } from '../archive/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../archive/manifest.ts';
 import type { RestorePlan } from './restore-plan.ts';
 
-/** Kubernetes' advice for a restore: more revisions than a week of 1,500 writes per second makes. */
+/**
+ * The suggested `--bump-revision` is a multiple of this, the value advised for Kubernetes. It
+ * exceeds the revisions of a week at 1,500 writes per second.
+ */
 const BUMP_STEP = 1_000_000_000;
 
 export interface RestoredState {
@@ -18,7 +24,13 @@ export interface RestoredState {
   readonly point: RestorePoint;
 }
 
-/** `options.path` is used as a scratch file. Rejects as {@link restoreSnapshot} does. */
+/**
+ * Also leaves `restored-from.json`, from which the new cluster's series learns its ancestor. The
+ * source series, the restored index and the revision bump go into the cluster ID, so members that
+ * were restored to different states reject each other's messages (BACKUP-I10).
+ *
+ * `options.path` is used as a scratch file. Rejects as {@link restoreSnapshot} does.
+ */
 export async function writeRestoredMember(
   restored: RestoredState,
   options: RestoreOptions,
@@ -28,7 +40,8 @@ export async function writeRestoredMember(
   const { chain, tip } = plan.history;
   const manifest = descendantOf(tip, 'restore', point.revision);
   const memberFiles = new Map([[RESTORED_FROM, encodeManifest(manifest)]]);
-  // Not the tip: the source may restart between the restores of two members.
+  // Use the first series that reaches the index, not the tip. If the old cluster restarts between
+  // the restores of two members, the tip changes, and their cluster IDs would differ.
   const source = chain.find((series) => (endOf(series)?.index ?? 0) >= point.index) ?? tip;
   const stateId = [source.name, point.index, options.bumpsRevision].join();
   await writeSnapshotFile(state.backend, options.path, ports.files);
@@ -42,7 +55,8 @@ function warnOfConsequences(
   { logger }: DataDirPorts,
 ): void {
   const newest = endOf(history)?.revision ?? revision;
-  // Clients may have seen revisions that never reached the backup, so even the newest moment goes back.
+  // `<=`, because clients may have seen revisions that never reached the backup. Even a restore of
+  // the newest state can therefore move the revision back.
   if (revision + bumpsRevision <= newest) {
     const safe = BUMP_STEP * (1 + Math.round((newest - revision) / BUMP_STEP));
     logger.warn(

@@ -1,4 +1,7 @@
-/** Reverts the changes that a range of revisions made under a prefix, and no later change. */
+/**
+ * Reverts what a range of revisions changed under a prefix, and keeps all later writes. It reads
+ * the MVCC history of a running cluster through etcd's API, and needs no backup. See docs/undo.md.
+ */
 import { compareBytes, equalBytes, latin1 } from '../../../base/bytes.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { KVService } from '../../../pb/index.ts';
@@ -14,7 +17,10 @@ export interface RevisionRange {
   readonly upper: number;
 }
 
-/** All methods reject with RpcError. */
+/**
+ * Undo for one prefix. All methods reject with RpcError, with code OutOfRange if a revision that
+ * they need is compacted.
+ */
 export class Undo {
   readonly #session: Pick<Session, 'call'>;
   readonly #readHistory: ReadHistory;
@@ -32,6 +38,11 @@ export class Undo {
     return header?.revision ?? 0;
   }
 
+  /**
+   * Returns each key that changed in `range` to its value and lease at `range.lower`. A key that
+   * changed again after `range.upper` is reported as a conflict and left alone (UNDO-I1). Keys that
+   * already have the old value are skipped, so a second run finishes an interrupted one (UNDO-I2).
+   */
   run(range: RevisionRange, options: WriteBackOptions): Promise<void> {
     return new WriteBack(this.#session, options, this.#laterWrites(range.upper)).run(
       this.#toRevert(range),
@@ -39,8 +50,12 @@ export class Undo {
   }
 
   /**
-   * The range that the last of `changes` undid, in whole or in part. An undo leaves no marker, so a client's write with the
-   * same effect gives the same result. A change that reverts an undo is the mistake again, and no undo.
+   * If the last of `changes` looks like an undo, complete or partial, the range that it reverted.
+   * This keeps a repeated `undo` without revisions from reverting the first one (UNDO-I2).
+   *
+   * An undo leaves no marker, so a client's write with the same effect is taken for one too.
+   * Reverting an undo repeats the mistake, so in a chain of reverts only every other one is an
+   * undo.
    */
   async rangeUndoneBy(
     changes: readonly Change[],
@@ -52,7 +67,8 @@ export class Undo {
     for (let range = undone; range !== undefined; isUndo = !isUndo) {
       const { upper } = range;
       const earlier = changes.find(({ revision }) => revision === upper);
-      // Where the history ends, nothing shows which of the two states was the mistake.
+      // The chain runs out of known history, so nothing shows which state was the mistake. Assume
+      // an undo, which makes the caller write nothing.
       if (earlier === undefined || earlier.previous.has(0)) return undone;
       try {
         range = await this.#rangeRevertedBy(earlier, false);
@@ -65,10 +81,13 @@ export class Undo {
     return isUndo ? undone : undefined;
   }
 
-  /** Undefined unless `change` only returned keys to their previous state. */
+  /**
+   * The range from the earliest to the latest previous change of the keys in `change`, if `change`
+   * returned each of them to its state before that range. Otherwise undefined.
+   */
   async #rangeRevertedBy(change: Change, deletesNew: boolean): Promise<RevisionRange | undefined> {
     const { revision, puts, previous } = change;
-    // Without `deletesNew` an undo deletes nothing, and deleting a key just created is a common mistake.
+    // Without `deletesNew` an undo deletes nothing, so a change that only deletes is a mistake.
     if (previous.has(0) || (puts === 0 && !deletesNew)) return undefined;
     const sorted = [...previous].sort((a, b) => a - b);
     const range = { lower: (sorted[0] ?? 0) - 1, upper: sorted.at(-1) ?? 0 };
@@ -83,6 +102,10 @@ export class Undo {
     return changed.size > 0 ? range : undefined;
   }
 
+  /**
+   * The keys that differ between `lower` and `upper`, each with its current state as `present`. A
+   * key is a conflict if its mod_revision is no longer what it was at `upper`.
+   */
   async *#toRevert({ lower, upper }: RevisionRange): AsyncIterable<Difference> {
     const current = this.#at(0);
     let next = (await current.next()).value;
@@ -97,12 +120,14 @@ export class Undo {
     }
   }
 
+  /** Collects the keys deleted after `upper`, reading the history incrementally. */
   #laterWrites(upper: number): LaterWrites {
     const deleted = new Set<string>();
     let readThrough = upper;
     return {
       wasDeleted: (key) => deleted.has(latin1(key)),
       skipOwn: (revision) => {
+        // Only if no other client's revision came in between: that one still has to be read.
         if (revision === readThrough + 1) readThrough = revision;
       },
       refresh: async () => {
@@ -122,6 +147,7 @@ export class Undo {
     };
   }
 
+  /** The keys under the prefix at `revision`; 0 means the current one. */
   #at(revision: number) {
     return keysUnder(this.#prefix, revision, (request) =>
       this.#session.call(KVService.methods.Range, request),
@@ -129,6 +155,7 @@ export class Undo {
   }
 }
 
+/** For a key that differs: whether the only difference is that it no longer has a lease. */
 function onlyLostLease({ past, present }: Difference): boolean {
   return past !== undefined && present?.lease === 0n && equalBytes(past.value, present.value);
 }

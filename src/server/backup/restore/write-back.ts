@@ -1,4 +1,8 @@
-/** Brings keys back into a running cluster, by transactions that hold only if nobody has changed them since they were read. */
+/**
+ * Writes earlier values of keys back into a running cluster, for `undo` and `restore --prefix`.
+ * Each transaction compares the mod_revision of its keys with the one that was read, so a
+ * concurrent write is never overwritten (WRITEBACK-I1).
+ */
 import { equalBytes } from '../../../base/bytes.ts';
 import type { LeaseId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
@@ -15,38 +19,67 @@ import {
 import type { Session } from '../../client/session.ts';
 import type { Difference } from './differences.ts';
 
-/** Below etcd's default limits; a batch that a cluster with lower ones refuses is halved. */
+/**
+ * A batch is sent when it reaches this many keys or `BATCH_BYTES`. Both are below etcd's defaults
+ * (128 operations, 1.5 MiB); if a cluster rejects a batch, it is halved.
+ */
 const BATCH_KEYS = 100;
 const BATCH_BYTES = 512 * 1024;
-/** Errors that may be due to one key of a batch. */
+/** Errors that a smaller batch, or one without the offending key, may avoid. */
 const KEY_REJECTED =
   /too many operations|too many requests|too large|larger than max|permission denied/;
 const LEASE_GONE = 'lease not found';
 
-export type KeyOutcome = 'recreate' | 'revert' | 'delete' | 'new' | 'expired' | 'conflict' | 'failed';
+/**
+ * What happened to a key, or would happen in a dry run. The values are printed.
+ *
+ * - `recreate`, `revert`, `delete`: the key was written.
+ * - `new`: it did not exist in the past, and is kept because `deletesNew` is off.
+ * - `expired`: its past lease is gone, and it is skipped because `outlivesLeases` is off.
+ * - `conflict`: it has a later change, and is left alone.
+ * - `failed`: the cluster rejected the write.
+ */
+export type KeyOutcome =
+  | 'recreate'
+  | 'revert'
+  | 'delete'
+  | 'new'
+  | 'expired'
+  | 'conflict'
+  | 'failed';
 
-/** A compare cannot tell a key that stayed absent from one that was created and deleted again; the history can. */
+/**
+ * Detects later deletions. A Compare on mod_revision 0 cannot tell a key that stayed absent from
+ * one that was created and deleted again, but the history can. A key that is both created and
+ * deleted between `refresh` and the transaction is still missed.
+ */
 export interface LaterWrites {
   /** Reads the history up to the current revision. */
   refresh(): Promise<void>;
   wasDeleted(key: Uint8Array): boolean;
-  /** Notes a revision that the write-back made itself, and that need not be read. */
+  /** Notes a revision that the write-back created itself, so that `refresh` need not read it. */
   skipOwn(revision: number): void;
 }
 
 export interface WriteBackOptions {
-  /** Without it nothing is written, and fates are what would happen. */
+  /** `--apply`. If false, this is a dry run that only reports. */
   readonly applies: boolean;
+  /** `--delete-new`: delete the keys that did not exist in the past. */
   readonly deletesNew: boolean;
-  /** Whether a key whose lease has ended comes back, without one. */
+  /** `--outlive-leases`: write a key whose lease has expired, without a lease. */
   readonly outlivesLeases: boolean;
-  /** `reason` is the server's error for a key that failed. */
+  /** Called once for each key that is not already restored. `reason` is the error for `failed`. */
   readonly report: (key: Uint8Array, outcome: KeyOutcome, reason?: string) => void;
 }
 
+/**
+ * Writes differences back in batches. Not atomic: readers may see some keys restored and others not
+ * yet. A key that conflicts or is rejected does not stop the others (UNDO-I3).
+ */
 export class WriteBack {
   readonly #session: Pick<Session, 'call'>;
   readonly #options: WriteBackOptions;
+  /** Caches whether each lease still exists. 0, which means no lease, always does. */
   readonly #isAlive = new Map<LeaseId, boolean>([[0n, true]]);
   readonly #later: LaterWrites | undefined;
 
@@ -56,13 +89,14 @@ export class WriteBack {
     this.#later = later;
   }
 
-  /** Rejects with RpcError. What was written by then stays, and a second run does the rest. */
+  /** Rejects with RpcError. Completed writes stay, and a second run does the rest. */
   async run(differences: AsyncIterable<Difference>): Promise<void> {
     let batch: Difference[] = [];
     let bytes = 0;
     for await (const difference of differences) {
       const { key, past } = difference;
       await this.#checkLease(past?.lease ?? 0n);
+      // The key is sent twice: in the compare and in the operation.
       bytes += 2 * key.length + (past?.value.length ?? 0);
       if (batch.push(difference) < BATCH_KEYS && bytes < BATCH_BYTES) continue;
       await this.#write(batch);
@@ -77,7 +111,7 @@ export class WriteBack {
     this.#isAlive.set(ID, TTL >= 0);
   }
 
-  /** The lease that a key is written with. */
+  /** The lease to write a key with: its past lease if that still exists, else none. */
   #leaseFor({ lease }: KeyValue): LeaseId {
     return this.#isAlive.get(lease) === true ? lease : 0n;
   }
@@ -87,6 +121,7 @@ export class WriteBack {
     return equalBytes(past.value, present.value) && present.lease === this.#leaseFor(past);
   }
 
+  /** Why the key must not be written; undefined if it may be. */
   #reasonAgainst({ key, past, present, isConflict }: Difference): KeyOutcome | undefined {
     const { deletesNew, outlivesLeases } = this.#options;
     if (past === undefined && !deletesNew) return 'new';
@@ -96,7 +131,10 @@ export class WriteBack {
     return present === undefined && this.#later?.wasDeleted(key) === true ? 'conflict' : undefined;
   }
 
-  /** Reports the keys that need a write but must not get one, and returns those to write. */
+  /**
+   * Drops the keys that are already restored, reports those that are skipped (in a dry run, all
+   * others), and returns those to write.
+   */
   async #select(candidates: readonly Difference[]): Promise<Difference[]> {
     const pending = candidates.filter((one) => !this.#isRestored(one));
     if (pending.some(({ present }) => present === undefined)) await this.#later?.refresh();
@@ -109,6 +147,10 @@ export class WriteBack {
     return batch;
   }
 
+  /**
+   * Writes a batch in one transaction. A failure does not say which key caused it, so the batch is
+   * bisected until that key is alone.
+   */
   async #write(candidates: readonly Difference[]): Promise<void> {
     const batch = await this.#select(candidates);
     const [first] = batch;
@@ -122,6 +164,7 @@ export class WriteBack {
     } else if (result === false) {
       this.#options.report(first.key, 'conflict');
     } else if (result.includes(LEASE_GONE) && first.past && this.#leaseFor(first.past) !== 0n) {
+      // The lease expired after it was checked. Retry, now as a key whose lease is gone.
       this.#isAlive.set(first.past.lease, false);
       await this.#write(batch);
     } else {
@@ -129,7 +172,10 @@ export class WriteBack {
     }
   }
 
-  /** Resolves to whether the compares held, or to the error with which the server rejected the batch. */
+  /**
+   * Resolves to whether the compares succeeded, or to the server's error text if a key of the batch
+   * may have caused it. Any other error rejects.
+   */
   async #attempt(batch: readonly Difference[]): Promise<boolean | string> {
     const compare = batch.map(({ key, present }) =>
       Compare.create({ key, target: CompareTarget.MOD, modRevision: present?.modRevision ?? 0 }),
