@@ -1,4 +1,7 @@
-/** Asks members, at their client URLs, whether they run and which peers they are connected to. */
+/**
+ * Probes members at their client URLs: whether they are running, and which peers they exchange raft
+ * messages with. Uses only the Status RPC and `/metrics`, so it works with etcd members too.
+ */
 import { RpcError } from '../../grpc/index.ts';
 import { MaintenanceService, type Member } from '../../pb/index.ts';
 import { PeerAgents } from '../client/peer-agents.ts';
@@ -9,7 +12,10 @@ import { hexId } from '../cluster/member.ts';
 /** What a member's `/metrics` say about the cluster. */
 export interface PeerView {
   readonly isLeader: boolean;
-  /** Hex IDs of the peers that the member counts as connected. etcd 3.5 keeps a frozen peer among them. */
+  /**
+   * Hex IDs of the peers that the member counts as connected. No proof that a peer is running: etcd
+   * 3.5 keeps a frozen peer among them.
+   */
   readonly activePeers: readonly string[];
   /** Bytes of raft messages received so far, by the hex ID of the sender. */
   readonly receivedBytes: ReadonlyMap<string, number>;
@@ -17,12 +23,18 @@ export interface PeerView {
   readonly needsAllVoters: boolean;
 }
 
+/** Contacts one given member, not the session's endpoints. An unreachable member is no error. */
 export interface MemberProbe {
+  /**
+   * Whether the member responds at a client URL. False does not prove that it is down: the URL may
+   * be unreachable only from here.
+   */
   isRunning(member: Member): Promise<boolean>;
   /** Undefined if the metrics cannot be read, or are another member's. */
   readPeerView(member: Member): Promise<PeerView | undefined>;
 }
 
+/** A probe that connects with the TLS settings and the dial timeout of `options`. */
 export function memberProbe(options: SessionOptions): MemberProbe {
   return {
     isRunning: (member) => isRunning(options, member),
@@ -30,6 +42,10 @@ export function memberProbe(options: SessionOptions): MemberProbe {
   };
 }
 
+/**
+ * Parses Prometheus text. Undefined unless it comes from the member `ID`: a client URL may lead to
+ * a load balancer, or to another member that has taken over the address.
+ */
 export function parsePeerView(metrics: string, { ID }: Pick<Member, 'ID'>): PeerView | undefined {
   if (!metrics.includes(`etcd_server_id{server_id="${hexId(ID)}"} 1`)) return undefined;
   const active = metrics.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".*\} [1-9]/gm);
@@ -81,7 +97,7 @@ async function isRunning(
   try {
     return (await session.call(MaintenanceService.methods.Status, {})).header?.memberId === ID;
   } catch (error) {
-    // One that asks for a login is there, too.
+    // Any other error, such as a demand for authentication, comes from a running server.
     return (
       error instanceof RpcError && error.code !== 'Unavailable' && error.code !== 'DeadlineExceeded'
     );

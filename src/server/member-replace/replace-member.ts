@@ -1,4 +1,7 @@
-/** Removes a dead member and adds one in its place, through the API of any etcd, unless that would cost the quorum. */
+/**
+ * `etcdutl-ts member replace`: removes a dead member and adds a new one, through etcd's Cluster
+ * API. The two steps are not atomic and a removal cannot be undone, so all checks come first.
+ */
 import { messageOf } from '../../base/error-text.ts';
 import { ClusterService, type Member } from '../../pb/index.ts';
 import type { Session } from '../client/session.ts';
@@ -6,19 +9,23 @@ import { hexId } from '../cluster/member.ts';
 import { RepairError } from '../self-healing/repair-error.ts';
 import type { MemberProbe, PeerView } from './member-probe.ts';
 
-/** A cluster refuses changes for five seconds after one of its members has connected. */
+/**
+ * etcd rejects membership changes with "unhealthy cluster" until its peers have been connected for
+ * five seconds. The retries have to outlast that.
+ */
 const TRIES = 10;
 const TRY_MS = 1000;
-/** A member is down if it sends nothing for this long; there are several windows, to outlast an election. */
+/** A member counts as down if no peer receives a message from it for this long. */
 const WINDOW_MS = 3000;
+/** How many windows are observed before the command fails; several, to outlast an election. */
 const WINDOWS = 4;
 
 export interface Replacement {
-  /** Name or id of the dead member. */
+  /** Name or hex ID of the dead member. */
   readonly member: string;
-  /** Name of the new member; empty for that of the dead one. */
+  /** Name of the new member; empty to reuse the dead member's. */
   readonly name: string;
-  /** Empty for those of the dead one. */
+  /** Peer URLs of the new member; empty to reuse the dead member's. */
   readonly peerURLs: readonly string[];
 }
 
@@ -27,6 +34,7 @@ export interface ReplacePorts {
   readonly pause: (ms: number) => Promise<void>;
 }
 
+/** What a running member observed during one window. `isLeader`: at both its start and its end. */
 interface Witness extends PeerView {
   readonly member: Member;
   /** Hex IDs of the peers from which the member received messages during the window. */
@@ -36,10 +44,17 @@ interface Witness extends PeerView {
 export interface Replaced {
   readonly oldMember: Member;
   readonly added: Member | undefined;
+  /** The members that stay, for the new member's `--initial-cluster`. */
   readonly others: readonly Member[];
 }
 
-/** Rejects with REPAIR_REJECTED and RpcError. */
+/**
+ * Replaces a member; a learner is replaced by a learner. Rejects with REPAIR_REJECTED, having
+ * changed nothing, if the member is unknown or ambiguous, the new name or peer URLs are taken, or
+ * {@link checkPeerViews} fails. If the add fails after the removal, it also rejects with
+ * REPAIR_REJECTED, and the message gives the command that finishes the job. Other failed calls
+ * reject with RpcError.
+ */
 export async function replaceMember(
   session: Pick<Session, 'call'>,
   wanted: Replacement,
@@ -53,14 +68,15 @@ export async function replaceMember(
   );
   if (oldMember === undefined)
     throw rejection(`${wanted.member} is none of the members: ${namesOf(members)}`);
-  if (twin !== undefined) throw rejection(`several members are named ${wanted.member}: give the id`);
+  if (twin !== undefined)
+    throw rejection(`several members are named ${wanted.member}: give the id`);
   const others = members.filter((member) => member !== oldMember);
   const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
   if (holders.length > 0) throw rejection(`${namesOf(holders)} has these peer URLs`);
   if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
     throw rejection(`another member is named ${wanted.name}`);
-  // Checked before each attempt: the member may come back while the cluster rejects its removal.
+  // Check before each attempt: the member may come back while the cluster rejects its removal.
   await retryUnhealthy(async () => {
     await checkPeerViews(ports, oldMember, members);
     await session.call(MemberRemove, { ID: oldMember.ID });
@@ -79,6 +95,9 @@ export async function replaceMember(
   }
 }
 
+/**
+ * Returns the members that respond. Rejects if `oldMember` does, or a quorum of voters does not.
+ */
 async function checkQuorum(
   probe: MemberProbe,
   oldMember: Member,
@@ -86,7 +105,8 @@ async function checkQuorum(
 ): Promise<Member[]> {
   const isRunning = await Promise.all(members.map((member) => probe.isRunning(member)));
   const dead = members.filter((_, at) => isRunning[at] !== true);
-  if (!dead.includes(oldMember)) throw rejection(`${namesOf([oldMember])} is still running: stop it first`);
+  if (!dead.includes(oldMember))
+    throw rejection(`${namesOf([oldMember])} is still running: stop it first`);
   const voters = votersOf(members);
   const [alive, quorum] = [
     voters.filter((voter) => !dead.includes(voter)).length,
@@ -99,7 +119,11 @@ async function checkQuorum(
   );
 }
 
-/** Rejects unless the running members show that `former` is down, and that it can be replaced. */
+/**
+ * Rejects unless, within one window, the running members show that `oldMember` is down and that the
+ * cluster would accept its replacement. An unreachable client URL is not enough: the member may
+ * still take part in raft, and count towards the quorum.
+ */
 async function checkPeerViews(
   { probe, pause }: ReplacePorts,
   oldMember: Member,
@@ -114,13 +138,15 @@ async function checkPeerViews(
     const witnesses = running.flatMap(
       (member, at) => witnessOf(member, before[at], after[at]) ?? [],
     );
-    const objection = objectToRemoval(oldMember, witnesses) ?? objectToAdd(oldMember, members, witnesses);
+    const objection =
+      objectToRemoval(oldMember, witnesses) ?? objectToAdd(oldMember, members, witnesses);
     if (objection === undefined) return;
     if (windows === WINDOWS) throw rejection(`${objection}; nothing was changed`);
     before = after;
   }
 }
 
+/** Compares two readings of a member's metrics. Undefined if either could not be read. */
 function witnessOf(member: Member, before?: PeerView, after?: PeerView): Witness | undefined {
   if (before === undefined || after === undefined) return undefined;
   const senders = [...after.receivedBytes]
@@ -129,12 +155,14 @@ function witnessOf(member: Member, before?: PeerView, after?: PeerView): Witness
   return { ...after, member, senders, isLeader: before.isLeader && after.isLeader };
 }
 
+/** Why `oldMember` cannot be considered down; undefined if it can (REPLACE-I1). */
 function objectToRemoval(oldMember: Member, witnesses: readonly Witness[]): string | undefined {
   const name = namesOf([oldMember]);
   const receivers = witnesses.filter(({ senders }) => senders.includes(hexId(oldMember.ID)));
   if (receivers.length > 0)
     return `${name} is still running: it sends messages to ${namesOf(receivers.map(({ member }) => member))}. Stop it first`;
-  // Silence proves something only if the window had a heartbeat, to which the other followers responded.
+  // Silence proves something only if a live member would have had to send: there was a leader, and
+  // every other witness responded to its heartbeats during the window.
   const leader = witnesses.find(({ isLeader }) => isLeader);
   if (
     leader !== undefined &&
@@ -147,7 +175,11 @@ function objectToRemoval(oldMember: Member, witnesses: readonly Witness[]): stri
   );
 }
 
-/** The rules of `--strict-reconfig-check`, applied to the cluster without `former`. Any member may get the request. */
+/**
+ * Why the cluster would reject the new member; undefined if it would not (REPLACE-I2). Applies the
+ * connectivity rules of `--strict-reconfig-check` to the cluster without `oldMember`. Every witness
+ * has to pass, since any member may receive the MemberAdd request.
+ */
 function objectToAdd(
   oldMember: Member,
   members: readonly Member[],
@@ -175,6 +207,7 @@ function majorityOf(count: number): number {
   return (count >> 1) + 1;
 }
 
+/** Retries `call` while it fails with "unhealthy cluster", up to `TRIES` attempts. */
 async function retryUnhealthy<T>(
   call: () => Promise<T>,
   pause: (ms: number) => Promise<void>,
