@@ -155,7 +155,7 @@ export class Server {
     await this.#transport?.stop();
     const leftMs = this.#writeDbAtStopTimeoutMs - (realClock.monotonicMs() - sinceMs);
     await this.#member?.stop({
-      databaseMsMax: this.#writeDbAtStopTimeoutMs === 0 ? 0 : Math.max(leftMs, 1),
+      writeDbAtStopTimeoutMs: this.#writeDbAtStopTimeoutMs === 0 ? 0 : Math.max(leftMs, 1),
     });
     this.#removeV2BackupGuard?.();
     // Last: an etcd that started earlier would open the database that the stop is replacing.

@@ -193,7 +193,7 @@ export class Serving implements Reloadable {
   }
 
   async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
-    const text = await this.selfHealing.answer(name, Buffer.from(body).toString());
+    const text = await this.selfHealing.serve(name, Buffer.from(body).toString());
     return text === undefined ? this.#openStatusHandler().answer(name, body) : Buffer.from(text);
   }
 

@@ -75,7 +75,7 @@ export class Member implements MemberView {
   readonly #logger: MemberPorts['logger'];
   readonly #fatal: (error: unknown) => void;
   readonly #slowApplies: BoundedLog;
-  #timers: readonly Timer[] = [];
+  #tickAdvance: Timer | undefined;
   #isStopped = false;
   #hasFailed = false;
   #stopping: Promise<void> | undefined;
@@ -278,20 +278,22 @@ export class Member implements MemberView {
   /**
    * Stops taking part, writes the applied state to disk and closes all files. Rejects when the
    * state or the end of the log cannot be written. No answered write is lost then: the log has it.
-   * `databaseMsMax` is the time to write the state for a real etcd, too; without it none is written.
+   * `writeDbAtStopTimeoutMs` is the time to write the state for a real etcd, too; without it none is written.
    */
-  stop({ databaseMsMax = 0 }: Partial<Pick<Closing, 'databaseMsMax'>> = {}): Promise<void> {
+  stop({
+    writeDbAtStopTimeoutMs = 0,
+  }: Partial<Pick<Closing, 'writeDbAtStopTimeoutMs'>> = {}): Promise<void> {
     if (!this.#isStopped) {
       this.raft.writeCommit();
       this.#halt();
     }
-    this.#stopping ??= this.#state.close({ flushes: !this.#hasFailed, databaseMsMax });
+    this.#stopping ??= this.#state.close({ flushes: !this.#hasFailed, writeDbAtStopTimeoutMs });
     return this.#stopping;
   }
 
   #run(options: MemberOptions, { scheduler, others = [] }: MemberPorts): void {
     const guarded = guardedScheduler(scheduler, (error) => this.fatal(error));
-    this.#timers = startTimers(this, options, { ...this.#parts, scheduler: guarded });
+    this.#tickAdvance = startTimers(this, options, { ...this.#parts, scheduler: guarded });
     this.peers.connect(others);
     this.tasks.start();
     this.raft.wake();
@@ -302,7 +304,7 @@ export class Member implements MemberView {
     this.#isStopped = true;
     this.shared.stop();
     this.requests.refuse();
-    for (const timer of this.#timers) timer.cancel();
+    this.#tickAdvance?.cancel();
     this.#parts.publisher.stop();
     this.tasks.stop();
     this.raft.stop();

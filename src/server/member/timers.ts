@@ -1,4 +1,4 @@
-/** The timers of a member: ticks of raft, time-outs of requests, expiry of leases, old files. */
+/** The essential tasks of a member: raft ticks, request timeouts, lease expiry, file retention. */
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Message } from '../../pb/index.ts';
@@ -8,18 +8,18 @@ import type { MemberOptions } from './member-options.ts';
 import type { CurrentState } from './state/current-state.ts';
 import { EXPIRY_LOOP_MS, LeaseExpiry, revocation } from './tasks/lease-expiry.ts';
 
-/** Time between two searches for requests and reads whose time is over. */
+/** Interval between searches for requests and reads that have timed out. */
 const SWEEP_MS = 250;
-/** Time between two measurements of the state's size on disk. */
+/** Interval between measurements of the backend's size on disk. */
 const MEASURE_MS = 5000;
-/** Time between two removals of log and snapshot files that are not needed any more. */
+/** Interval between removals of obsolete WAL and snapshot files. */
 const PURGE_MS = 30_000;
 
-/** Time between two looks at whether a starting member is connected to others. */
-const CONNECTED_LOOK_MS = 50;
-/** Looks before the election time-out takes its course: after 5 s there is nothing to gain. */
-const CONNECTED_LOOKS_MAX = 100;
-/** Ticks that are left of the election time-out, so that a leader can make itself heard. */
+/** Interval between checks of whether a starting member is connected to its peers. */
+const CONNECTED_POLL_MS = 50;
+/** After 5 s there is nothing to gain, and the election timeout takes its course. */
+const CONNECTED_POLLS_MAX = 100;
+/** Ticks of the election timeout that remain, so that a leader's heartbeat can still arrive. */
 const TICKS_LEFT = 2;
 
 export interface TimersPorts {
@@ -28,56 +28,61 @@ export interface TimersPorts {
   readonly state: CurrentState;
 }
 
-/** Starts all timers of a member. Cancelling them ends what it does by itself. */
+/**
+ * Starts the tasks, which run until `member.tasks` is stopped. Returns the timer of
+ * {@link advanceElectionTicks}, if that is enabled.
+ */
 export function startTimers(
   member: Member,
   options: MemberOptions,
   { scheduler, transport, state }: TimersPorts,
-): Timer[] {
+): Timer | undefined {
   const { raft, requests, leadership, peers, leaseCheckpoints } = member;
+  const { periodic } = member.tasks;
   const revoke = revocation(member, requests.proposals);
   const expiry = new LeaseExpiry({ member, clock: member.clock, leadership, revoke });
-  const timers = [
-    scheduler.every(options.heartbeatIntervalMs, () => {
-      leadership.ticked();
-      raft.tick();
+  const every = (intervalMs: number, purpose: string, run: () => void): void =>
+    periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
+
+  every(options.heartbeatIntervalMs, 'tick raft', () => {
+    leadership.ticked();
+    raft.tick();
+  });
+  every(SWEEP_MS, 'time out requests', () => {
+    requests.sweep();
+    peers.expire();
+  });
+  // Deferred past this turn's I/O: after a stall, keep-alives wait in the leader's sockets, and
+  // must renew their leases before those are found expired.
+  every(EXPIRY_LOOP_MS, 'expire leases', () =>
+    scheduler.defer(() => {
+      expiry.loop();
+      leaseCheckpoints.loop();
     }),
-    scheduler.every(SWEEP_MS, () => {
-      requests.sweep();
-      peers.expire();
-    }),
-    // In a turn of its own: a leader that was held up has renewals waiting in its sockets, which come first.
-    scheduler.every(EXPIRY_LOOP_MS, () =>
-      scheduler.defer(() => {
-        expiry.loop();
-        leaseCheckpoints.loop();
-      }),
-    ),
-    scheduler.every(PURGE_MS, () => state.machine.purge()),
-    scheduler.every(MEASURE_MS, () => state.machine.measure()),
-  ];
-  if (options.initialElectionTickAdvance) {
-    const tick = (): void => raft.tick();
-    timers.push(advanceElectionTicks(options.electionTicks, { scheduler, peers: transport, tick }));
-  }
-  return timers;
+  );
+  every(PURGE_MS, 'purge files', () => state.machine.purge());
+  every(MEASURE_MS, 'measure the backend', () => state.machine.measure());
+
+  if (!options.initialElectionTickAdvance) return undefined;
+  const tick = (): void => raft.tick();
+  return advanceElectionTicks(options.electionTicks, { scheduler, peers: transport, tick });
 }
 
 /**
- * Shortens the first election time-out of a member that starts among others
- * (`--initial-election-tick-advance`): as soon as more than one peer is connected, all of its ticks
- * but {@link TICKS_LEFT} are made at once. Cancelling the returned timer gives that up.
+ * Shortens the first election timeout of a member that starts in a cluster
+ * (`--initial-election-tick-advance`): as soon as more than one peer is connected, all but
+ * {@link TICKS_LEFT} of its ticks elapse at once. Cancelling the returned timer prevents that.
  */
 export function advanceElectionTicks(
   electionTicks: number,
   ports: { scheduler: Scheduler; peers: PeerActivity; tick: () => void },
 ): Timer {
   const { scheduler, peers, tick } = ports;
-  let looks = 0;
-  const timer = scheduler.every(CONNECTED_LOOK_MS, () => {
-    looks++;
+  let polls = 0;
+  const timer = scheduler.every(CONNECTED_POLL_MS, () => {
+    polls++;
     const isConnected = peers.activePeers > 1;
-    if (isConnected || looks === CONNECTED_LOOKS_MAX) timer.cancel();
+    if (isConnected || polls === CONNECTED_POLLS_MAX) timer.cancel();
     if (!isConnected) return;
     for (let ticks = TICKS_LEFT; ticks < electionTicks; ticks++) tick();
   });

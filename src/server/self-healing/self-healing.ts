@@ -1,10 +1,7 @@
-/** Runs the chores that the flags ask for, and answers what those of other members ask. */
-import { messageOf } from '../../base/error-text.ts';
-import type { Timer } from '../../base/ports/scheduler.ts';
+/** Starts the backup and self-healing tasks that the flags enable, and serves their peer requests. */
 import { type BackupPorts, Backups } from '../backup/archive/backups.ts';
 import type { SelfHealingConfig } from '../config/self-healing-config.ts';
-import { isFatal } from '../member/fatal-errors.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
+import { PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
 import type { ExtensionRpc } from '../member/tasks/task-ports.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { checkLearnerState, LearnerPromotion } from './learner-promotion.ts';
@@ -15,9 +12,6 @@ import { StateRepair, type StateRepairPorts } from './state-repair.ts';
 
 export type SelfHealingPorts = BackupPorts & SlowDiskPorts & StateRepairPorts;
 
-/** A failure that goes on is logged again after this time. */
-const REMINDER_MS = 60_000;
-
 export class SelfHealing {
   readonly backups: Backups | undefined;
   readonly space: SpaceReclaim | undefined;
@@ -26,11 +20,9 @@ export class SelfHealing {
   readonly repair: StateRepair | undefined;
   readonly disk: SlowDisk | undefined;
   readonly #ports: SelfHealingPorts;
-  readonly #timers = new Map<PeriodicTask, Timer>();
-  readonly #failures = new Map<PeriodicTask, { readonly text: string; readonly toldMs: number }>();
-  #isStopped = false;
+  readonly #periodic: PeriodicTasks;
 
-  /** To be made before the member applies its first entry. */
+  /** Must be created before the member applies its first entry, which the backup has to see. */
   constructor(config: SelfHealingConfig, ports: SelfHealingPorts) {
     const {
       backup,
@@ -40,6 +32,7 @@ export class SelfHealing {
       slowDiskThresholdMs,
     } = config;
     this.#ports = ports;
+    this.#periodic = new PeriodicTasks({ ...ports, clock: ports.member.clock });
     if (autoReclaimRetentionMs !== undefined)
       this.space = new SpaceReclaim(autoReclaimRetentionMs, ports);
     if (config.autoPromoteLearners) this.learners = new LearnerPromotion(ports);
@@ -51,9 +44,12 @@ export class SelfHealing {
     if (slowDiskThresholdMs > 0) this.disk = new SlowDisk(slowDiskThresholdMs, ports);
   }
 
-  /** To be called when the member is published. Resolves when its state has been compared, if it is to be. */
+  /**
+   * Call once the member is published. With auto-repair, this resolves after the first hash
+   * comparison, so that no other task works on a state that has not been compared.
+   */
   async start(): Promise<void> {
-    if (this.repair !== undefined) await this.#run(this.repair);
+    if (this.repair !== undefined) await this.#periodic.withFixedDelay(this.repair);
     for (const task of [
       ...(this.backups?.tasks ?? []),
       this.space,
@@ -61,20 +57,19 @@ export class SelfHealing {
       this.absences,
       this.disk,
     ]) {
-      if (task !== undefined) void this.#run(task);
+      if (task !== undefined) void this.#periodic.withFixedDelay(task);
     }
   }
 
-  /** Resolves when the last writes are in the backup, or that takes too long. */
+  /** Resolves when the last writes are in the backup, or after a timeout. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    for (const timer of this.#timers.values()) timer.cancel();
+    this.#periodic.stop();
     await this.backups?.close();
   }
 
-  /** Undefined for a question that no chore of this member answers. */
-  async answer(question: string, text: string): Promise<string | undefined> {
-    switch (question as ExtensionRpc) {
+  /** Serves a peer request. Undefined if it is unknown, or its task is not enabled on this member. */
+  async serve(rpc: string, text: string): Promise<string | undefined> {
+    switch (rpc as ExtensionRpc) {
       case 'sync-ms':
         return this.disk?.worstMs.toString();
       case 'archived':
@@ -88,35 +83,5 @@ export class SelfHealing {
       default:
         return undefined;
     }
-  }
-
-  async #run(task: PeriodicTask): Promise<void> {
-    const { member, scheduler } = this.#ports;
-    const { store } = member;
-    try {
-      await task.run();
-      this.#failures.delete(task);
-    } catch (error) {
-      // A state that was replaced meanwhile has been closed under the chore's hands.
-      if (!this.#isStopped && store === member.store) this.#failed(task, error);
-    }
-    if (!this.#isStopped)
-      this.#timers.set(
-        task,
-        scheduler.after(task.intervalMs, () => void this.#run(task)),
-      );
-  }
-
-  #failed(task: PeriodicTask, error: unknown): void {
-    const { member, logger } = this.#ports;
-    if (isFatal(error)) return member.fatal(error);
-    const [text, nowMs, former] = [
-      messageOf(error),
-      member.clock.monotonicMs(),
-      this.#failures.get(task),
-    ];
-    if (former?.text === text && nowMs < former.toldMs + REMINDER_MS) return;
-    this.#failures.set(task, { text, toldMs: nowMs });
-    logger.warn(`failed to ${task.purpose}`, { error });
   }
 }

@@ -87,7 +87,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     this.#askHost(peerURLs, 3000, async ({ services, selfHealing, rejoin }) => {
       if (services === undefined)
         return (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable());
-      const response = await selfHealing?.answer(question, text);
+      const response = await selfHealing?.serve(question, text);
       return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
     });
 

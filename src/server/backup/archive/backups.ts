@@ -1,4 +1,7 @@
-/** The backups of a member: runs the log, the snapshots and the retention, and reports their failures. */
+/**
+ * The three backup tasks of a member: log archiving, snapshots and retention. Each backs off after
+ * a failure, and reports it as the health condition `backup`.
+ */
 import { messageOf } from '../../../base/error-text.ts';
 import type { BackupLocation } from '../../config/backup-url.ts';
 import type { BackupConfig } from '../../config/self-healing-config.ts';
@@ -11,9 +14,9 @@ import { SnapshotArchive, type StateWitness } from './snapshot-archive.ts';
 import type { BackupStore } from './store.ts';
 
 const CHECK_INTERVAL_MS = 100;
-/** The pause after a failure doubles up to this. Each attempt of the retention reads a whole snapshot. */
+/** Upper bounds of the backoff. Retention waits longest, since each attempt reads a whole snapshot. */
 const RETRY_MS = { log: 5000, snapshot: 60_000, retention: 3_600_000 };
-/** Time that a member which stops gives its last segment. */
+/** How long a stopping member waits for the upload of its last segment. */
 const CLOSING_MS = 3000;
 
 type Part = keyof typeof RETRY_MS;
@@ -24,14 +27,14 @@ export interface BackupPorts extends Omit<OpenSeriesPorts, 'store'> {
 
 export class Backups {
   readonly log: LogArchive;
-  /** Separate, so that the log waits for no snapshot, and no snapshot for a deletion. */
+  /** Separate tasks, so that a slow snapshot does not delay the log, nor a deletion a snapshot. */
   readonly tasks: readonly PeriodicTask[];
   readonly failures = { log: 0, snapshot: 0, retention: 0 };
   readonly #snapshots: SnapshotArchive;
   readonly #pruning: Pruning;
   readonly #store: BackupStore;
   readonly #ports: TaskPorts;
-  readonly #trouble = new Map<Part, string>();
+  readonly #errors = new Map<Part, string>();
 
   /** `witness` is given when auto-repair is on. */
   constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
@@ -81,15 +84,15 @@ export class Backups {
       run: async (): Promise<void> => {
         try {
           await work.run();
-          this.#trouble.delete(part);
+          this.#errors.delete(part);
           task.intervalMs = CHECK_INTERVAL_MS;
         } catch (error) {
           this.failures[part]++;
-          this.#trouble.set(part, `${subject} fails: ${messageOf(error)}`);
+          this.#errors.set(part, `${subject} fails: ${messageOf(error)}`);
           task.intervalMs = Math.min((isRetention ? 8 : 2) * task.intervalMs, RETRY_MS[part]);
           throw error;
         } finally {
-          this.#ports.member.conditions.backup = [...this.#trouble.values()][0];
+          this.#ports.member.conditions.backup = [...this.#errors.values()][0];
         }
       },
     };

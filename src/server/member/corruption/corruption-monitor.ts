@@ -2,11 +2,10 @@
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
-import { isFatal } from '../fatal-errors.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from '../tasks/periodic-tasks.ts';
 import { CompactionCheck } from './compaction-check.ts';
 import { type AskPeers, askPeersOver, type RemoteHashes } from './peer-hashes.ts';
 import { periodicCheck } from './periodic-check.ts';
@@ -20,7 +19,7 @@ export interface CorruptionMonitorOptions {
 }
 
 export interface CorruptionMonitorPorts {
-  readonly scheduler: Scheduler;
+  readonly periodic: PeriodicTasks;
   readonly logger: Logger;
   /** Asks other members for their hashes; without it nothing is checked. */
   readonly remoteHashes?: RemoteHashes;
@@ -28,15 +27,13 @@ export interface CorruptionMonitorPorts {
 
 export type MonitoredMember = Pick<
   MemberView,
-  'store' | 'cluster' | 'alarms' | 'raft' | 'linearizable' | 'propose' | 'fatal'
+  'store' | 'cluster' | 'alarms' | 'raft' | 'linearizable' | 'propose'
 >;
 
 export class CorruptionMonitor {
   readonly #options: CorruptionMonitorOptions;
   readonly #member: MonitoredMember;
   readonly #ports: CorruptionMonitorPorts;
-  readonly #timers: Timer[] = [];
-  #isStopped = false;
 
   constructor(
     options: CorruptionMonitorOptions,
@@ -66,48 +63,26 @@ export class CorruptionMonitor {
     }
   }
 
-  /** Stops the checks. One that is under way raises no alarm any more. */
-  stop(): void {
-    this.#isStopped = true;
-    for (const timer of this.#timers) timer.cancel();
-  }
-
   #checkPorts(askPeers: AskPeers) {
     const member = this.#member;
     const { logger } = this.#ports;
     return { member, askPeers, logger, raise: (suspect: MemberId) => this.#raise(suspect) };
   }
 
-  /**
-   * Runs `check` every `intervalMs` while this member leads. A round is left out if the last one
-   * runs.
-   */
+  /** Runs `check` every `intervalMs` while this member is the leader. */
   #repeat(intervalMs: number, check: () => Promise<void>): void {
-    let isChecking = false;
-    const round = (): void => {
-      if (isChecking || !this.#member.raft.isLeader) return;
-      isChecking = true;
-      check()
-        .catch((error: unknown) => this.#failed(error))
-        .finally(() => {
-          isChecking = false;
-        });
-    };
-    this.#timers.push(this.#ports.scheduler.every(intervalMs, round));
-  }
-
-  /** Ends the member after a bug of ours or a failing disk. Any other error only ends the round. */
-  #failed(error: unknown): void {
-    if (this.#isStopped) return;
-    if (isFatal(error)) this.#member.fatal(error);
-    else this.#ports.logger.warn('failed to check hash KV', { error });
+    this.#ports.periodic.atFixedRate({
+      purpose: 'check hash KV',
+      intervalMs,
+      run: () => (this.#member.raft.isLeader ? check() : undefined),
+    });
   }
 
   /** Raises the CORRUPT alarm for a member, unless it is raised already. */
   #raise(memberID: MemberId): void {
     const member = this.#member;
     const alarm = AlarmType.CORRUPT;
-    if (this.#isStopped || member.alarms.has(memberID, alarm)) return;
+    if (this.#ports.periodic.isStopped || member.alarms.has(memberID, alarm)) return;
     const request = AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberID, alarm });
     member.propose('alarm', request, ({ error }) => {
       // The next round finds the same difference, and tries again.

@@ -56,7 +56,7 @@ export interface Closing {
   /** Whether all that is applied is written before. */
   readonly flushes: boolean;
   /** Time to write `member/snap/db` for a real etcd; 0 for none. */
-  readonly databaseMsMax: number;
+  readonly writeDbAtStopTimeoutMs: number;
 }
 
 export class CurrentState {
@@ -117,12 +117,12 @@ export class CurrentState {
   }
 
   /** Closes the files of the state and of the log; rejects when they could not be written. */
-  async close({ flushes, databaseMsMax }: Closing): Promise<void> {
+  async close({ flushes, writeDbAtStopTimeoutMs }: Closing): Promise<void> {
     await this.snapshots.installer?.stop();
     await this.#copies.halt();
     const [written] = await Promise.allSettled([this.#machine.end({ flushes })]);
     const isWhole = flushes && written.status === 'fulfilled';
-    const leave = isWhole ? () => this.#copies.leave(databaseMsMax) : undefined;
+    const leave = isWhole ? () => this.#copies.leave(writeDbAtStopTimeoutMs) : undefined;
     const unwritten = await closeStorage(this.#ports.log, this.#machine.state.backend, leave);
     if (written.status === 'rejected') throw written.reason;
     if (unwritten !== undefined && flushes) throw unwritten;

@@ -8,10 +8,10 @@ import { goDurationText } from '../../../base/go-duration.ts';
 import type { Revision } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { CompactionRequest } from '../../../pb/index.ts';
 import type { CompactionRetention } from '../../config/compaction-retention.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** Says at which revision to compact, and when. */
 export interface CompactionPolicy {
@@ -35,15 +35,14 @@ export interface AutoCompactionPorts {
     readonly store: { readonly currentRevision: Revision };
   };
   readonly clock: Clock;
-  readonly scheduler: Scheduler;
+  readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
 
 export class AutoCompaction {
   readonly #policy: CompactionPolicy;
   readonly #ports: AutoCompactionPorts;
-  #timer: Timer | undefined;
-  #isStopped = false;
+  #hasBegun = false;
 
   constructor(retention: CompactionRetention, ports: AutoCompactionPorts) {
     this.#ports = ports;
@@ -51,38 +50,33 @@ export class AutoCompaction {
   }
 
   start(): void {
-    this.#wait();
+    void this.#ports.periodic.withFixedDelay({
+      purpose: 'compact the history',
+      intervalMs: this.#policy.intervalMs,
+      run: () => this.#run(),
+    });
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+  /** Completes one interval of the policy and begins the next. The first run only begins one. */
+  async #run(): Promise<void> {
+    const { member, clock, periodic } = this.#ports;
+    const revision =
+      this.#hasBegun && member.raft.isLeader
+        ? this.#policy.due(clock.monotonicMs(), member.store.currentRevision)
+        : undefined;
+    this.#hasBegun = true;
+    if (revision !== undefined) await new Promise<void>((done) => this.#compact(revision, done));
+    if (!periodic.isStopped) this.#policy.began(member.store.currentRevision);
   }
 
-  #wait(): void {
-    const { member, scheduler } = this.#ports;
-    if (this.#isStopped) return;
-    this.#policy.began(member.store.currentRevision);
-    this.#timer = scheduler.after(this.#policy.intervalMs, () => this.#run());
-  }
-
-  #run(): void {
-    const { member, clock } = this.#ports;
-    const revision = member.raft.isLeader
-      ? this.#policy.due(clock.monotonicMs(), member.store.currentRevision)
-      : undefined;
-    if (revision === undefined) this.#wait();
-    else this.#compact(revision);
-  }
-
-  #compact(revision: Revision): void {
+  #compact(revision: Revision, done: () => void): void {
     const { member, clock, logger } = this.#ports;
     const { mode, intervalMs } = this.#policy;
     const fields = { revision, ...this.#policy.fields };
     const startMs = clock.monotonicMs();
     logger.info(`starting auto ${mode} compaction`, fields);
     member.propose('compaction', CompactionRequest.create({ revision }), ({ error }) => {
-      if (this.#isStopped) return;
+      if (this.#ports.periodic.isStopped) return;
       const nowMs = clock.monotonicMs();
       if (error === undefined || error.code === 'MVCC_COMPACTED') {
         this.#policy.compacted(revision, nowMs);
@@ -92,7 +86,7 @@ export class AutoCompaction {
         const retry = { 'retry-interval': goDurationText(intervalMs), error };
         logger.warn(`failed auto ${mode} compaction`, { ...fields, ...retry });
       }
-      this.#wait();
+      done();
     });
   }
 }

@@ -1,8 +1,4 @@
-/**
- * The duties of a member besides taking part in raft, such as comparing its state with the others'.
- * Each runs from `start` to `stop` on timers of its own, and asks the member for its state each
- * time.
- */
+/** Starts the optional background work of a member, such as auto-compaction and corruption checks. */
 import type { Clock } from '../../../base/ports/clock.ts';
 import { TakeoverCleanup, type TakeoverCleanupPorts } from '../../storage/takeover-cleanup.ts';
 import {
@@ -13,33 +9,34 @@ import { type MemberOptions, requestTimeoutOf } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
+import { PeriodicTasks } from './periodic-tasks.ts';
 import { QuotaWatch } from './quota-watch.ts';
 
-export type MemberTasksPorts = MemberVersioningPorts &
-  CorruptionMonitorPorts &
+export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
   TakeoverCleanupPorts & { readonly clock: Clock };
 
-interface Duty {
-  start(): void;
-  stop(): void;
-}
-
 export class MemberTasks {
+  /** Also runs the member's essential tasks (`timers.ts`), so that {@link stop} stops them all. */
+  readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
-  readonly #tasks: Duty[];
+  readonly #cleanup: TakeoverCleanup;
+  readonly #tasks: { start(): void }[];
 
-  constructor(options: MemberOptions, member: MemberView, ports: MemberTasksPorts) {
+  constructor(options: MemberOptions, member: MemberView, given: MemberTasksPorts) {
+    this.periodic = new PeriodicTasks({ ...given, member });
+    const ports = { ...given, member, periodic: this.periodic };
     this.versions = new MemberVersioning(options, member, ports);
+    this.#cleanup = new TakeoverCleanup(ports);
     const requestTimeoutMs = requestTimeoutOf(options);
     this.#tasks = [
       this.versions,
       new CorruptionMonitor({ ...options, requestTimeoutMs }, member, ports),
-      new QuotaWatch({ ...ports, member }),
-      new TakeoverCleanup(ports),
+      new QuotaWatch(ports),
+      this.#cleanup,
     ];
     const { autoCompactionRetention } = options;
     if (autoCompactionRetention !== undefined) {
-      this.#tasks.push(new AutoCompaction(autoCompactionRetention, { ...ports, member }));
+      this.#tasks.push(new AutoCompaction(autoCompactionRetention, ports));
     }
   }
 
@@ -48,6 +45,7 @@ export class MemberTasks {
   }
 
   stop(): void {
-    for (const task of this.#tasks) task.stop();
+    this.periodic.stop();
+    this.#cleanup.stop();
   }
 }

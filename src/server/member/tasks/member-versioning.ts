@@ -16,10 +16,12 @@ import {
 } from '../../cluster/versions.ts';
 import type { MemberView } from '../member-view.ts';
 import { DowngradeMonitor } from './downgrade-monitor.ts';
+import type { PeriodicTasks } from './periodic-tasks.ts';
 import { type AskVersions, NO_VERSIONS, VersionMonitor } from './version-monitor.ts';
 
 export interface MemberVersioningPorts {
   readonly scheduler: Scheduler;
+  readonly periodic: PeriodicTasks;
   readonly logger: Logger;
   readonly askVersions?: AskVersions;
   /** Called when the version of the cluster is up to date; see {@link VersionMonitorPorts}. */
@@ -51,12 +53,7 @@ export class MemberVersioning {
     this.#downgrades.start();
   }
 
-  stop(): void {
-    this.#monitor.stop();
-    this.#downgrades.stop();
-  }
-
-  /** Looks at the versions of all members now, as leader. */
+  /** Checks the versions of all members now, if this member is the leader. */
   run(): void {
     this.#monitor.run();
   }

@@ -4,9 +4,9 @@
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { MemberView } from '../member-view.ts';
 import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
+import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** Sizes of the state at which a warning is due, in percent of the quota. */
 export const WARNING_PERCENTS = [80, 95] as const;
@@ -15,7 +15,7 @@ export const WARNING_PERCENTS = [80, 95] as const;
  * quota.
  */
 const HYSTERESIS_PERCENT = 5;
-/** Time between two looks at the size, which is measured as often. */
+/** Interval between checks of the size, which is measured equally often. */
 const CHECK_INTERVAL_MS = 5000;
 /** When removed rows take more than this share of the files, the warning advises to defragment. */
 const FREE_SHARE = 0.2;
@@ -28,7 +28,7 @@ type QuotaWatched = Pick<MemberView, 'size' | 'quota'> & {
 
 export interface QuotaWatchPorts {
   readonly member: QuotaWatched;
-  readonly scheduler: Scheduler;
+  readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
 
@@ -36,27 +36,23 @@ export class QuotaWatch {
   readonly #ports: QuotaWatchPorts;
   /** Sizes, in percent of the quota, whose warning was given. */
   readonly #warned = new Set<number>();
-  #timer: Timer | undefined;
-  #isWalking = false;
-  #isStopped = false;
 
   constructor(ports: QuotaWatchPorts) {
     this.#ports = ports;
   }
 
   start(): void {
-    this.#run();
-    this.#timer = this.#ports.scheduler.every(CHECK_INTERVAL_MS, () => this.#run());
+    const task = {
+      purpose: 'check the quota',
+      intervalMs: CHECK_INTERVAL_MS,
+      run: () => this.#run(),
+    };
+    this.#ports.periodic.atFixedRate(task, { runsNow: true });
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  #run(): void {
+  #run(): Promise<void> | void {
     const { quota, size } = this.#ports.member;
-    if (this.#isWalking || quota.bytes < 0) return;
+    if (quota.bytes < 0) return;
     const percent = (size.totalBytes / quota.bytes) * 100;
     let crossed: number | undefined;
     for (const mark of WARNING_PERCENTS) {
@@ -65,21 +61,19 @@ export class QuotaWatch {
       this.#warned.add(mark);
       crossed = mark;
     }
-    if (crossed !== undefined) void this.#warn(crossed);
+    if (crossed !== undefined) return this.#warn(crossed);
   }
 
   async #warn(mark: number): Promise<void> {
     const { member, logger } = this.#ports;
     const { store, size, quota } = member;
     const prefixes = new LargestPrefixes();
-    this.#isWalking = true;
     try {
       await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
     } catch (error) {
       logger.warn('cannot tell which keys take the space', { error });
     }
-    this.#isWalking = false;
-    if (this.#isStopped) return;
+    if (this.#ports.periodic.isStopped) return;
     logger.warn(`database size has reached ${mark} % of the quota`, {
       ...sizeFields(size, quota.bytes),
       'largest-prefixes': prefixes.largest().map(prefixFields),

@@ -1,21 +1,19 @@
 /**
- * Decides the version of the cluster, which tells members and clients what all servers can do: that
- * of the oldest server, such as 3.5 while one of three members is not upgraded to 3.6. The leader
- * looks at all servers when its term begins, and every 4 s, as etcd's does.
+ * Decides the cluster version, which is that of the oldest server: 3.5, for example, while one of
+ * three members is not upgraded to 3.6. As in etcd, the leader checks the versions of all servers
+ * when its term begins, and every 4 s.
  */
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
 import { minorText, nextClusterVersion } from '../../cluster/versions.ts';
 import { firstAnswer, type RemoteCluster } from '../../storage/remote-cluster.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from './periodic-tasks.ts';
 
-/** Time between two looks at the servers of all members. */
 const CHECK_INTERVAL_MS = 4000;
-/**
- * Time until the next look while the cluster has no version: clients are turned away without one.
- */
+/** The shorter interval while the cluster has no version, and clients are rejected. */
 const RETRY_MS = 500;
 
 /** Asks members for the versions of their servers; the answer has undefined for those that fail. */
@@ -46,45 +44,40 @@ export function askVersionsOf(remote: RemoteCluster, timeoutMs: number): AskVers
 export interface VersionMonitorPorts {
   readonly member: Pick<MemberView, 'cluster' | 'raft' | 'propose'>;
   readonly scheduler: Scheduler;
+  readonly periodic: PeriodicTasks;
   readonly logger: Logger;
   readonly askVersions: AskVersions;
-  /**
-   * Called when a look has ended: the version of the cluster is up to date, as far as this member
-   * can tell.
-   */
+  /** Called after each check: the cluster version is up to date, as far as this member knows. */
   readonly onSettled: () => void;
 }
 
 export class VersionMonitor {
   readonly #ports: VersionMonitorPorts;
-  #timer: Timer | undefined;
-  #isLooking = false;
-  #isStopped = false;
+  #isChecking = false;
 
   constructor(ports: VersionMonitorPorts) {
     this.#ports = ports;
   }
 
   start(): void {
-    this.#timer = this.#ports.scheduler.every(CHECK_INTERVAL_MS, () => this.run());
+    this.#ports.periodic.atFixedRate({
+      purpose: 'check the cluster version',
+      intervalMs: CHECK_INTERVAL_MS,
+      run: () => this.run(),
+    });
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  /** Looks at all servers now, if this member leads and is not looking already. */
+  /** Checks all servers now, if this member is the leader and no check is in progress. */
   run(): void {
     const { member, askVersions, onSettled } = this.#ports;
-    if (this.#isStopped || this.#isLooking) return;
+    if (this.#ports.periodic.isStopped || this.#isChecking) return;
     if (!member.raft.isLeader) {
       onSettled();
       return;
     }
     const { members, localId } = member.cluster;
     const others = members.filter(({ id }) => id !== localId);
-    this.#isLooking = true;
+    this.#isChecking = true;
     askVersions(others, (servers) => this.#decide([ETCD_VERSION, ...servers]));
   }
 
@@ -93,7 +86,7 @@ export class VersionMonitor {
     const { cluster, raft } = member;
     const { version: current, downgradeTarget } = cluster;
     const ver = nextClusterVersion({ current, servers, downgradeTarget });
-    if (this.#isStopped || ver === undefined || !raft.isLeader) {
+    if (this.#ports.periodic.isStopped || ver === undefined || !raft.isLeader) {
       this.#settled();
       return;
     }
@@ -110,8 +103,12 @@ export class VersionMonitor {
 
   #settled(): void {
     const { member, scheduler, onSettled } = this.#ports;
-    this.#isLooking = false;
-    if (member.cluster.version === undefined && member.raft.isLeader && !this.#isStopped) {
+    this.#isChecking = false;
+    if (
+      member.cluster.version === undefined &&
+      member.raft.isLeader &&
+      !this.#ports.periodic.isStopped
+    ) {
       scheduler.after(RETRY_MS, () => this.run());
     }
     onSettled();

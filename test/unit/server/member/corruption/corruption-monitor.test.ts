@@ -13,6 +13,7 @@ import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import { clusterOf } from '../../../../support/server/hash-comparison.ts';
+import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const OWN: StoreHash = {
   hash: 7,
@@ -52,10 +53,10 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
       if (!trial.fails) alarms.activate(request.memberID, request.alarm);
       done(trial.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : {});
     },
-    fatal: (error: unknown) => void trial.fatal.push(error),
   };
   const { revision, ...floor } = COMPACTION;
   const said = { ...floor, hash, currentRevision: revision, hashRevision: revision };
+  const periodic = periodicTasks(scheduler, logger, (error) => trial.fatal.push(error));
   const monitor = new CorruptionMonitor(
     {
       corruptCheckTimeMs: intervals.state ?? 0,
@@ -64,7 +65,7 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
     },
     member as unknown as MonitoredMember,
     {
-      scheduler,
+      periodic,
       logger,
       remoteHashes: {
         hashAt: (_url, asked) => {
@@ -84,7 +85,7 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
       await new Promise((resolve) => setImmediate(resolve));
     }
   };
-  return { trial, monitor, pass, logger, alarms };
+  return { trial, periodic, pass, logger, alarms };
 }
 
 const alarm = (memberID: bigint): AlarmRequest => ({
@@ -95,7 +96,7 @@ const alarm = (memberID: bigint): AlarmRequest => ({
 
 describe('corruption monitor', () => {
   it('CORRUPT-I5: as leader, every interval; an alarm that is active is not raised again', async () => {
-    const { trial, pass, monitor, logger } = setUp(8, { state: 1000 });
+    const { trial, pass, periodic, logger } = setUp(8, { state: 1000 });
     assert.deepEqual(logger.lines[0], {
       level: 'info',
       message: 'enabled corruption checking',
@@ -103,7 +104,7 @@ describe('corruption monitor', () => {
     });
     await pass(3500);
     assert.deepEqual([trial.asked, trial.proposed], [6, [alarm(2n)]]);
-    monitor.stop();
+    periodic.stop();
     await pass(3500);
     assert.equal(trial.asked, 6);
   });
@@ -139,7 +140,7 @@ describe('corruption monitor', () => {
   });
 
   it('one round at a time; stopped while it goes on -> no alarm', async () => {
-    const { trial, pass, monitor } = setUp(8, { state: 1000 });
+    const { trial, pass, periodic } = setUp(8, { state: 1000 });
     let tell: (hash: StoreHash) => void = () => undefined;
     let asked = 0;
     trial.own = () => {
@@ -151,7 +152,7 @@ describe('corruption monitor', () => {
     await pass(5500);
     assert.equal(asked, 1);
     trial.own = () => Promise.resolve(OWN);
-    monitor.stop();
+    periodic.stop();
     tell(OWN);
     await pass(100);
     assert.deepEqual([trial.asked, trial.proposed, trial.fatal], [2, [], []]);

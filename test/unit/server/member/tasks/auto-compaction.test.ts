@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { MvccError } from '../../../../../src/mvcc/index.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import type { CompactionRetention } from '../../../../../src/server/config/compaction-retention.ts';
@@ -10,6 +11,7 @@ import {
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -46,14 +48,24 @@ function setUp(retention: CompactionRetention, { startRevision = 1, tookMs = 0 }
       scheduler.after(tookMs, () => done(error === undefined ? { response: {} } : { error }));
     },
   } as unknown as AutoCompactionPorts['member'];
-  const compaction = new AutoCompaction(retention, { member, scheduler, clock: scheduler, logger });
+  const tasks = periodicTasks(scheduler, logger);
+  const compaction = new AutoCompaction(retention, {
+    member,
+    periodic: tasks,
+    clock: scheduler,
+    logger,
+  });
   const passTo = async (endMinute: number): Promise<void> => {
     const endMs = startMs + endMinute * MINUTE_MS;
     scheduler.after(endMs - scheduler.monotonicMs(), () => undefined);
-    while (scheduler.monotonicMs() < endMs) await scheduler.step();
+    while (scheduler.monotonicMs() < endMs) {
+      // The next run is scheduled when the promise of the previous one settles.
+      await setImmediate();
+      await scheduler.step();
+    }
   };
   compaction.start();
-  return { trial, compaction, passTo };
+  return { trial, tasks, passTo };
 }
 
 const periodic = (periodMs: number): CompactionRetention => ({ mode: 'periodic', periodMs });
@@ -61,7 +73,7 @@ const hours = (count: number): CompactionRetention => periodic(count * HOUR_MS);
 
 describe('auto-compaction: periodic', () => {
   it('NODE-I20: an hour -> each hour, to where the store was an hour and a tenth before (as etcd)', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1));
+    const { trial, tasks, passTo } = setUp(hours(1));
     await passTo(59.9);
     assert.deepEqual(trial.compactions, []);
     await passTo(190);
@@ -70,11 +82,11 @@ describe('auto-compaction: periodic', () => {
       [120, 55],
       [180, 115],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('a day -> first after a day, then each hour to where it was then', async () => {
-    const { trial, compaction, passTo } = setUp(hours(24));
+    const { trial, tasks, passTo } = setUp(hours(24));
     await passTo(24 * 60 - 1);
     assert.deepEqual(trial.compactions, []);
     await passTo(26.5 * 60);
@@ -83,43 +95,43 @@ describe('auto-compaction: periodic', () => {
       [25 * 60, 55],
       [26 * 60, 115],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('61 minutes -> at samples each six minutes', async () => {
-    const { trial, compaction, passTo } = setUp(periodic(61 * MINUTE_MS));
+    const { trial, tasks, passTo } = setUp(periodic(61 * MINUTE_MS));
     await passTo(130);
     assert.deepEqual(trial.compactions, [
       [66, 1],
       [126, 61],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('ten minutes -> each ten minutes', async () => {
-    const { trial, compaction, passTo } = setUp(periodic(10 * MINUTE_MS));
+    const { trial, tasks, passTo } = setUp(periodic(10 * MINUTE_MS));
     await passTo(31);
     assert.deepEqual(trial.compactions, [
       [10, 1],
       [20, 10],
       [30, 20],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('nothing written -> one compaction, and none until there is something', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1), { startRevision: 50 });
+    const { trial, tasks, passTo } = setUp(hours(1), { startRevision: 50 });
     trial.isIdle = true;
     await passTo(400);
     assert.deepEqual(trial.compactions, [[60, 50]]);
     trial.isIdle = false;
     await passTo(480);
     assert.deepEqual(trial.compactions.slice(1), [[468, 452]]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('it fails -> again after a tenth of the period', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1));
+    const { trial, tasks, passTo } = setUp(hours(1));
     trial.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
     await passTo(67);
     assert.deepEqual(trial.compactions, [
@@ -149,11 +161,11 @@ describe('auto-compaction: periodic', () => {
         },
       },
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('a client has compacted further -> as if done', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1), { tookMs: 1500 });
+    const { trial, tasks, passTo } = setUp(hours(1), { tookMs: 1500 });
     trial.error = new MvccError('MVCC_COMPACTED', 'compacted');
     await passTo(70);
     assert.deepEqual(trial.compactions, [[60, 1]]);
@@ -162,11 +174,11 @@ describe('auto-compaction: periodic', () => {
       message: 'completed auto periodic compaction',
       fields: { revision: 1, 'compact-period': '1h0m0s', took: '1.5s' },
     });
-    compaction.stop();
+    tasks.stop();
   });
 
   it('a follower -> keeps time only, and as leader compacts with its next sample', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1));
+    const { trial, tasks, passTo } = setUp(hours(1));
     trial.isLeader = false;
     await passTo(200);
     assert.deepEqual(trial.compactions, []);
@@ -176,11 +188,11 @@ describe('auto-compaction: periodic', () => {
       [204, 139],
       [264, 199],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('a leader no more, then again -> goes on with what it has seen meanwhile', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1));
+    const { trial, tasks, passTo } = setUp(hours(1));
     await passTo(61);
     trial.isLeader = false;
     await passTo(121);
@@ -190,13 +202,13 @@ describe('auto-compaction: periodic', () => {
       [60, 1],
       [126, 61],
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('stopped -> no more, not even what is under way', async () => {
-    const { trial, compaction, passTo } = setUp(hours(1), { tookMs: MINUTE_MS });
+    const { trial, tasks, passTo } = setUp(hours(1), { tookMs: MINUTE_MS });
     await passTo(60.5);
-    compaction.stop();
+    tasks.stop();
     await passTo(300);
     assert.deepEqual(trial.compactions, [[60, 1]]);
     assert.equal(trial.logger.lines.length, 1);
@@ -205,7 +217,7 @@ describe('auto-compaction: periodic', () => {
 
 describe('auto-compaction: revision', () => {
   it('keeps so many -> looked at each five minutes', async () => {
-    const { trial, compaction, passTo } = setUp({ mode: 'revision', revisions: 7 });
+    const { trial, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
     await passTo(16);
     assert.deepEqual(trial.compactions, [
       [10, 4],
@@ -223,11 +235,11 @@ describe('auto-compaction: revision', () => {
         fields: { revision: 4, 'revision-compaction-retention': 7, took: '0s' },
       },
     ]);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('nothing written, or a follower -> nothing to do', async () => {
-    const { trial, compaction, passTo } = setUp(
+    const { trial, tasks, passTo } = setUp(
       { mode: 'revision', revisions: 10 },
       { startRevision: 30 },
     );
@@ -238,11 +250,11 @@ describe('auto-compaction: revision', () => {
     trial.isLeader = false;
     await passTo(60);
     assert.equal(trial.compactions.length, 1);
-    compaction.stop();
+    tasks.stop();
   });
 
   it('it fails -> again after five minutes', async () => {
-    const { trial, compaction, passTo } = setUp({ mode: 'revision', revisions: 7 });
+    const { trial, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
     trial.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
     trial.isIdle = false;
     await passTo(16);
@@ -252,6 +264,6 @@ describe('auto-compaction: revision', () => {
     ]);
     assert.equal(trial.logger.lines.at(-1)?.message, 'failed auto revision compaction');
     assert.equal(trial.logger.lines.at(-1)?.fields['retry-interval'], '5m0s');
-    compaction.stop();
+    tasks.stop();
   });
 });

@@ -9,6 +9,7 @@ import {
 import type { AskVersions } from '../../../../../src/server/member/tasks/version-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const silent = {
   debug: () => undefined,
@@ -61,19 +62,20 @@ function setUp(target: string | undefined, intervalMs = 5000) {
     trial.asked++;
     done(trial.servers);
   };
+  const periodic = periodicTasks(scheduler, silent);
   const monitor = new DowngradeMonitor(intervalMs, {
     member: { cluster, raft, propose },
-    scheduler,
+    periodic,
     logger: silent,
     askVersions,
   });
   monitor.start();
-  return { trial, pass: trial.pass, monitor };
+  return { trial, pass: trial.pass, periodic };
 }
 
 describe('downgrade monitor', () => {
   it('NODE-I14: all servers are at the target -> ended, once; one that is not, or is silent -> not', async () => {
-    const { trial, pass, monitor } = setUp('3.7.0');
+    const { trial, pass, periodic } = setUp('3.7.0');
     for (const servers of [
       ['3.8.0', '3.7.1'],
       ['3.7.1', undefined],
@@ -86,7 +88,7 @@ describe('downgrade monitor', () => {
     trial.servers = ['3.7.0', '3.7.1'];
     await pass(20_000);
     assert.deepEqual([trial.asked, trial.ended], [4, 1]);
-    monitor.stop();
+    periodic.stop();
   });
 
   it('NODE-I14: its own server is not at the target -> nobody is asked', async () => {
@@ -100,7 +102,7 @@ describe('downgrade monitor', () => {
     const follower = setUp('3.7.0');
     follower.trial.isLeader = false;
     const stopped = setUp('3.7.0');
-    stopped.monitor.stop();
+    stopped.periodic.stop();
     for (const { trial, pass } of [follower, stopped, setUp(undefined), setUp('3.7.0', 0)]) {
       trial.servers = ['3.7.0', '3.7.0'];
       await pass(20_000);

@@ -8,6 +8,7 @@ import {
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const QUOTA = 1_000_000;
 
@@ -51,7 +52,8 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
       },
     },
   } as unknown as QuotaWatchPorts['member'];
-  const watch = new QuotaWatch({ member, scheduler, logger });
+  const periodic = periodicTasks(scheduler, logger);
+  const watch = new QuotaWatch({ member, periodic, logger });
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;
     scheduler.after(ms, () => undefined);
@@ -68,59 +70,59 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
     }
     return logger.lines.slice(from).map(({ message }) => /\d+ %/.exec(message)?.[0]);
   };
-  return { trial, watch, logger, pass, warnedOf };
+  return { trial, periodic, watch, logger, pass, warnedOf };
 }
 
 describe('quota-watch: when', () => {
   it('below 80 % -> silence, and no walk', async () => {
-    const { watch, trial, warnedOf } = setUp();
+    const { watch, periodic, trial, warnedOf } = setUp();
     watch.start();
     assert.deepEqual(await warnedOf(0, 50, 79.9), []);
     assert.equal(trial.walks, 0);
-    watch.stop();
+    periodic.stop();
   });
 
   it('grows -> once at 80 %, once at 95 %, however long it stays', async () => {
-    const { watch, trial, warnedOf } = setUp();
+    const { watch, periodic, trial, warnedOf } = setUp();
     watch.start();
     assert.deepEqual(await warnedOf(79, 80, 85, 94, 95, 99, 120, 120), ['80 %', '95 %']);
     assert.equal(trial.walks, 2);
-    watch.stop();
+    periodic.stop();
   });
 
   it('from below 80 % to above 95 % at once -> one warning', async () => {
-    const { watch, warnedOf } = setUp();
+    const { watch, periodic, warnedOf } = setUp();
     watch.start();
     assert.deepEqual(await warnedOf(10, 97, 97), ['95 %']);
-    watch.stop();
+    periodic.stop();
   });
 
   it('up and down around a mark -> again only after it was 5 % below', async () => {
-    const { watch, warnedOf } = setUp();
+    const { watch, periodic, warnedOf } = setUp();
     watch.start();
     assert.deepEqual(await warnedOf(81, 79, 81, 76, 82), ['80 %']);
     assert.deepEqual(await warnedOf(74, 81), ['80 %']);
     assert.deepEqual(await warnedOf(96, 89, 96), ['95 %', '95 %']);
-    watch.stop();
+    periodic.stop();
   });
 
   it('above already at the start -> at once', async () => {
-    const { watch, logger, pass } = setUp({ totalBytes: 0.9 * QUOTA });
+    const { watch, periodic, logger, pass } = setUp({ totalBytes: 0.9 * QUOTA });
     watch.start();
     await pass(1);
     assert.equal(logger.lines.length, 1);
-    watch.stop();
+    periodic.stop();
   });
 
   it('no quota -> never', async () => {
-    const { watch, warnedOf } = setUp({}, -1);
+    const { watch, periodic, warnedOf } = setUp({}, -1);
     watch.start();
     assert.deepEqual(await warnedOf(500), []);
-    watch.stop();
+    periodic.stop();
   });
 
   it('the next mark is passed while the keys are walked -> its turn comes behind that', async () => {
-    const { watch, trial, logger, warnedOf } = setUp();
+    const { watch, periodic, trial, logger, warnedOf } = setUp();
     let end = (): void => {};
     trial.walkEnd = new Promise((resolve) => {
       end = resolve;
@@ -131,18 +133,18 @@ describe('quota-watch: when', () => {
     end();
     assert.deepEqual(await warnedOf(96), ['80 %', '95 %']);
     assert.equal(logger.lines.length, 2);
-    watch.stop();
+    periodic.stop();
   });
 
   it('stopped while the keys are walked -> silence', async () => {
-    const { watch, trial, warnedOf } = setUp();
+    const { watch, periodic, trial, warnedOf } = setUp();
     let end = (): void => {};
     trial.walkEnd = new Promise((resolve) => {
       end = resolve;
     });
     watch.start();
     await warnedOf(81);
-    watch.stop();
+    periodic.stop();
     end();
     assert.deepEqual(await warnedOf(99), []);
   });
@@ -151,15 +153,15 @@ describe('quota-watch: when', () => {
 describe('quota-watch: what', () => {
   const large = { totalBytes: 850_000, inUseBytes: 850_000 };
   const hintOf = async (start: Partial<Trial>): Promise<unknown> => {
-    const { watch, logger, pass } = setUp(start);
+    const { watch, periodic, logger, pass } = setUp(start);
     watch.start();
     await pass(1);
-    watch.stop();
+    periodic.stop();
     return logger.lines.at(-1)?.fields['hint'];
   };
 
   it('sizes, quota and the largest prefixes, safe to print', async () => {
-    const { watch, logger, pass } = setUp({
+    const { watch, periodic, logger, pass } = setUp({
       ...large,
       inUseBytes: 840_000,
       rowBytes: 700_000,
@@ -171,7 +173,7 @@ describe('quota-watch: what', () => {
     });
     watch.start();
     await pass(1);
-    watch.stop();
+    periodic.stop();
     assert.deepEqual(logger.lines, [
       {
         level: 'warn',
@@ -209,10 +211,10 @@ describe('quota-watch: what', () => {
   });
 
   it('the disk fails under the walk -> said, and warned without prefixes', async () => {
-    const { watch, logger, pass } = setUp({ ...large, fails: true });
+    const { watch, periodic, logger, pass } = setUp({ ...large, fails: true });
     watch.start();
     await pass(1);
-    watch.stop();
+    periodic.stop();
     assert.deepEqual(
       logger.lines.map(({ message }) => message),
       ['cannot tell which keys take the space', 'database size has reached 80 % of the quota'],

@@ -13,6 +13,7 @@ import {
 import type { RemoteCluster } from '../../../../../src/server/storage/remote-cluster.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const silent = {
   debug: () => undefined,
@@ -44,9 +45,11 @@ function setUp(count: number, askVersions: AskVersions) {
       return trial.isLeader;
     },
   } as VersionMonitorPorts['member']['raft'];
+  const periodic = periodicTasks(scheduler, silent);
   const monitor = new VersionMonitor({
     member: { cluster, raft, propose },
     scheduler,
+    periodic,
     logger: silent,
     askVersions,
     onSettled: () => void trial.settled++,
@@ -56,27 +59,30 @@ function setUp(count: number, askVersions: AskVersions) {
     scheduler.after(ms, () => undefined);
     while (scheduler.monotonicMs() < endMs) await scheduler.step();
   };
-  return { trial, cluster, monitor, pass };
+  return { trial, cluster, monitor, periodic, pass };
 }
 
 describe('version monitor', () => {
   it('NODE-I11: alone -> its own version, at once and once', async () => {
-    const { trial, monitor, pass } = setUp(1, NO_VERSIONS);
+    const { trial, monitor, periodic, pass } = setUp(1, NO_VERSIONS);
     monitor.start();
     monitor.run();
     assert.deepEqual([trial.proposed, trial.settled], [['3.7.0'], 1]);
     await pass(10_000);
     assert.deepEqual(trial.proposed, ['3.7.0']);
-    monitor.stop();
+    periodic.stop();
   });
 
   it('NODE-I11: not all can be asked -> 3.0.0, raised when all have told', async () => {
     let told: (string | undefined)[] = ['3.7.0', undefined];
     const asked: bigint[][] = [];
-    const { trial, monitor, pass } = setUp(3, (members: readonly ClusterMember[], done) => {
-      asked.push(members.map(({ id }) => id));
-      done(told);
-    });
+    const { trial, monitor, periodic, pass } = setUp(
+      3,
+      (members: readonly ClusterMember[], done) => {
+        asked.push(members.map(({ id }) => id));
+        done(told);
+      },
+    );
     monitor.start();
     monitor.run();
     await pass(5000);
@@ -89,12 +95,14 @@ describe('version monitor', () => {
     await pass(4000);
     assert.deepEqual(trial.proposed, ['3.0.0', '3.5.0', '3.6.0', '3.7.0']);
     assert.deepEqual(asked[0], [2n, 3n]);
-    monitor.stop();
+    periodic.stop();
   });
 
   it('no leader any more while it asks, or ever -> proposes nothing', async () => {
     const waiting: (() => void)[] = [];
-    const { trial, monitor, pass } = setUp(2, (_, done) => waiting.push(() => done(['3.7.0'])));
+    const { trial, monitor, periodic, pass } = setUp(2, (_, done) =>
+      waiting.push(() => done(['3.7.0'])),
+    );
     monitor.run();
     monitor.run();
     assert.equal(waiting.length, 1, 'one look at a time');
@@ -104,7 +112,7 @@ describe('version monitor', () => {
     assert.deepEqual([trial.proposed, trial.settled, waiting.length], [[], 2, 1]);
     trial.isLeader = true;
     monitor.run();
-    monitor.stop();
+    periodic.stop();
     waiting[1]?.();
     await pass(10_000);
     assert.deepEqual(trial.proposed, []);
