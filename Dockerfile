@@ -11,6 +11,7 @@ COPY . .
 # What the image gets lies in /image as it will lie there.
 RUN npm run build \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
+  && rm -rf dist/src dist/test dist/bench dist/tools dist/bin/*-main.js \
   && find dist -name '*.map' -delete \
   && mkdir -p /image/opt/etcd-ts /image/usr/local/bin \
   && mv package.json LICENSE node_modules dist contrib/containers/health-check.js /image/opt/etcd-ts \

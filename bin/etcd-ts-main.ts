@@ -1,4 +1,4 @@
-/** The command `etcd-ts`, behind the checks of `etcd-ts.ts`. */
+/** The command `etcd-ts`, after the checks of `etcd-ts.ts`. */
 import { endProcess, processHost } from '../src/server/cli/command-host.ts';
 import { runEtcd } from '../src/server/cli/run-etcd.ts';
 import { giveBackStartMemory, letHeapGrow } from '../src/server/platform/heap-growth.ts';

@@ -4,7 +4,7 @@ import { takeSignals } from '../src/server/platform/signals.ts';
 
 if (isNodeNewEnough('etcd-ts')) {
   takeSignals();
-  // An old Node cannot even read the rest. The build has joined it: that loads in a third of the time.
+  // Loaded only now, since an old Node cannot parse the bundle.
   void import('node:module').then(({ createRequire }): unknown =>
     createRequire(import.meta.url)('../program/etcd-ts-main.js'),
   );

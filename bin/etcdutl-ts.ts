@@ -4,8 +4,10 @@ import { takeSignals } from '../src/server/platform/signals.ts';
 
 if (isNodeNewEnough('etcdutl-ts')) {
   takeSignals();
-  // An old Node cannot even read the rest.
-  void import('./etcdutl-ts-main.ts');
+  // Loaded only now, since an old Node cannot parse the bundle.
+  void import('node:module').then(({ createRequire }): unknown =>
+    createRequire(import.meta.url)('../program/etcdutl-ts-main.js'),
+  );
 } else {
   process.exitCode = 1;
 }

@@ -29,7 +29,7 @@ const PROBE = `process.on('SIGUSR2', () => {
   const [session, files] = [new (require('node:inspector').Session)(), []];
   session.connect();
   session.on('Debugger.scriptParsed', ({ params }) => files.push(params.url)).post('Debugger.enable');
-  console.log('holds', heapUsed + arrayBuffers, files.some((file) => /web-console|member-desk/.test(file)));
+  console.log('holds', heapUsed + arrayBuffers, files.some((file) => /web-console|member-status-handler/.test(file)));
 });`;
 
 function within(

@@ -1,7 +1,7 @@
 /** Each page in each state, light and dark, through axe; and in other languages and widths. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { build } from 'esbuild';
+import { build } from 'rolldown';
 import { fill } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
@@ -35,7 +35,7 @@ const everywhere = (text: string | RegExp) => Object.fromEntries(PAGES.map((page
 
 /** A catalogue without Latin letters whose texts are 40 % longer: a Chinese character is two letters wide. */
 const MADE_UP = `
-  import { en } from './src/console/texts/en.ts';
+  import { en } from '${ROOT}/src/console/texts/en.ts';
   const signOf = (text) => String.fromCharCode(0x4e00 + [...text].reduce((sum, one) => (31 * sum + one.charCodeAt(0)) % 20000, 0));
   const stretched = (one) =>
     typeof one === 'string' ? signOf(one).repeat(Math.ceil(0.7 * one.length))
@@ -142,16 +142,21 @@ describe('the states of all pages', () => {
   it('Chinese by the browser; a longer language at 320 px and with text at 200 % -> nothing is cut or left out', async (t) => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);
-    const { outputFiles } = await build({
-      stdin: { contents: MADE_UP, resolveDir: ROOT },
-      bundle: true,
-      format: 'esm',
+    const { output } = await build({
+      input: 'made-up',
+      plugins: [
+        {
+          name: 'made-up',
+          resolveId: (id) => (id === 'made-up' ? id : null),
+          load: (id) => (id === 'made-up' ? MADE_UP : null),
+        },
+      ],
       write: false,
     });
     await Visitor.visit(t, { url: member.url, locale: 'zh-CN' }, async (v) => {
       await tour(v, { keys: '新建键' });
       await v.page.route(/zh-\w+\.js/, (route) =>
-        route.fulfill({ contentType: 'text/javascript', body: outputFiles[0]?.text ?? '' }),
+        route.fulfill({ contentType: 'text/javascript', body: output[0].code }),
       );
       await v.page.reload();
       for (const [width, percent] of [

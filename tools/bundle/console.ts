@@ -1,8 +1,12 @@
 /** Writes the console's page: files with hashed names, each compressed too, and the notices. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
-import { build, type Metafile } from 'esbuild';
+import { build, type OutputChunk } from 'rolldown';
+
 import { wireSchema } from './wire-schema.ts';
 
 const OUT = 'dist/console';
@@ -16,25 +20,36 @@ Copyright The Kubernetes Authors. Apache License 2.0: https://www.apache.org/lic
 `;
 
 export async function bundleConsole(): Promise<void> {
-  const { outputFiles, metafile } = await build({
-    entryPoints: ['src/console/main.tsx', 'src/console/style.css'],
-    entryNames: '[name]-[hash]',
-    outdir: OUT,
-    bundle: true,
-    splitting: true,
-    minify: true,
-    format: 'esm',
-    target: 'es2023',
-    charset: 'utf8',
-    define: { WIRE_SCHEMA: JSON.stringify(wireSchema()) },
-    metafile: true,
+  const { output } = await build({
+    input: 'src/console/main.tsx',
+    tsconfig: 'src/console/tsconfig.json',
+    platform: 'browser',
+    preserveEntrySignatures: false,
+    transform: { target: 'es2023', define: { WIRE_SCHEMA: JSON.stringify(wireSchema()) } },
+    output: {
+      entryFileNames: '[name]-[hash].js',
+      hashCharacters: 'base36',
+      minify: true,
+      comments: false,
+    },
     write: false,
   });
+  const chunks = output.filter((file) => file.type === 'chunk');
+  const style = styleSheet(resolve('src/console/style.css'));
+  const styleName = `style-${createHash('sha256').update(style).digest('hex').slice(0, 8)}.css`;
   rmSync(OUT, { recursive: true, force: true });
   mkdirSync(OUT);
-  for (const { path, contents } of outputFiles) write(basename(path), contents);
-  write('index.html', page(metafile));
-  write('NOTICES.txt', notices(metafile));
+  for (const { fileName, code } of chunks) write(fileName, code);
+  write(styleName, style);
+  write('index.html', page(chunks, styleName));
+  write('NOTICES.txt', notices(chunks));
+}
+
+/** A style sheet with its `@import` rules inlined. Rolldown does not bundle CSS. */
+function styleSheet(path: string): string {
+  return readFileSync(path, 'utf8').replace(/^@import "(.+)";/gm, (_rule, target: string) =>
+    styleSheet(createRequire(path).resolve(target)),
+  );
 }
 
 function write(name: string, content: Uint8Array | string): void {
@@ -46,11 +61,8 @@ function write(name: string, content: Uint8Array | string): void {
   );
 }
 
-function page({ outputs }: Metafile): string {
-  const made = (name: string): string =>
-    Object.keys(outputs).find((path) => basename(path).startsWith(name)) ?? '';
-  const needed =
-    outputs[made('main-')]?.imports.filter(({ kind }) => kind === 'import-statement') ?? [];
+function page(chunks: readonly OutputChunk[], styleName: string): string {
+  const main = chunks.find(({ isEntry }) => isEntry) ?? assert.fail('no entry chunk');
   return [
     '<!doctype html>',
     '<html lang="en">',
@@ -58,16 +70,18 @@ function page({ outputs }: Metafile): string {
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     '<title>etcd-ts</title>',
     `<link rel="icon" href="data:image/svg+xml,${encodeURIComponent(ICON)}">`,
-    `<link rel="stylesheet" href="${basename(made('style-'))}">`,
-    ...needed.map(({ path }) => `<link rel="modulepreload" href="${basename(path)}">`),
-    `<script type="module" src="${basename(made('main-'))}"></script>`,
+    `<link rel="stylesheet" href="${styleName}">`,
+    ...main.imports.map((name) => `<link rel="modulepreload" href="${name}">`),
+    `<script type="module" src="${main.fileName}"></script>`,
     '<body></body></html>\n',
   ].join('\n');
 }
 
-function notices({ inputs }: Metafile): string {
+function notices(chunks: readonly OutputChunk[]): string {
   const folders = new Set(
-    Object.keys(inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
+    chunks
+      .flatMap(({ moduleIds }) => moduleIds)
+      .flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
   );
   const licences = [...folders].sort().map((folder) => {
     const file = readdirSync(folder).find((name) => /^licen[sc]e/i.test(name)) ?? 'LICENSE';

@@ -1,7 +1,7 @@
 /**
- * Joins the modules of the server: one file for each thread that serves requests, in CommonJS. There
- * all declarations are locals of one function, which V8 compiles as constants; the exports of an ES
- * module it has to load and check at each use (`docs/decisions/0017-one-scope.md`).
+ * Bundles the server and etcdutl-ts as CommonJS, with one file for each thread that serves requests.
+ * There all declarations are locals of one function, which V8 compiles as constants, whereas it
+ * loads and checks the exports of an ES module at each use (`docs/decisions/0017-one-scope.md`).
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -10,6 +10,7 @@ import { build } from 'rolldown';
 /** One folder for all: a module finds the program of its thread beside itself. */
 const OUT = 'dist/program';
 const MAIN = 'bin/etcd-ts-main.ts';
+const ETCDUTL = 'bin/etcdutl-ts-main.ts';
 const CONNECTIONS = 'src/server/threads/connection-worker.ts';
 
 export async function bundleProgram(): Promise<void> {
@@ -17,7 +18,8 @@ export async function bundleProgram(): Promise<void> {
     .map((path) => join('src', path))
     .filter((path) => path.endsWith('-worker.ts') && path !== CONNECTIONS);
   rmSync(OUT, { recursive: true, force: true });
-  await Promise.all([[MAIN], [CONNECTIONS], others].map(bundle));
+  await Promise.all([[MAIN], [ETCDUTL], [CONNECTIONS], others].map(bundle));
+  await Promise.all(['etcd-ts', 'etcdutl-ts'].map(bundleLauncher));
   writeFileSync(join(OUT, 'package.json'), '{ "type": "commonjs" }\n');
 }
 
@@ -37,5 +39,14 @@ async function bundle(input: string[]): Promise<void> {
       sourcemap: true,
       sourcemapExcludeSources: true,
     },
+  });
+}
+
+/** Replaces the compiled launcher with one that imports nothing from `dist/src`, which is not shipped. */
+async function bundleLauncher(command: string): Promise<void> {
+  await build({
+    input: `bin/${command}.ts`,
+    platform: 'node',
+    output: { file: `dist/bin/${command}.js`, format: 'esm', comments: false, sourcemap: true },
   });
 }
