@@ -1,4 +1,7 @@
-/** One connection thread, as the main thread sees it. */
+/**
+ * The main thread's handle on one connection thread: starts the worker, passes it sockets, serves
+ * its relayed calls, and writes its log lines.
+ */
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
@@ -26,7 +29,11 @@ const SCRIPT = new WorkerScript(new URL('./connection-worker.js', import.meta.ur
 /** How long connections wait for a thread that is starting, before they are served elsewhere. */
 const START_WAIT_MS = 3000;
 
-/** `late`: still starting after {@link START_WAIT_MS}. */
+/**
+ * Only a `running` thread has been passed sockets. A `starting` one is assigned connections, which
+ * the main thread holds for it. A `late` one is still starting after {@link START_WAIT_MS}, and is
+ * assigned none until it runs. A failure is fatal to the member only in `running`.
+ */
 type Phase = 'starting' | 'late' | 'running' | 'closed';
 
 class ThreadError extends CodedError<'THREAD_FAILED'> {
@@ -38,19 +45,20 @@ class ThreadError extends CodedError<'THREAD_FAILED'> {
 }
 
 export interface ConnectionThreadPorts {
-  /** etcd's services, and the methods for threads only. */
+  /** etcd's services, and the internal methods of `MainThreadMethod`. */
   readonly table: RelayedTable;
   readonly shared: SharedMessages;
+  /** The main thread's HTTP server, for the requests that the thread does not serve itself. */
   readonly http: HttpServer;
   readonly loggers: Readonly<Record<'etcd-ts' | 'rpc', Logger>>;
   readonly writeAudit: (lines: string) => void;
   readonly onCounts: (counts: ThreadCounts, reads: number) => void;
   readonly onHandlerError: (error: unknown, path: string) => void;
-  /** The thread has failed before it got a connection, and is closed. */
+  /** Called if the thread fails before it is running. It is closed, and no connection is lost. */
   readonly onStartFailure: (error: unknown) => void;
-  /** Takes back an unread connection that was waiting for this thread. */
+  /** Takes back an unread connection that was held for this thread, to be served elsewhere. */
   readonly giveBack: (socket: Socket, point: number) => void;
-  /** A running thread has exited, and its clients' connections are lost. */
+  /** Called if a running thread throws or exits; its connections are lost. */
   readonly fatal: (error: unknown) => void;
 }
 
@@ -64,15 +72,15 @@ export class ConnectionThread {
   readonly #relay: RelayServer;
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  /** One for each `count` message that awaits its `counts`. */
-  readonly #counted: (() => void)[] = [];
+  /** One resolver per `count` message in flight; the thread responds in order. */
+  readonly #countWaiters: (() => void)[] = [];
   /** Connections that stay on the main thread, unread, until the thread is running. */
-  readonly #waiting: (readonly [socket: Socket, point: number])[] = [];
+  readonly #heldSockets: (readonly [socket: Socket, point: number])[] = [];
   #phase: Phase = 'starting';
 
-  /** Throws if the script has changed since the process started, or the system has no thread left. */
+  /** Starts the worker. Throws if the script has changed, or the OS cannot create a thread. */
   constructor(
-    given: Omit<ConnectionThreadData, 'plan' | 'meeting' | 'connections'>,
+    given: Omit<ConnectionThreadData, 'plan' | 'handoff' | 'connections'>,
     ports: ConnectionThreadPorts,
   ) {
     this.number = given.number;
@@ -87,7 +95,7 @@ export class ConnectionThread {
     const workerData: ConnectionThreadData = {
       ...given,
       plan: this.#relay.plan,
-      meeting: this.#sender.point,
+      handoff: this.#sender.handoff,
       connections: this.#connections,
     };
     try {
@@ -103,41 +111,47 @@ export class ConnectionThread {
     this.#worker.on('error', (error) => this.#fail(error));
     this.#worker.once('exit', (code) => this.#fail(`it exited with code ${code}`));
     this.#exited = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
-    const connected = this.#sender.met.then(
+    const connected = this.#sender.connected.then(
       () => this.#run(),
       (error: unknown) => this.#fail(error),
     );
     this.started = Promise.race([connected, this.#exited]);
-    setTimeout(() => this.#stopWaiting(), START_WAIT_MS).unref();
+    setTimeout(() => this.#markLate(), START_WAIT_MS).unref();
   }
 
   get takesConnections(): boolean {
     return this.#phase === 'starting' || this.#phase === 'running';
   }
 
+  /** Open connections, including those that are held for the thread or in transit to it. */
   get connections(): number {
-    return Atomics.load(this.#connections, 0) + this.#waiting.length;
+    return Atomics.load(this.#connections, 0) + this.#heldSockets.length;
   }
 
-  /** Takes an unread connection to the client address with this index. */
+  /**
+   * Takes over an unread connection. `point` is the index of the listen address that accepted it.
+   */
   take(socket: Socket, point: number): void {
-    if (this.#phase !== 'running') return void this.#waiting.push([socket, point]);
+    if (this.#phase !== 'running') return void this.#heldSockets.push([socket, point]);
     Atomics.add(this.#connections, 0, 1);
     this.#sender.send(socket, point);
   }
 
-  /** Resolves when the thread has reported everything that it has counted so far. */
+  /** Resolves after `onCounts` has received everything that the thread has counted so far. */
   count(): Promise<void> {
     if (this.#phase !== 'running') return Promise.resolve();
     this.send({ kind: 'count' });
-    return new Promise((resolve) => this.#counted.push(resolve));
+    return new Promise((resolve) => this.#countWaiters.push(resolve));
   }
 
   send(message: ToThread): void {
     this.#worker.postMessage(message);
   }
 
-  /** Lets calls in flight complete for at most `graceMs`, then closes the connections and the thread. */
+  /**
+   * Gives calls in flight up to `graceMs` to complete, then closes the connections and the thread.
+   * The relay is closed last, because those calls need it.
+   */
   async close(graceMs: number): Promise<void> {
     const isRunning = this.#phase === 'running';
     this.#phase = 'closed';
@@ -149,23 +163,25 @@ export class ConnectionThread {
     this.#relay.close();
   }
 
+  /** Called when the thread has connected to the handoff socket, and so has loaded its code. */
   #run(): void {
     if (this.#phase === 'closed') return;
     // An upgrade may have replaced the script between the first check and the thread's read of it.
     const change = SCRIPT.findChange();
     if (change !== undefined) return this.#fail(change);
     this.#phase = 'running';
-    this.#releaseWaiting((socket, point) => this.take(socket, point));
+    this.#releaseSockets((socket, point) => this.take(socket, point));
   }
 
-  #stopWaiting(): void {
+  #markLate(): void {
     if (this.#phase !== 'starting') return;
     this.#phase = 'late';
-    this.#releaseWaiting(this.#ports.giveBack);
+    this.#releaseSockets(this.#ports.giveBack);
   }
 
-  #releaseWaiting(to: (socket: Socket, point: number) => void): void {
-    for (const [socket, point] of this.#waiting.splice(0)) if (!socket.destroyed) to(socket, point);
+  #releaseSockets(to: (socket: Socket, point: number) => void): void {
+    for (const [socket, point] of this.#heldSockets.splice(0))
+      if (!socket.destroyed) to(socket, point);
   }
 
   #receive(message: FromThread): void {
@@ -177,7 +193,7 @@ export class ConnectionThread {
         return writeAudit(message.lines);
       case 'counts':
         onCounts(message.counts, message.reads);
-        return this.#counted.shift()?.();
+        return this.#countWaiters.shift()?.();
       case 'http': {
         const socket = new PortSocket(message.port);
         setOrigin(socket, message.origin);
@@ -193,6 +209,6 @@ export class ConnectionThread {
     if (this.#phase === 'running') return this.#ports.fatal(new ThreadError(cause));
     void this.close(0);
     this.#ports.onStartFailure(cause);
-    this.#releaseWaiting(this.#ports.giveBack);
+    this.#releaseSockets(this.#ports.giveBack);
   }
 }

@@ -1,4 +1,7 @@
-/** The connection threads of a member: starts them, and decides which thread gets a new connection. */
+/**
+ * The pool of connection threads: starts them, and assigns each new client connection to the thread
+ * with the fewest. A connection never moves afterwards, because its TLS state cannot.
+ */
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SharedMessages } from '../../grpc/index.ts';
@@ -12,11 +15,11 @@ import { threadsFor, usableCores } from './thread-count.ts';
 import { addCounts, type CallMeters } from './thread-counts.ts';
 
 /**
- * Connections that the main thread serves itself under `auto`. A hop between threads takes longer than
- * a request, so a few clients have lower latency without it.
+ * Connections that the main thread serves itself under `auto`. A hop between threads takes longer
+ * than serving a request, so a small number of clients gets lower latency without threads.
  */
 export const MAIN_THREAD_CONNECTIONS_MAX = 16;
-/** Time that `/metrics` waits for the counts of a thread; later counts appear in the next scrape. */
+/** How long a scrape waits for the threads' counts. Late counts appear in the next scrape. */
 const COUNTS_MS = 1000;
 
 export interface ConnectionThreadsPorts
@@ -28,6 +31,10 @@ export interface ConnectionThreadsPorts
   readonly member: Pick<Member, 'shared' | 'store'>;
 }
 
+/**
+ * With a number in `--connection-threads`, the threads start in {@link open}. With `auto`, they
+ * start when a connection first exceeds {@link MAIN_THREAD_CONNECTIONS_MAX}.
+ */
 export class ConnectionThreads implements ClientThreads {
   #config: Config;
   readonly #ports: ConnectionThreadsPorts;
@@ -35,25 +42,32 @@ export class ConnectionThreads implements ClientThreads {
   /** The threads that are running or starting. One that fails to start is not started again. */
   #threads: readonly ConnectionThread[] = [];
   #hasStarted = false;
+  /** Open connections that count against {@link MAIN_THREAD_CONNECTIONS_MAX}. */
   #onMainThread = 0;
   #reads = 0;
 
   constructor(config: Config, ports: ConnectionThreadsPorts) {
-    const { connectionThreads: asked } = config;
-    const wanted = asked === 'auto' ? threadsFor(usableCores()) : asked;
+    const { connectionThreads: configured } = config;
+    const wanted = configured === 'auto' ? threadsFor(usableCores()) : configured;
     this.#config = config;
     this.#ports = ports;
     this.#count = wanted > 0 && canPassSockets() ? wanted : 0;
-    if (asked === 'auto' || this.#count === asked) return;
+    if (configured === 'auto' || this.#count === configured) return;
     const facts = { system: process.platform, 'node-version': process.version };
     ports.loggers['etcd-ts'].warn('--connection-threads has no effect on this system', facts);
   }
 
+  /** Starts a fixed number of threads, and resolves when each is running or has failed to start. */
   async open(port: ClientPortFacts): Promise<void> {
     if (this.#config.connectionThreads === 'auto' || this.#count === 0) return;
     await Promise.all(this.#startOnce(port).map(({ started }) => started));
   }
 
+  /**
+   * Assigns an unread connection to a thread, or returns false if the main thread must serve it.
+   * `point` is the index of the listen address, and has to fit into the one byte that is sent with
+   * a socket.
+   */
   takes(socket: Socket, point: number, port: ClientPortFacts): boolean {
     if (this.#count === 0 || point > 0xff) return false;
     if (
@@ -72,6 +86,7 @@ export class ConnectionThreads implements ClientThreads {
     return true;
   }
 
+  /** Passes a reloaded configuration to the threads, and keeps it for those not yet started. */
   use(config: Config): void {
     this.#config = config;
     for (const thread of this.#threads) thread.send({ kind: 'reload', config });
@@ -92,6 +107,7 @@ export class ConnectionThreads implements ClientThreads {
     await Promise.race([counted, sleep(COUNTS_MS, undefined, { ref: false })]);
   }
 
+  /** Open connections on all connection threads; the main thread's are not included. */
   get connections(): number {
     return this.#threads.reduce((sum, { connections }) => sum + connections, 0);
   }
@@ -133,6 +149,7 @@ export class ConnectionThreads implements ClientThreads {
       giveBack,
       onCounts: (counts, reads) => {
         addCounts(this.#ports, counts);
+        // Fast-path reads bypass the store, but must count in `etcd_mvcc_range_total`.
         member.store.counters.ranges += reads;
         this.#reads += reads;
       },

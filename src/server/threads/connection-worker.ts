@@ -1,4 +1,8 @@
-/** The program of a connection thread: the main thread's client port, with a relay for its services. */
+/**
+ * The entry point of a connection thread. It runs the same TLS, HTTP/2 and gRPC stack as the main
+ * thread, but listens on nothing: its sockets are passed to it. Its service table consists of the
+ * two fast paths and the relay to the main thread.
+ */
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads';
 import { defined, InvariantError } from '../../base/assert.ts';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
@@ -46,6 +50,7 @@ const meters = { ranges: new RangeMeters(), requests: new RequestMeters() };
 const records = openRequestLog(config, {
   logger: loggerOf('rpc'),
   meters,
+  // The threads split one rate limit for slow-request warnings between them.
   slowLinesMax: Math.ceil(REPEATED_LINES_MAX / data.threads),
   writeAudit: (lines) => send({ kind: 'audit', lines }),
 });
@@ -55,9 +60,9 @@ const main = new CallForwarder(
   failureOf('SERVER_TOO_MANY_REQUESTS'),
 );
 const { ranges } = meters;
-const own = { member, main, clock, scheduler, requests, ranges };
-const reads = new ThreadReads(config, own);
-const grpc = new GrpcServer(threadTable(reads, config, own), config, {
+const fastPathPorts = { member, main, clock, scheduler, requests, ranges };
+const reads = new ThreadReads(config, fastPathPorts);
+const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
   clock,
   scheduler,
   counters,
@@ -65,6 +70,7 @@ const grpc = new GrpcServer(threadTable(reads, config, own), config, {
   record: records.record,
   onHandlerError: (error, path) => {
     logger.error('a request handler failed', { path, error });
+    // Rethrown outside the handler's try block, so that the worker dies and the member exits.
     if (error instanceof InvariantError) scheduler.defer(() => crash(error));
   },
 });
@@ -89,7 +95,8 @@ async function serve(): Promise<void> {
   const { openFilesLimit } = await readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, 'client', { logger, clock });
   const closed = (): void => void Atomics.sub(data.connections, 0, 1);
-  receiveSockets(data.meeting, (socket, point) => {
+  // Connecting tells the main thread that this thread is ready, so all setup must come before it.
+  receiveSockets(data.handoff, (socket, point) => {
     if (socket === undefined) return closed();
     if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
   });
@@ -102,7 +109,7 @@ async function serve(): Promise<void> {
 function handle(message: ToThread): void {
   switch (message.kind) {
     case 'count':
-      // Calls that completed in this turn are measured at its end.
+      // Deferred, because calls that completed in this turn are measured at its end.
       return scheduler.defer(sendCounts);
     case 'reload':
       return records.use(message.config);
@@ -118,8 +125,10 @@ function sendCounts(): void {
   reads.served = 0;
 }
 
+/** Drains the connections, then flushes the logs before `closed` gets the worker terminated. */
 async function close(graceMs: number): Promise<void> {
   await ports.close(graceMs);
+  // Wait for the end of the turn, when the last calls are written to the request log.
   await new Promise<void>((resolve) => scheduler.defer(resolve));
   await records.close();
   writeLastLines();
@@ -134,7 +143,7 @@ function send(message: FromThread): void {
   parent.postMessage(message);
 }
 
-/** A logger whose lines the main thread writes. */
+/** A logger that sends its lines to the main thread. Errors in fields are sent as their text. */
 function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
   const at =
     (level: keyof Logger) =>

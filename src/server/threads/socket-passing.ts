@@ -1,7 +1,7 @@
 /**
- * Passes accepted sockets to another thread, as descriptors over a unix socket (SCM_RIGHTS). Node has
- * a public way to do so between processes alone; this file uses the handles beneath it, and is the
- * only one that does. `docs/decisions/0014-connection-threads.md` says why.
+ * Passes accepted sockets to another thread, as file descriptors over a Unix socket (SCM_RIGHTS).
+ * Node's public API does this only between processes, so this file uses the internal libuv handles,
+ * through `process.binding`. `docs/decisions/0014-connection-threads.md` has the alternatives.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,11 +12,12 @@ interface HandleRequest {
   oncomplete: () => void;
 }
 
-/** A libuv pipe that carries descriptors. Numbers that are returned are 0, or an error. */
+/** A libuv pipe in IPC mode, which can carry descriptors. Methods return 0 or an error code. */
 interface PassingPipe {
   open(descriptor: number): number;
   unref(): void;
   writeLatin1String(request: HandleRequest, text: string, passed: unknown): number;
+  /** The handle that arrived with the current read, if any. */
   pendingHandle: unknown;
 }
 
@@ -38,7 +39,7 @@ function socketOn(handle: unknown, options: SocketConstructorOpts = {}): Socket 
   return new Socket({ ...options, handle } as SocketConstructorOpts);
 }
 
-/** Whether this system and this version of Node have all that it takes. */
+/** Whether sockets can be passed: this needs Linux, and a Node that exposes the bindings. */
 export function canPassSockets(): boolean {
   try {
     const parts = [binding('pipe_wrap').Pipe, binding('stream_wrap').WriteWrap];
@@ -48,34 +49,44 @@ export function canPassSockets(): boolean {
   }
 }
 
-/** Any process can connect to `address`; only the thread knows `secret`. */
+/**
+ * The abstract Unix socket over which a thread receives its connections. It has no file
+ * permissions, so any local process can connect to `address`. The thread authenticates by sending
+ * `secret`.
+ */
 export interface HandoffSocket {
   readonly address: string;
   readonly secret: string;
 }
 
 /**
- * Handles that share a descriptor, two for each thread. They stay for the life of the process: the second
- * to be closed would close whatever file has got that number since.
+ * Two handles per thread that share one descriptor, kept reachable for the life of the process.
+ * Closing both would close the descriptor twice, the second time perhaps after its number was
+ * reused for a file.
  */
 const neverClosed: unknown[] = [];
 
-/** The main thread's side. */
+/** The main thread's side: listens until its one thread has connected, then sends it sockets. */
 export class SocketSender {
-  readonly point: HandoffSocket = { address: `\0etcd-ts-${randomUUID()}`, secret: randomUUID() };
-  /** Resolves when the other thread has connected, and rejects if listening for it fails. */
-  readonly met: Promise<unknown>;
-  readonly #server = createServer((socket) => this.#examine(socket));
-  readonly #strangers = new Set<Socket>();
+  readonly handoff: HandoffSocket = { address: `\0etcd-ts-${randomUUID()}`, secret: randomUUID() };
+  /** Resolves when the thread has connected and authenticated; rejects if the setup fails. */
+  readonly connected: Promise<unknown>;
+  readonly #server = createServer((socket) => this.#verify(socket));
+  /** Connections that have not sent the secret yet. */
+  readonly #unverified = new Set<Socket>();
   readonly #pipe = passingPipe();
   readonly #WriteWrap = binding('stream_wrap').WriteWrap;
 
   constructor() {
     this.#pipe.unref();
-    this.met = once(this.#server.listen(this.point.address).unref(), 'met');
+    this.connected = once(this.#server.listen(this.handoff.address).unref(), 'met');
   }
 
-  /** Passes a socket from which nothing was read, with a number below 256, and closes it here. */
+  /**
+   * Passes `socket` with a one-byte `tag`, then closes this thread's descriptor. Only valid after
+   * `connected`. Nothing may have been read from the socket, since buffered bytes would be lost. If
+   * passing fails, the connection is closed.
+   */
   send(socket: Socket, tag: number): void {
     const request = new this.#WriteWrap();
     request.oncomplete = () => socket.destroy();
@@ -84,19 +95,19 @@ export class SocketSender {
     if (error !== 0) socket.destroy();
   }
 
-  /** Stops listening for the other thread. */
+  /** Stops listening, and drops unverified connections. An established pipe stays open. */
   close(): void {
     this.#server.close();
-    for (const socket of this.#strangers) socket.destroy();
+    for (const socket of this.#unverified) socket.destroy();
   }
 
-  #examine(socket: Socket): void {
-    this.#strangers.add(socket);
+  #verify(socket: Socket): void {
+    this.#unverified.add(socket);
     socket.unref().on('error', () => socket.destroy());
-    socket.once('data', (said: Buffer) => {
-      this.#strangers.delete(socket);
-      if (said.toString() !== this.point.secret) return void socket.destroy();
-      // A handle that Node has accepted cannot carry descriptors: one that can takes its place.
+    socket.once('data', (received: Buffer) => {
+      this.#unverified.delete(socket);
+      if (received.toString() !== this.handoff.secret) return void socket.destroy();
+      // An accepted handle is not in IPC mode, so open the IPC pipe on the same descriptor.
       (socket as unknown as { _handle: { readStop(): void } })._handle.readStop();
       neverClosed.push(socket, this.#pipe);
       const error = this.#pipe.open(descriptorOf(socket));
@@ -107,15 +118,16 @@ export class SocketSender {
 }
 
 /**
- * The connection thread's side: calls `take` for each socket that was sent, with undefined if the process
- * had no descriptor left for it.
+ * The connection thread's side: connects to the sender, and calls `take` with each socket and its
+ * tag. The socket is undefined if the kernel dropped the descriptor because the process is at its
+ * open files limit.
  */
 export function receiveSockets(
   { address, secret }: HandoffSocket,
   take: (socket: Socket | undefined, tag: number) => void,
 ): void {
   const pipe = passingPipe();
-  // The system never joins messages that carry descriptors, so each read is one of them.
+  // Each descriptor comes with one byte, and the buffer holds one, so each read is one socket.
   const callback = (_bytes: number, [tag = 0]: Uint8Array): boolean => {
     const { pendingHandle } = pipe;
     pipe.pendingHandle = undefined;

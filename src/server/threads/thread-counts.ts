@@ -1,25 +1,31 @@
-/** The counts of a connection thread, which the main thread adds to its own before a scrape. */
+/**
+ * Moves metrics from connection threads to the main thread. Each thread counts in its own meters,
+ * without synchronization. Before a scrape the main thread collects the deltas, and adds them to
+ * its own.
+ */
 import type { CallCounters, CallCounts } from '../../grpc/index.ts';
 import type { ClientRequests } from '../api/client-requests.ts';
 import type { RangeCounts } from '../meters/apply-meters.ts';
 import type { DurationCounts } from '../meters/durations.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 
-/** The meters of which each thread has its own. */
+/** The meters that every thread, the main thread included, has an instance of. */
 export interface CallMeters {
   readonly counters: CallCounters;
   readonly requests: ClientRequests;
   readonly meters: Pick<MemberMeters, 'ranges' | 'requests'>;
 }
 
-/** All that was counted since the last time. */
+/** A thread's deltas since its previous report. */
 export interface ThreadCounts {
   readonly calls: CallCounts;
+  /** Unary calls by `client-api-version`, for `etcd_server_client_requests_total`. */
   readonly versions: ReadonlyMap<string, number>;
   readonly ranges: RangeCounts;
   readonly durations: DurationCounts;
 }
 
+/** On a connection thread: returns the deltas, and resets the meters. */
 export function takeCounts({ counters, requests, meters }: CallMeters): ThreadCounts {
   const versions = new Map(requests.counts.unary);
   requests.counts.unary.clear();
@@ -27,6 +33,7 @@ export function takeCounts({ counters, requests, meters }: CallMeters): ThreadCo
   return { calls: counters.take(), versions, ranges: meters.ranges.take(), durations };
 }
 
+/** On the main thread: adds a thread's deltas to the meters. */
 export function addCounts({ counters, requests, meters }: CallMeters, counts: ThreadCounts): void {
   counters.add(counts.calls);
   for (const [version, calls] of counts.versions) requests.add('unary', version, calls);

@@ -1,6 +1,7 @@
 /**
- * HTTP/1 in a connection thread. The thread serves the JSON API itself; all other pages need the
- * member, and come from the main thread.
+ * HTTP/1 on a connection thread. The thread serves the JSON gateway itself, on top of its gRPC
+ * server. All other routes (health, metrics, debug, v2) need the member, and are proxied to the
+ * main thread.
  */
 import {
   type Server as HttpServer,
@@ -18,49 +19,58 @@ import { HTTP_HEADER_BYTES_MAX } from '../net/http-server.ts';
 /** Opens a connection to the main thread's HTTP server, which treats it as coming from `origin`. */
 export type DialMainThread = (origin: ConnectionOrigin) => Duplex;
 
-/** The start of a connection that is likely to ask for nothing but the JSON API. */
+/** Matches the first bytes of a connection that will probably use only the JSON gateway. */
 const API_REQUEST = /^(?:POST|GET) \/v3/;
 
 /** Hop-by-hop headers, and those that this thread's server has already handled. */
-const OWN_FIELDS = /^(?:connection|keep-alive|expect)$/i;
+const DROPPED_HEADERS = /^(?:connection|keep-alive|expect)$/i;
 
+/**
+ * Creates the thread's HTTP server. The first request decides how a connection is served. If it is
+ * for `/v3`, the connection is parsed here, and any request for another route is proxied on its
+ * own. Otherwise the whole connection is tunnelled to the main thread, unparsed.
+ */
 export function threadHttpServer(ports: ApiPorts, dial: DialMainThread): HttpServer {
   const server = apiHttpServer(ports, (request, response) => forward(request, response, dial));
+  // Detach the server's own listener, so that it only gets the connections to be parsed here.
   const [parse] = server.listeners('connection');
   return server.removeAllListeners('connection').on('connection', (socket: Socket) =>
     readFirst(socket, (first) => () => {
       if (API_REQUEST.test(first.toString('latin1', 0, 8))) parse?.call(server, socket);
-      else join(socket, dial(originOf(socket)));
+      else tunnel(socket, dial(originOf(socket)));
     }),
   );
 }
 
-/** Forwards a whole connection to the main thread, byte for byte. */
-function join(client: Duplex, main: Duplex): void {
+/** Pipes a whole connection to the main thread and back, after TLS termination. */
+function tunnel(client: Duplex, main: Duplex): void {
   client.once('finish', () => client.destroy()).once('close', () => main.destroy());
   main.on('error', () => client.destroy());
   client.pipe(main).pipe(client);
 }
 
-/** Forwards one request to the main thread. */
+/** Proxies one request to the main thread, over a connection of its own. */
 function forward(request: IncomingMessage, response: ServerResponse, dial: DialMainThread): void {
   const main = dial(originOf(request.socket));
-  const asked = httpRequest({
+  const upstream = httpRequest({
     method: request.method,
     path: request.url,
-    headers: passedFields(request),
+    headers: forwardedHeaders(request),
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     createConnection: () => main,
   });
   response.once('close', () => main.destroy());
-  asked.on('error', () => response.destroy());
-  asked.once('response', (answer) => {
-    response.writeHead(answer.statusCode ?? 500, passedFields(answer)).flushHeaders();
-    pipeline(answer, response, () => main.destroy());
+  upstream.on('error', () => response.destroy());
+  upstream.once('response', (upstreamResponse) => {
+    response
+      .writeHead(upstreamResponse.statusCode ?? 500, forwardedHeaders(upstreamResponse))
+      .flushHeaders();
+    pipeline(upstreamResponse, response, () => main.destroy());
   });
-  request.pipe(asked);
+  request.pipe(upstream);
 }
 
-function passedFields({ rawHeaders }: IncomingMessage): string[] {
-  return rawHeaders.filter((_, at) => !OWN_FIELDS.test(rawHeaders[at - (at % 2)] ?? ''));
+/** Filters `rawHeaders`, in which names and values alternate, by name. */
+function forwardedHeaders({ rawHeaders }: IncomingMessage): string[] {
+  return rawHeaders.filter((_, at) => !DROPPED_HEADERS.test(rawHeaders[at - (at % 2)] ?? ''));
 }

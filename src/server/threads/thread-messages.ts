@@ -1,4 +1,7 @@
-/** The messages between the main thread and a connection thread, other than the relay's batches. */
+/**
+ * The control messages between the main thread and a connection thread. They share the worker's
+ * port with the relay's batches, which are posted as bare ArrayBuffers, so the two are ordered.
+ */
 import type { MessagePort } from 'node:worker_threads';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
@@ -10,28 +13,41 @@ import { transferList } from '../platform/transfer-list.ts';
 import type { HandoffSocket } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 
+/** The `workerData` of a connection thread. */
 export interface ConnectionThreadData {
   readonly config: Config;
   readonly plan: RelayPlan;
   readonly member: SharedMember;
-  readonly meeting: HandoffSocket;
-  /** This thread's number from 1 on, and how many there are. */
+  /** Where the thread connects to receive its sockets. */
+  readonly handoff: HandoffSocket;
+  /** This thread's number, from 1 to `threads`. */
   readonly number: number;
   readonly threads: number;
-  /** The files that the client port presents, if it has TLS. */
+  /** The certificate files of the client listeners; undefined without TLS. */
   readonly certificate: CertificateFiles | undefined;
-  /** The memory of the `MemoryBudget` of all threads. */
+  /**
+   * The shared memory of the `MemoryBudget`, which bounds the connection buffers of all threads.
+   */
   readonly held: SharedArrayBuffer;
-  /** One shared word: the connections of this thread. The main thread increments it, the thread decrements it. */
+  /**
+   * One shared word: this thread's open connections. The main thread increments it when it passes a
+   * socket, so that load balancing sees sockets in transit; the thread decrements it on close.
+   */
   readonly connections: Int32Array;
 }
 
+/** Each `count` gets one `counts` in response, and `close` gets `closed`. */
 export type ToThread =
   | { readonly kind: 'count' }
   | { readonly kind: 'reload'; readonly config: Config }
   | { readonly kind: 'stop-accepting' }
   | { readonly kind: 'close'; readonly graceMs: number };
 
+/**
+ * `counts` carries metric deltas, and in `reads` the reads served on the fast path. `http` opens a
+ * `PortSocket` to the main thread's HTTP server. `audit` and `log` carry lines for the main thread
+ * to write. After `closed`, the main thread terminates the worker.
+ */
 export type FromThread =
   | { readonly kind: 'counts'; readonly counts: ThreadCounts; readonly reads: number }
   | { readonly kind: 'http'; readonly port: MessagePort; readonly origin: ConnectionOrigin }
@@ -45,6 +61,7 @@ export type FromThread =
     }
   | { readonly kind: 'closed' };
 
+/** Posts a relay batch, which must span its whole buffer and must not be used afterwards. */
 export function postBatch(port: Pick<MessagePort, 'postMessage'>, batch: Uint8Array): void {
   port.postMessage(batch.buffer, transferList(batch));
 }
