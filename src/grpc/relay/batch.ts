@@ -1,55 +1,76 @@
 /**
- * The wire format between a connection thread and the main thread. A batch is a sequence of records;
- * a record is four 32-bit words (kind, call ID, argument, body length) and a body.
+ * The wire format of the relay, which carries gRPC calls between a connection thread
+ * (`CallForwarder`) and the main thread (`RelayServer`). Each side batches the records of an event
+ * loop turn, so that many calls share one `postMessage`.
+ *
+ * A record is four 32-bit words in native byte order (kind, call ID, argument, body length), then
+ * the body, padded to a multiple of 4 bytes. The records of one call are:
+ *
+ * - to the main thread: [CALLER] [TIMEOUT] OPEN, then any of MESSAGE, HALF_CLOSE, CREDIT and
+ *   CANCEL;
+ * - from the main thread: any of USER, READS, MESSAGE, SHARED, AGAIN and CREDIT, then exactly one
+ *   of REPLY, FAIL and END.
+ *
+ * Streams have credit-based flow control in each direction, like HTTP/2. It is counted in *weight*:
+ * a message's length plus {@link MESSAGE_WEIGHT}.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 
+/**
+ * The record kinds. Those that complete a call must stay last: `CallForwarder` tests `>= REPLY`.
+ */
 export const Relayed = {
-  /** To the main thread. Argument: a slot. Body: the caller that the slot stands for from now on. */
+  /** To the main thread. Argument: a slot. Body: the `RelayedCaller` to store in it, as JSON. */
   CALLER: 0,
   /** To the main thread, directly before OPEN. Argument: milliseconds until the call's deadline. */
   TIMEOUT: 1,
-  /** To the main thread. Argument: the caller's slot << 8 | the method. Body: the request. */
+  /**
+   * To the main thread. Argument: `caller slot << 8 | method number`. Body: the request, if any.
+   */
   OPEN: 2,
   /** To the main thread: the client has sent its last message. */
   HALF_CLOSE: 3,
   /** To the main thread, which responds with END unless it has already completed the call. */
   CANCEL: 4,
-  /** Both ways. Body: a stream message, or as many framed messages as a nonzero argument says. */
+  /**
+   * Both ways. With argument 0, the body is one stream message. With argument n, from the main
+   * thread only, it is a `MessageBatch`: n messages, each with its gRPC frame header.
+   */
   MESSAGE: 5,
   /** Both ways. Argument: weight added to the flow-control window; negative to shrink it. */
   CREDIT: 6,
-  /** From the main thread: repeats the last MESSAGE or SHARED for this call. */
+  /** From the main thread: send this call the last MESSAGE or SHARED of any call on this relay. */
   AGAIN: 7,
-  /** From the main thread. Body: the name of the authenticated user. */
+  /** From the main thread, for the request log. Body: the name of the authenticated user. */
   USER: 8,
-  /** From the main thread: the call only reads. Argument: 0 for a range, 1 for a transaction. */
+  /** From the main thread, for the request log: a read-only call. Argument: 0 Range, 1 Txn. */
   READS: 9,
-  /** From the main thread: a MESSAGE that is stored in `SharedMessages`. Body: its offset there. */
+  /** From the main thread: like MESSAGE, but the body is a big-endian `SharedMessages` offset. */
   SHARED: 10,
   /** From the main thread; completes the call. Body: the response. */
   REPLY: 11,
-  /** From the main thread; completes the call. Body: the failure. */
+  /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
   FAIL: 12,
-  /** From the main thread; completes the call. */
+  /** From the main thread; completes a stream with status OK, or acknowledges CANCEL. */
   END: 13,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 
-/** Flow-control window of one stream, for the client's messages on their way to the main thread. */
+/** Per-stream flow-control window for the client's messages to the main thread. */
 export const REQUEST_WINDOW_BYTES = 131_072;
 /**
- * The same for the main thread's messages. It holds the events of a thousand small writes, so that a
- * watcher does not become unsynced only because its thread has not been scheduled yet.
+ * Per-stream flow-control window for the main thread's messages. It holds the events of a thousand
+ * small writes, so a watcher does not become unsynced just because its thread was not scheduled.
  */
-export const ANSWER_WINDOW_BYTES = 524_288;
-/** The share of a window that is consumed before a CREDIT is sent. */
+export const RESPONSE_WINDOW_BYTES = 524_288;
+/** The fraction of a window that the receiver consumes before it sends a CREDIT. */
 export const CREDIT_SHARE: number = 1 / 4;
-/** Added to the length of each message: empty messages take memory, too. */
+/** Per-message overhead in a window, so that the number of empty messages is bounded too. */
 export const MESSAGE_WEIGHT = 32;
 
 const HEAD_WORDS = 4;
+/** Capacity of a batch, 64 KiB. A larger record is posted as a batch of its own. */
 const BATCH_WORDS = 16_384;
 
 /** One side of the channel between two threads. */
@@ -59,18 +80,20 @@ export interface RelayPort {
   readonly post: (batch: Uint8Array) => void;
 }
 
-/** Collects the records of a turn, and posts them at its end or when they fill a batch. */
+/** Buffers records, and posts them in order: at the end of the turn, or when the buffer is full. */
 export class BatchWriter {
   readonly #port: RelayPort;
   readonly #words = new Int32Array(BATCH_WORDS);
   readonly #bytes = new Uint8Array(this.#words.buffer);
+  /** Words of the buffer in use. */
   #fill = 0;
-  #isPlanned = false;
+  #isFlushScheduled = false;
 
   constructor(port: RelayPort) {
     this.#port = port;
   }
 
+  /** Appends a record. `body` is copied, so the caller may reuse it. */
   write(kind: RelayedKind, id: number, argument = 0, body: Uint8Array = EMPTY_BYTES): void {
     const size = wordsFor(body.length);
     if (size > BATCH_WORDS) return this.writePieces(kind, id, argument, [body]);
@@ -83,12 +106,15 @@ export class BatchWriter {
     words[at + 3] = body.length;
     if (body.length > 0) this.#bytes.set(body, 4 * (at + HEAD_WORDS));
     this.#fill = at + size;
-    if (this.#isPlanned) return;
-    this.#isPlanned = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#port.scheduler.defer(this.#endTurn);
   }
 
-  /** Posts a record with a long body, as a batch of its own. */
+  /**
+   * Posts one record, whose body is the concatenation of the chunks in `body`, as a batch of its
+   * own. Buffered records are flushed first to preserve the order.
+   */
   writePieces(kind: RelayedKind, id: number, argument: number, body: readonly Uint8Array[]): void {
     this.flush();
     const length = lengthOf(body);
@@ -102,6 +128,7 @@ export class BatchWriter {
     this.#port.post(batch);
   }
 
+  /** Posts a copy of the buffered records now. */
   flush(): void {
     if (this.#fill === 0) return;
     const batch = this.#bytes.slice(0, 4 * this.#fill);
@@ -110,7 +137,7 @@ export class BatchWriter {
   }
 
   readonly #endTurn = (): void => {
-    this.#isPlanned = false;
+    this.#isFlushScheduled = false;
     this.flush();
   };
 }
@@ -122,7 +149,10 @@ export type RecordTaker = (
   body: Uint8Array,
 ) => void;
 
-/** Passes the records of a batch to `take`, in order. Bodies are views of the batch. */
+/**
+ * Calls `take` for each record, in order. The batch must span its whole ArrayBuffer. Bodies are
+ * views into it, so a body that is retained keeps the entire batch in memory.
+ */
 export function readBatch({ buffer }: Uint8Array, take: RecordTaker): void {
   const words = new Int32Array(buffer);
   for (let at = 0; at < words.length; ) {

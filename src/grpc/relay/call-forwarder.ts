@@ -1,4 +1,4 @@
-/** The connection thread's side of a relay: a service table whose handlers run on the main thread. */
+/** The connection thread's side of a relay; `batch.ts` describes the protocol. */
 import { assert, defined } from '../../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
@@ -14,11 +14,11 @@ import type {
 import type { MessageBatch } from '../message-batch.ts';
 import type { RpcFailure } from '../status.ts';
 import {
-  ANSWER_WINDOW_BYTES,
   BatchWriter,
   CREDIT_SHARE,
   MESSAGE_WEIGHT,
   REQUEST_WINDOW_BYTES,
+  RESPONSE_WINDOW_BYTES,
   type RecordTaker,
   Relayed,
   type RelayPort,
@@ -27,40 +27,47 @@ import {
 import { CallerSlots } from './caller-slots.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 
-/** Weight of one thread's calls in flight, above which further calls are rejected. */
+/** Limit for the total weight of one thread's forwarded calls; further calls are rejected. */
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
 /**
- * Requests up to `SMALL_REQUEST_BYTES` may exceed that bound by this much, so that a client with a
- * backlog of large requests does not get everybody's reads and put bundles rejected.
+ * Requests of up to `SMALL_REQUEST_BYTES` may exceed that limit by this much, so that one client's
+ * backlog of large requests does not cause the reads and put bundles of all others to be rejected.
  */
 export const SMALL_REQUEST_RESERVE_BYTES: number = 32 * 1024 * 1024;
 const SMALL_REQUEST_BYTES = 65_536;
+/** A call weighs this much plus the length of its request. */
 const CALL_WEIGHT = 256;
-/** The largest argument of a record; about 25 days. */
+/** The largest value that a record's argument can hold; about 25 days. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** The facts on which both sides of a relay agree. */
+/**
+ * What both sides of a relay must agree on. `RelayServer` builds it; it is structured-cloneable.
+ */
 export interface RelayPlan {
-  /** At most 256. */
+  /** The index is the method number in OPEN, so there can be at most 256. */
   readonly methods: readonly (readonly [path: string, kind: ServiceMethod['kind']])[];
-  /** The metadata that handlers may ask for. */
+  /** The metadata keys that are relayed. Handlers cannot read any other. */
   readonly metadata: readonly string[];
-  /** The memory of the shared messages. */
+  /** The memory of the `SharedMessages` ring. */
   readonly shared: SharedArrayBuffer;
 }
 
-/** A call from OPEN until REPLY, FAIL or END. Only then can its ID be reused, even after CANCEL. */
+/**
+ * A call from its OPEN until the main thread's REPLY, FAIL or END. Its ID stays reserved even after
+ * CANCEL: records for it may still be in flight, and would reach the next call with that ID.
+ */
 class Forwarded {
   readonly id: number;
   readonly call: Call;
   /** Its share of {@link FORWARDED_BYTES_MAX}. */
   readonly weight: number;
-  /** Weight of the client's messages for which no CREDIT has arrived. */
-  unconfirmed = 0;
-  /** Weight of the main thread's messages for which no CREDIT was sent. */
-  owed = 0;
-  /** Whether the client's connection applies backpressure. */
+  /** Weight of the client's messages that the main thread has not credited yet. */
+  inFlight = 0;
+  /** Credit to return to the main thread: for its messages, and for a window that was closed. */
+  creditOwed = 0;
+  /** Whether the client is applying backpressure: `send` returned false, and no drain followed. */
   isBlocked = false;
+  /** Pauses and resumes reading from the client; set for bidi calls only. */
   intake: Pick<BidiCall, 'pause' | 'resume'> | undefined = undefined;
 
   constructor(id: number, call: Call, weight: number) {
@@ -70,7 +77,9 @@ class Forwarded {
   }
 }
 
+/** Forwards calls to the main thread, and passes the responses on to their clients. */
 export class CallForwarder {
+  /** A forwarding handler for every method of the plan. */
   readonly table: ServiceTable;
   readonly #scheduler: RelayPort['scheduler'];
   readonly #out: BatchWriter;
@@ -80,9 +89,10 @@ export class CallForwarder {
   readonly #calls: (Forwarded | undefined)[] = [];
   readonly #freeIds: number[] = [];
   #weight = 0;
+  /** The message of the last MESSAGE or SHARED record, which AGAIN repeats. */
   #lastMessage = EMPTY_BYTES;
-  /** Set if the last message is a batch of framed messages. */
-  #lastRun: MessageBatch | undefined;
+  /** Set if `#lastMessage` holds several framed messages. */
+  #lastBatch: MessageBatch | undefined;
 
   /** `busy` is the failure for calls beyond {@link FORWARDED_BYTES_MAX}. */
   constructor({ methods, metadata, shared }: RelayPlan, port: RelayPort, busy: RpcFailure) {
@@ -116,6 +126,7 @@ export class CallForwarder {
     }
   }
 
+  /** Writes OPEN for a new call. Fails the call, and returns undefined, if the relay is full. */
   #open(call: Call, method: number, request: Uint8Array): Forwarded | undefined {
     const reserve = request.length <= SMALL_REQUEST_BYTES ? SMALL_REQUEST_RESERVE_BYTES : 0;
     if (this.#weight >= FORWARDED_BYTES_MAX + reserve) {
@@ -131,6 +142,8 @@ export class CallForwarder {
     if (timeoutMs !== undefined)
       this.#out.write(Relayed.TIMEOUT, id, Math.min(timeoutMs, TIMEOUT_MS_MAX));
     this.#out.write(Relayed.OPEN, id, (slot << 8) | method, request);
+    // Still registered means that the call completed on this side: by a cancellation, deadline or
+    // abort.
     call.onEnd(() => {
       if (this.#calls[id] === forwarded) this.#out.write(Relayed.CANCEL, id);
     });
@@ -143,7 +156,7 @@ export class CallForwarder {
     call.onDrain(() => {
       forwarded.isBlocked = false;
       this.#credit(forwarded);
-      pace(forwarded);
+      updateIntake(forwarded);
     });
     return forwarded;
   }
@@ -155,15 +168,16 @@ export class CallForwarder {
     call.onHalfClose(() => this.#out.write(Relayed.HALF_CLOSE, forwarded.id));
     call.onMessage((message) => {
       this.#out.write(Relayed.MESSAGE, forwarded.id, 0, message);
-      forwarded.unconfirmed += MESSAGE_WEIGHT + message.length;
-      if (forwarded.unconfirmed >= REQUEST_WINDOW_BYTES) call.pause();
+      forwarded.inFlight += MESSAGE_WEIGHT + message.length;
+      if (forwarded.inFlight >= REQUEST_WINDOW_BYTES) call.pause();
     });
   }
 
   readonly #take: RecordTaker = (kind, id, argument, body) => {
     const forwarded = defined(this.#calls[id], 'the main thread sends records for open calls only');
     const { call } = forwarded;
-    if (kind >= Relayed.REPLY) this.#forget(forwarded);
+    // Release first, so that the `onEnd` listener does not respond to the completion with CANCEL.
+    if (kind >= Relayed.REPLY) this.#release(forwarded);
     switch (kind) {
       case Relayed.REPLY:
         return (call as UnaryCall).reply(body);
@@ -174,8 +188,8 @@ export class CallForwarder {
       case Relayed.AGAIN:
         return this.#send(forwarded);
       case Relayed.CREDIT:
-        forwarded.unconfirmed -= argument;
-        return pace(forwarded);
+        forwarded.inFlight -= argument;
+        return updateIntake(forwarded);
       case Relayed.USER:
         call.user = utf8Text(body);
         return;
@@ -185,45 +199,49 @@ export class CallForwarder {
       case Relayed.FAIL:
         return call.fail(fromJsonBytes(body) as RpcFailure);
       default:
+        // END. For a unary call it only acknowledges CANCEL.
         if ('end' in call) (call as StreamCall).end();
     }
   };
 
-  #sendNew(forwarded: Forwarded, message: Uint8Array, runLength: number): void {
+  #sendNew(forwarded: Forwarded, message: Uint8Array, messageCount: number): void {
     this.#lastMessage = message;
-    this.#lastRun = runLength === 0 ? undefined : { frames: message, count: runLength };
+    this.#lastBatch = messageCount === 0 ? undefined : { frames: message, count: messageCount };
     this.#send(forwarded);
   }
 
+  /** Sends `#lastMessage` to the client. Withholds credit while the client applies backpressure. */
   #send(forwarded: Forwarded): void {
-    forwarded.owed += MESSAGE_WEIGHT + this.#lastMessage.length;
+    forwarded.creditOwed += MESSAGE_WEIGHT + this.#lastMessage.length;
     const call = forwarded.call as Required<StreamCall>;
-    const run = this.#lastRun;
-    const hasRoom = run === undefined ? call.send(this.#lastMessage) : call.sendMany(run);
-    if (hasRoom) return this.#credit(forwarded);
+    const batch = this.#lastBatch;
+    const isWritable = batch === undefined ? call.send(this.#lastMessage) : call.sendMany(batch);
+    if (isWritable) return this.#credit(forwarded);
     if (forwarded.isBlocked) return;
     forwarded.isBlocked = true;
-    pace(forwarded);
-    this.#scheduler.defer(() => this.#holdBack(forwarded));
+    updateIntake(forwarded);
+    this.#scheduler.defer(() => this.#closeWindow(forwarded));
   }
 
   /**
-   * Closes the window of a client that has not taken its messages by the end of the turn, until it has.
-   * Otherwise each slow client would have a whole window waiting here.
+   * Takes the whole window away from the main thread if the client is still blocked at the end of
+   * the turn; the next drain returns it. Withholding credit is not enough: the main thread would
+   * use up the rest of the window, and this thread would buffer that much for every slow client.
    */
-  #holdBack(forwarded: Forwarded): void {
+  #closeWindow(forwarded: Forwarded): void {
     if (!forwarded.isBlocked || this.#calls[forwarded.id] !== forwarded) return;
-    forwarded.owed += ANSWER_WINDOW_BYTES;
-    this.#out.write(Relayed.CREDIT, forwarded.id, -ANSWER_WINDOW_BYTES);
+    forwarded.creditOwed += RESPONSE_WINDOW_BYTES;
+    this.#out.write(Relayed.CREDIT, forwarded.id, -RESPONSE_WINDOW_BYTES);
   }
 
+  /** Returns the owed credit once it is worth a record, unless the client is blocked. */
   #credit(forwarded: Forwarded): void {
-    if (forwarded.owed < CREDIT_SHARE * ANSWER_WINDOW_BYTES || forwarded.isBlocked) return;
-    this.#out.write(Relayed.CREDIT, forwarded.id, forwarded.owed);
-    forwarded.owed = 0;
+    if (forwarded.creditOwed < CREDIT_SHARE * RESPONSE_WINDOW_BYTES || forwarded.isBlocked) return;
+    this.#out.write(Relayed.CREDIT, forwarded.id, forwarded.creditOwed);
+    forwarded.creditOwed = 0;
   }
 
-  #forget({ id, weight }: Forwarded): void {
+  #release({ id, weight }: Forwarded): void {
     this.#weight -= weight;
     this.#calls[id] = undefined;
     this.#freeIds.push(id);
@@ -231,10 +249,11 @@ export class CallForwarder {
 }
 
 /**
- * Reads a client's messages only while the main thread keeps up and the client reads its responses.
- * Unread messages stay in the connection, where they count against its memory limits.
+ * Reads from a bidi client only while the request window is open and the client reads its
+ * responses. Unread messages stay in the HTTP/2 connection, where they count against its memory
+ * limits.
  */
-function pace({ intake, isBlocked, unconfirmed }: Forwarded): void {
-  if (isBlocked || unconfirmed >= REQUEST_WINDOW_BYTES) intake?.pause();
+function updateIntake({ intake, isBlocked, inFlight }: Forwarded): void {
+  if (isBlocked || inFlight >= REQUEST_WINDOW_BYTES) intake?.pause();
   else intake?.resume();
 }

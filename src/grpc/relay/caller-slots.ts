@@ -1,30 +1,37 @@
-/** Sends a caller's address and metadata to the main thread once per connection, not once per call. */
+/**
+ * Avoids sending the caller's address, certificate name and metadata with every call. A CALLER
+ * record stores them in a numbered slot on the main thread, and each OPEN names a slot. A
+ * connection has one slot, which is rewritten when its metadata changes. Slots can be reused at any
+ * time, because records arrive in order and the main thread resolves the slot when it reads the
+ * OPEN.
+ */
 import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Call } from '../call.ts';
 import { type BatchWriter, Relayed } from './batch.ts';
 
-/** Callers that the main thread keeps for one thread. When all slots are taken, all are reused. */
+/** Slots per thread. Closed connections free none: when all are in use, all are forgotten. */
 export const CALLER_SLOTS_MAX = 16_384;
-/** A caller with longer metadata is sent with each call, in slot 0. */
+/** A caller whose JSON is longer is not cached, but sent with every call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;
 
-/** The address of every client of a unix socket. */
+/** The peer address that all clients of a Unix socket have. */
 const UNNAMED_PEER = '@';
 
 export interface RelayedCaller {
   readonly peer: string;
-  /** Tells connections apart; see `#connectionOf`. */
+  /** Identifies the connection for fair queuing; `peer` does not on a Unix socket. */
   readonly connection: string;
   readonly clientCommonName: string | undefined;
-  /** The values of the relayed metadata, in the order of their names. */
+  /** The metadata values in the order of `RelayPlan.metadata`; null for an absent key. */
   readonly values: readonly (string | null)[];
 }
 
 export class CallerSlots {
   readonly #names: readonly string[];
   readonly #out: BatchWriter;
-  /** The last caller of each connection. */
+  /** By connection: its slot, and the caller that the main thread has in that slot. */
   readonly #sent = new Map<string, { readonly slot: number; readonly caller: RelayedCaller }>();
+  /** Generated names of Unix socket connections, by `Call.origin`. */
   readonly #unnamed = new WeakMap<object, string>();
   #unnamedCount = 0;
 
@@ -52,7 +59,7 @@ export class CallerSlots {
     return slot;
   }
 
-  /** The client's address, or a serial number if it has none. */
+  /** The client's address, with a serial number appended for a Unix socket connection. */
   #connectionOf({ peer, origin }: Call): string {
     if (peer !== UNNAMED_PEER || origin === undefined) return peer;
     let name = this.#unnamed.get(origin);

@@ -1,4 +1,4 @@
-/** The main thread's side of a relay: serves the calls that one connection thread forwards. */
+/** The main thread's side of a relay; `batch.ts` describes the protocol. */
 import { defined } from '../../base/assert.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import type { ServiceMethod } from '../call.ts';
@@ -10,18 +10,24 @@ import { RelayedCall, RelayedStream, type RelayScope } from './relayed-call.ts';
 
 export type RelayedMethod = ServiceMethod & {
   /**
-   * Set if one call does the work of several connections. It is handled on arrival, because in the
-   * queue of one connection it would delay the others. Its handler must be cheap and bounded.
+   * Set if one call does work for several connections, as a read barrier or put bundle does. Such a
+   * call bypasses {@link FairTurns}, where one connection's backlog would delay the others. Its
+   * handler must therefore be cheap and bounded.
    */
   readonly isShared?: true;
 };
 
 export type RelayedTable = ReadonlyMap<string, RelayedMethod>;
 
+/**
+ * Runs the handlers for the calls that one connection thread forwards. A handler gets a
+ * {@link RelayedCall}, which has the same interface as a call that the main thread accepted itself.
+ */
 export class RelayServer {
-  /** For the `CallForwarder`. */
+  /** To be passed to the thread's `CallForwarder`, so that both sides use the same numbering. */
   readonly plan: RelayPlan;
   readonly #methods: readonly { readonly path: string; readonly method: RelayedMethod }[];
+  /** By slot; see `CallerSlots`. */
   readonly #callers: RelayedCaller[] = [];
   readonly #turns: FairTurns;
   readonly #scope: RelayScope;
@@ -30,7 +36,7 @@ export class RelayServer {
   /** The deadline for the next OPEN, set by the TIMEOUT before it. */
   #deadlineMs = Infinity;
 
-  /** `metadata` names all that the handlers of `table` ask for. */
+  /** `metadata` must list every metadata key that a handler in `table` reads. */
   constructor(
     table: RelayedTable,
     metadata: readonly string[],
@@ -61,7 +67,7 @@ export class RelayServer {
 
   /** Cancels all calls: the connection thread has exited. */
   close(): void {
-    for (const call of this.#scope.calls) call?.lost();
+    for (const call of this.#scope.calls) call?.handleCancel();
   }
 
   readonly #take: RecordTaker = (kind, id, argument, body) => {
@@ -76,9 +82,9 @@ export class RelayServer {
     }
     // The call may have completed while this record was in flight.
     const call = this.#scope.calls[id];
-    if (kind === Relayed.CANCEL) return call?.lost();
+    if (kind === Relayed.CANCEL) return call?.handleCancel();
     if (!(call instanceof RelayedStream)) return;
-    if (kind === Relayed.CREDIT) call.credited(argument);
+    if (kind === Relayed.CREDIT) call.handleCredit(argument);
     else call.take(kind === Relayed.MESSAGE ? body : undefined);
   };
 
@@ -93,17 +99,19 @@ export class RelayServer {
     scope.calls[id] = call;
     call.deadlineMs = this.#deadlineMs;
     this.#deadlineMs = Infinity;
-    // The MESSAGE records of a stream follow at once, and need its handler's listeners.
+    // A bidi stream is never queued: its MESSAGE records may follow in this batch, and the handler
+    // must have registered its listeners by then.
     const isQueued = method.kind !== 'bidi' && !this.#turns.hasTime() && method.isShared !== true;
     if (isQueued) this.#turns.wait(caller.connection, () => handle(method, call, request));
     else handle(method, call, request);
   }
 }
 
+/** Runs the handler, unless the call was cancelled while it was queued. */
 function handle(method: ServiceMethod, call: RelayedCall, request: Uint8Array): void {
   try {
     if (!call.cancelled) method.handler(call as RelayedStream, request);
   } catch (error) {
-    call.caught(error);
+    call.handleError(error);
   }
 }

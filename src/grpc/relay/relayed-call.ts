@@ -1,4 +1,7 @@
-/** Calls from a connection thread, as their handlers on the main thread see them. */
+/**
+ * Forwarded calls as their handlers on the main thread see them. They implement the interfaces of
+ * `../call.ts` by writing records to the connection thread, which owns the HTTP/2 stream.
+ */
 import { assert } from '../../base/assert.ts';
 import { copyBytes, writeU32Be } from '../../base/bytes.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
@@ -8,35 +11,45 @@ import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
 import type { MessageBatch } from '../message-batch.ts';
 import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
 import {
-  ANSWER_WINDOW_BYTES,
   type BatchWriter,
   CREDIT_SHARE,
   lengthOf,
   MESSAGE_WEIGHT,
   REQUEST_WINDOW_BYTES,
+  RESPONSE_WINDOW_BYTES,
   Relayed,
 } from './batch.ts';
 import type { RelayedCaller } from './caller-slots.ts';
 import type { SharedMessages } from './shared-messages.ts';
 
-const placeBytes = new Uint8Array(4);
+/** Scratch space for the body of a SHARED record; `BatchWriter.write` copies it. */
+const offsetBytes = new Uint8Array(4);
 
 /** Shared by all calls that come from one thread. */
 export interface RelayScope {
   readonly out: BatchWriter;
   readonly clock: Clock;
-  /** One for the relays of all threads. */
+  /** The same ring for the relays of all threads. */
   readonly shared: SharedMessages;
+  /** The relayed metadata keys, in the order of `RelayedCaller.values`. */
   readonly metadata: readonly string[];
-  /** The open calls, by id. */
+  /** The open calls, by call ID. */
   readonly calls: (RelayedCall | undefined)[];
-  /** The body of the last MESSAGE or SHARED, which AGAIN repeats. */
+  /**
+   * The message of the last MESSAGE or SHARED record, which AGAIN repeats. It must mirror
+   * `CallForwarder`'s last message, or be undefined; otherwise a client gets another call's
+   * message.
+   */
   lastMessage: Uint8Array | undefined;
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
+/**
+ * A unary call. The first of `reply`, `end` and `fail` completes it, and no record may be written
+ * for it afterwards: the connection thread reuses the call ID as soon as it sees the completion.
+ */
 export class RelayedCall implements UnaryCall {
-  /** On the monotonic clock. The connection thread has the timer, and sends CANCEL when it fires. */
+  /** Monotonic. There is no timer here: the connection thread enforces it, and sends CANCEL. */
   deadlineMs: number = Infinity;
   cancelled = false;
   protected readonly scope: RelayScope;
@@ -73,6 +86,7 @@ export class RelayedCall implements UnaryCall {
     return this.#user;
   }
 
+  /** Relayed, like `reads`, because the connection thread writes the call's request log entry. */
   set user(name: string | undefined) {
     if (name === undefined || name === this.#user) return;
     this.#user = name;
@@ -130,14 +144,16 @@ export class RelayedCall implements UnaryCall {
     this.fail(failure);
   }
 
-  /** Handles CANCEL, or the exit of the connection thread. */
-  lost(): void {
+  /** Handles CANCEL, or the exit of the connection thread. END lets the thread free the call ID. */
+  handleCancel(): void {
     this.cancelled = true;
     this.end();
   }
 
-  /** To be called when an exception escaped the handler or one of its listeners. */
-  caught(error: unknown): void {
+  /**
+   * Handles an exception from the handler or a listener: fails the call as Internal, reports it.
+   */
+  handleError(error: unknown): void {
     this.fail(INTERNAL_FAILURE);
     this.scope.onHandlerError(error, this.#path);
   }
@@ -154,21 +170,28 @@ export class RelayedCall implements UnaryCall {
     try {
       listener?.();
     } catch (error) {
-      this.caught(error);
+      this.handleError(error);
     }
   }
 }
 
+/**
+ * A server-streaming or bidi call, with flow control in both directions. `send` returns false once
+ * {@link RESPONSE_WINDOW_BYTES} are in flight, and the drain listener runs when a CREDIT reopens
+ * the window. The client's messages are credited only when the handler receives them, so `pause`
+ * propagates backpressure to the client.
+ */
 export class RelayedStream extends RelayedCall implements BidiCall, ServerStreamCall {
   /** Messages that the handler has not received yet; undefined stands for HALF_CLOSE. */
   readonly #inbox: (Uint8Array | undefined)[] = [];
-  /** Weight of sent messages for which no CREDIT has arrived. */
-  #unconfirmed = 0;
-  /** Weight of the client's messages for which no CREDIT was sent. */
-  #owed = 0;
+  /** Weight of the sent messages that the connection thread has not credited yet. */
+  #inFlight = 0;
+  /** Weight of the client's messages that were delivered but not credited yet. */
+  #creditOwed = 0;
   /** Whether `send` has returned false, and the window has not reopened since. */
   #isBlocked = false;
   #isPaused = false;
+  /** Keeps `#deliver` from being re-entered when a listener calls `resume`. */
   #isDelivering = false;
   #drainListener: (() => void) | undefined = undefined;
   #messageListener: ((message: Uint8Array) => void) | undefined = undefined;
@@ -182,29 +205,31 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     return this.#send(frames, count);
   }
 
-  #send(message: Uint8Array, runLength: number): boolean {
+  #send(message: Uint8Array, messageCount: number): boolean {
     if (!this.isOpen) return true;
     const { scope, id } = this;
-    // Watchers of one key get the same bytes: they are sent once per thread.
+    // Watchers of the same events are sent the same object in succession; relay its bytes once.
     if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
-    else this.#sendNew(message, runLength);
-    return this.#sent(message.length);
+    else this.#sendNew(message, messageCount);
+    return this.#consumeWindow(message.length);
   }
 
-  #sendNew(message: Uint8Array, runLength: number): void {
+  #sendNew(message: Uint8Array, messageCount: number): void {
     const { scope, id } = this;
     scope.lastMessage = message;
-    const place = scope.shared.offer(message);
-    if (place === undefined) return scope.out.write(Relayed.MESSAGE, id, runLength, message);
-    writeU32Be(placeBytes, 0, place);
-    scope.out.write(Relayed.SHARED, id, runLength, placeBytes);
+    const offset = scope.shared.offer(message);
+    if (offset === undefined) return scope.out.write(Relayed.MESSAGE, id, messageCount, message);
+    writeU32Be(offsetBytes, 0, offset);
+    scope.out.write(Relayed.SHARED, id, messageCount, offsetBytes);
   }
 
   sendPieces(pieces: readonly Uint8Array[]): boolean {
     if (!this.isOpen) return true;
     this.scope.out.writePieces(Relayed.MESSAGE, this.id, 0, pieces);
+    // This record replaces the connection thread's last message, so AGAIN cannot repeat the old
+    // one.
     this.scope.lastMessage = undefined;
-    return this.#sent(lengthOf(pieces));
+    return this.#consumeWindow(lengthOf(pieces));
   }
 
   onDrain(listener: () => void): void {
@@ -230,21 +255,23 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
 
   /** Handles a MESSAGE of the client, or HALF_CLOSE if `message` is undefined. */
   take(message: Uint8Array | undefined): void {
+    // Copied, because a view would keep the whole batch in memory while the message is retained.
     this.#inbox.push(message && copyBytes(message));
     this.#deliver();
   }
 
-  /** Handles CREDIT, which widens or shrinks the window. */
-  credited(weight: number): void {
-    this.#unconfirmed -= weight;
-    if (!this.#isBlocked || this.#unconfirmed >= ANSWER_WINDOW_BYTES) return;
+  /** Handles CREDIT. A negative `weight` closes the window: the client is applying backpressure. */
+  handleCredit(weight: number): void {
+    this.#inFlight -= weight;
+    if (!this.#isBlocked || this.#inFlight >= RESPONSE_WINDOW_BYTES) return;
     this.#isBlocked = false;
     this.notify(this.#drainListener);
   }
 
-  #sent(bytes: number): boolean {
-    this.#unconfirmed += MESSAGE_WEIGHT + bytes;
-    this.#isBlocked = this.#unconfirmed >= ANSWER_WINDOW_BYTES;
+  /** Charges a sent message to the window; returns false if the sender must wait for drain. */
+  #consumeWindow(bytes: number): boolean {
+    this.#inFlight += MESSAGE_WEIGHT + bytes;
+    this.#isBlocked = this.#inFlight >= RESPONSE_WINDOW_BYTES;
     return !this.#isBlocked;
   }
 
@@ -255,13 +282,13 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
       const message = this.#inbox.shift();
       if (message === undefined) this.notify(this.#halfCloseListener);
       else {
-        this.#owed += MESSAGE_WEIGHT + message.length;
+        this.#creditOwed += MESSAGE_WEIGHT + message.length;
         this.notify(() => this.#messageListener?.(message));
       }
     }
     this.#isDelivering = false;
-    if (!this.isOpen || this.#owed < CREDIT_SHARE * REQUEST_WINDOW_BYTES) return;
-    this.scope.out.write(Relayed.CREDIT, this.id, this.#owed);
-    this.#owed = 0;
+    if (!this.isOpen || this.#creditOwed < CREDIT_SHARE * REQUEST_WINDOW_BYTES) return;
+    this.scope.out.write(Relayed.CREDIT, this.id, this.#creditOwed);
+    this.#creditOwed = 0;
   }
 }

@@ -1,26 +1,30 @@
 /**
- * A ring of long messages in memory that all threads see. The main thread copies a message in once,
- * however many threads send it; each of them gets its offset in a SHARED record, and copies it out.
+ * A ring buffer in shared memory for large stream messages, mainly watch events. The main thread
+ * copies a message in once, however many connection threads send it. Each of those threads gets the
+ * offset in a SHARED record, and copies the message out.
  *
- * An entry is two 32-bit words (threads that have yet to take it, length) and the message.
+ * An entry is two 32-bit words (reference count, length), then the message. Only the main thread
+ * allocates entries and increments counts; connection threads only decrement. Space is reclaimed in
+ * FIFO order, so a stalled thread can fill the ring. Nothing blocks then: `offer` fails, and
+ * messages are copied into the batches instead.
  */
 import { assert } from '../../base/assert.ts';
 import { aligned, briefBytes } from '../../base/byte-arena.ts';
 
-/** Room for several of the largest events. Pages that were never needed take no memory. */
+/** Holds several of the largest events. Pages that are never touched take no physical memory. */
 const RING_BYTES = 8 * 1024 * 1024;
-/** Shorter messages cost less in the batch of each thread. */
+/** A shorter message is cheaper to copy into each thread's batch. */
 export const SHARED_BYTES_MIN = 1024;
 const HEAD_BYTES = 8;
 
-/** The main thread's side. */
+/** The writer, on the main thread. One instance serves the relays of all threads. */
 export class SharedMessages {
   readonly memory: SharedArrayBuffer;
   readonly #words: Int32Array;
   readonly #bytes: Uint8Array;
-  /** The messages in the ring with their offsets, the oldest first. */
-  readonly #places = new Map<Uint8Array, number>();
-  /** Where the newest entry ends. */
+  /** The offset of each message in the ring, keyed by object identity, oldest first. */
+  readonly #offsets = new Map<Uint8Array, number>();
+  /** The offset just after the newest entry. */
   #end = 0;
 
   constructor(ringBytes: number = RING_BYTES) {
@@ -30,49 +34,52 @@ export class SharedMessages {
   }
 
   /**
-   * The offset of a message, whose bytes must not change. It stays there until it has been taken once
-   * for each time that it was offered. Undefined if it is short, or the ring has no room.
+   * Stores `message` unless the same object is already in the ring, adds a reference, and returns
+   * the offset. Each successful offer must be matched by exactly one `take`, and the bytes of
+   * `message` must not change. Returns undefined if the message is too short or does not fit.
    */
   offer(message: Uint8Array): number | undefined {
     if (message.length < SHARED_BYTES_MIN) return undefined;
-    const place = this.#places.get(message) ?? this.#add(message);
-    if (place !== undefined) Atomics.add(this.#words, place >> 2, 1);
-    return place;
+    const offset = this.#offsets.get(message) ?? this.#add(message);
+    if (offset !== undefined) Atomics.add(this.#words, offset >> 2, 1);
+    return offset;
   }
 
   #add(message: Uint8Array): number | undefined {
     const size = HEAD_BYTES + aligned(message.length);
-    const place = this.#roomFor(size);
-    if (place === undefined) return undefined;
-    this.#words[place >> 2] = 0;
-    this.#words[(place >> 2) + 1] = message.length;
-    this.#bytes.set(message, place + HEAD_BYTES);
-    this.#places.set(message, place);
-    this.#end = place + size;
-    return place;
+    const offset = this.#findSpace(size);
+    if (offset === undefined) return undefined;
+    this.#words[offset >> 2] = 0;
+    this.#words[(offset >> 2) + 1] = message.length;
+    this.#bytes.set(message, offset + HEAD_BYTES);
+    this.#offsets.set(message, offset);
+    this.#end = offset + size;
+    return offset;
   }
 
-  #roomFor(size: number): number | undefined {
-    const oldest = this.#oldestHeld();
+  /** Returns the offset of `size` contiguous free bytes, if any. An entry never wraps around. */
+  #findSpace(size: number): number | undefined {
+    const oldest = this.#reclaim();
     const end = this.#end;
     const { length } = this.#bytes;
     if (oldest === undefined) return size <= length ? 0 : undefined;
+    // The ring has wrapped: the only free space is between the newest entry and the oldest.
     if (end <= oldest) return end + size <= oldest ? end : undefined;
     if (end + size <= length) return end;
     return size <= oldest ? 0 : undefined;
   }
 
-  /** Frees the entries before the oldest one that a thread has yet to take, and returns its offset. */
-  #oldestHeld(): number | undefined {
-    for (const [message, place] of this.#places) {
-      if (Atomics.load(this.#words, place >> 2) > 0) return place;
-      this.#places.delete(message);
+  /** Frees unreferenced entries from the oldest on; returns the offset of the first one in use. */
+  #reclaim(): number | undefined {
+    for (const [message, offset] of this.#offsets) {
+      if (Atomics.load(this.#words, offset >> 2) > 0) return offset;
+      this.#offsets.delete(message);
     }
     return undefined;
   }
 }
 
-/** A connection thread's side. */
+/** The reader, on a connection thread. */
 export class SharedMessagesReader {
   readonly #words: Int32Array;
 
@@ -80,12 +87,15 @@ export class SharedMessagesReader {
     this.#words = new Int32Array(memory);
   }
 
-  /** Returns a copy of the message that was offered at `place`, and releases it. */
-  take(place: number): Uint8Array {
+  /**
+   * Returns a copy of the message at `offset`, and drops one reference. The copy must come first:
+   * at a count of 0 the main thread may overwrite the entry.
+   */
+  take(offset: number): Uint8Array {
     const words = this.#words;
-    const length = words[(place >> 2) + 1] as number;
-    const message = briefBytes.copy(new Uint8Array(words.buffer, place + HEAD_BYTES, length));
-    assert(Atomics.sub(words, place >> 2, 1) > 0, 'a shared message is taken once for each offer');
+    const length = words[(offset >> 2) + 1] as number;
+    const message = briefBytes.copy(new Uint8Array(words.buffer, offset + HEAD_BYTES, length));
+    assert(Atomics.sub(words, offset >> 2, 1) > 0, 'a shared message is taken once for each offer');
     return message;
   }
 }

@@ -9,9 +9,9 @@ import {
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
 import {
-  ANSWER_WINDOW_BYTES,
   CREDIT_SHARE,
   REQUEST_WINDOW_BYTES,
+  RESPONSE_WINDOW_BYTES,
 } from '../../../src/grpc/relay/batch.ts';
 import {
   FORWARDED_BYTES_MAX,
@@ -235,7 +235,7 @@ describe('the window of answers', () => {
     const stream = streamOver();
     const count = fill(stream.call);
     assert.ok(
-      count > ANSWER_WINDOW_BYTES / 1100 && count <= ANSWER_WINDOW_BYTES / 1000,
+      count > RESPONSE_WINDOW_BYTES / 1100 && count <= RESPONSE_WINDOW_BYTES / 1000,
       `${count}`,
     );
     stream.relay.settle();
