@@ -1,4 +1,7 @@
-/** The methods that the main thread serves to connection threads only. No client can call them. */
+/**
+ * Internal methods that the main thread serves for the fast paths of connection threads. They use
+ * the relay like any gRPC method, but `threadTable` hides them from clients.
+ */
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RelayedMethod, RelayedTable, ServiceTable, UnaryCall } from '../../../grpc/index.ts';
@@ -10,7 +13,10 @@ import type { Callers } from '../callers.ts';
 import { rpcFailure } from '../rpc-errors.ts';
 import { proposePuts } from './put-bundle.ts';
 
-/** All metadata that handlers and admission checks read. */
+/**
+ * Every metadata key that a handler or admission check reads. Only these cross the relay, and
+ * reading any other from a relayed call fails an assertion.
+ */
 export const RELAYED_METADATA: readonly string[] = [
   'client-api-version',
   'hasleader',
@@ -23,24 +29,32 @@ export const RANGE_PATH: string = KVService.methods.Range.path;
 export const PUT_PATH: string = KVService.methods.Put.path;
 
 export const MainThreadMethod = {
-  /** Responds, with an empty message, when a ReadIndex that began after the call is applied. */
+  /**
+   * A read barrier: responds with an empty message once a ReadIndex that began after the call is
+   * applied. The shared rows then include every write that was acknowledged before the call.
+   */
   BARRIER: 'barrier',
-  /** A Range of one key that also shares the key's row, so that threads can serve the next read. */
+  /** A single-key Range that missed the shared rows. Also adds the key to them, for later reads. */
   MISSED_RANGE: 'missed range',
-  /** The caller's permissions, as an AuthRoleGetResponse whose revision is the status epoch. */
+  /** The caller's permissions, as an AuthRoleGetResponse with the epoch in `header.revision`. */
   PERMISSIONS: 'permissions',
-  /** See `put-bundle.ts`. */
+  /** A bundle of puts; `put-bundle.ts` has the format. */
   PUTS: 'puts',
 } as const;
 
 export type UnaryHandler = (call: UnaryCall, request: Uint8Array) => void;
 
+/** Returns the handler at `path`, which must be a unary method of `table`. */
 export function unaryHandler(table: ServiceTable, path: string): UnaryHandler {
   const method = table.get(path);
   assert(method?.kind === 'unary', `${path} is a unary method`);
   return method.handler;
 }
 
+/**
+ * Returns the table for a `RelayServer`: the client services in `table`, plus the methods of
+ * {@link MainThreadMethod}.
+ */
 export function withMainThreadMethods(
   table: ServiceTable,
   options: AdmissionOptions,
@@ -58,7 +72,8 @@ export function withMainThreadMethods(
     range(call, request);
   };
   const permissions: UnaryHandler = (call) => {
-    // Read first: identifying may be asynchronous, and its result must not count for a later epoch.
+    // Read the epoch first. `identify` may be asynchronous, and an identity from before an auth
+    // change must not be cached under the epoch after it.
     const header = ResponseHeader.create({ revision: member.shared.epoch });
     callers.identify(call, (identity) => {
       const perm = member.auth.permissionsHeld(identity);

@@ -1,9 +1,11 @@
 /**
- * A connection thread's cache of the keys that each caller may read, filled by the main thread.
+ * A connection thread's cache of the key ranges that each caller may read. Tokens are verified only
+ * on the main thread, from which entries are fetched in the background. A miss forwards the read.
  *
- * An entry is valid for one status epoch, and only until the end of the wall-clock second in which
- * it was requested: a JWT expires on a whole second, and the main thread must see that a simple
- * token is still in use to extend its TTL.
+ * An entry is valid for one status epoch, which changes with every auth change, and only until the
+ * end of the wall-clock second in which it was requested. A JWT expires on a whole second, so no
+ * entry outlives its token; and the main thread keeps seeing a simple token in use, and extends its
+ * TTL.
  */
 import { type KeyRanges, readableBy } from '../../../auth/index.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
@@ -14,10 +16,11 @@ import { certifiedName, tokenOf } from '../callers.ts';
 import { LocalUnaryCall } from '../local-call.ts';
 import type { UnaryHandler } from './main-thread-methods.ts';
 
-/** Tokens, and common names, that are cached at a time. Reads of further callers are forwarded. */
+/** Limit for cached tokens, and for common names. Reads of further callers are forwarded. */
 export const CACHED_CALLERS_MAX = 4096;
+/** Longer credentials are not cached: they are unverified input, and would use unbounded memory. */
 const TOKEN_CHARACTERS_MAX = 4096;
-/** Reads of one caller in a second from which an entry saves more than it costs. */
+/** An entry is fetched on a caller's second read within a second; for one read it saves nothing. */
 const READS_BEFORE_FETCH = 2;
 
 interface Entry {
@@ -31,16 +34,21 @@ export class PermissionCache {
   readonly #fetch: UnaryHandler;
   readonly #clock: Clock;
   readonly #byToken = new Map<string, Entry>();
+  /** By the client certificate's common name. Separate, so that a token cannot pose as a name. */
   readonly #byName = new Map<string, Entry>();
   #second = 0;
   #epoch = 0;
 
+  /** `fetch` forwards `MainThreadMethod.PERMISSIONS`. */
   constructor(fetch: UnaryHandler, clock: Clock) {
     this.#fetch = fetch;
     this.#clock = clock;
   }
 
-  /** Whether the caller is known to be allowed this read in `epoch`. False is not a denial. */
+  /**
+   * Whether the caller is known to be permitted this read in `epoch`; if so, sets `call.user`.
+   * False means unknown, not denied: the read must be forwarded, and the main thread decides.
+   */
   allows(call: Call, request: RangeRequest, epoch: number): boolean {
     this.#expire(epoch);
     const entry = this.#entryOf(call);
@@ -60,6 +68,7 @@ export class PermissionCache {
     this.#byName.clear();
   }
 
+  /** Finds or creates the caller's entry. As in `Callers`, a token overrides the certificate. */
   #entryOf(call: Call): Entry | undefined {
     const token = tokenOf(call);
     const entries = token === undefined ? this.#byName : this.#byToken;
@@ -71,10 +80,15 @@ export class PermissionCache {
     return entries.get(credential);
   }
 
+  /**
+   * Fetches the permissions. If the cache is cleared meanwhile, the response fills an entry that is
+   * no longer reachable, so it cannot extend a permission into the next second or epoch.
+   */
   #fill(entry: Entry, call: Call, epoch: number): void {
     const fetch = new LocalUnaryCall(call, (outcome) => {
       if (!(outcome instanceof Uint8Array)) return;
       const { header, perm } = AuthRoleGetResponse.decode(outcome);
+      // The main thread responded under another epoch than the one that this entry is valid for.
       if (header?.revision !== epoch) return;
       entry.user = call.user;
       entry.readable = readableBy(perm);

@@ -1,9 +1,12 @@
 /**
- * Validated puts of one caller that reach the main thread as one call. Each becomes its own entry.
+ * Put bundles: validated puts with the same credentials, relayed as one call. The main thread then
+ * identifies one caller and sends one response for all of them. A bundle is not a transaction: each
+ * put becomes its own raft entry, and succeeds or fails on its own.
  *
- * The request is the PutRequests, each prefixed by its length. The response is the term, then for
- * each put its revision, or 0 and its failure. An empty response means that none was proposed, and
- * that the thread must forward each put alone.
+ * - Request: the encoded PutRequests, each prefixed by its length as a varint.
+ * - Response: the raft term, then for each put its revision, or 0 and its length-prefixed JSON
+ *   failure.
+ * - An empty response means that no put was proposed, and the thread must forward each one alone.
  */
 import type { Identity } from '../../../auth/index.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
@@ -22,22 +25,28 @@ import { rpcFailure } from '../rpc-errors.ts';
 export interface PutBundlePorts {
   readonly member: Member;
   readonly callers: Callers;
-  /** The admission of Put. */
+  /** The admission checks of the Put method. */
   readonly admission: Admission;
 }
 
 type PutResult = Revision | RpcFailure;
 
+/** Fills its buffer from the end, so both encoders write their fields in reverse order. */
 const writer = new Writer();
 
-/** The bytes are valid until the next call. */
-export function encodedPuts(requests: readonly Uint8Array[]): Uint8Array {
+/** Encodes a bundle's request. The bytes are only valid until this module next encodes anything. */
+export function encodePuts(requests: readonly Uint8Array[]): Uint8Array {
   writer.reset();
   for (let at = requests.length - 1; at >= 0; at--) writer.bytes(requests[at] as Uint8Array);
   return writer.view();
 }
 
-/** The main thread's side. It rejects nothing itself, so that errors keep their usual precedence. */
+/**
+ * Handles a bundle on the main thread: proposes all of its puts, or none if any fails
+ * authentication, admission or authorization. It reports no such error itself. The thread resends
+ * the puts through the regular handler, which yields the same error as for a put that was never
+ * bundled.
+ */
 export function proposePuts(call: UnaryCall, bytes: Uint8Array, ports: PutBundlePorts): void {
   ports.callers.find(call, (identity) => {
     if (identity instanceof CodedError) return call.reply(EMPTY_BYTES);
@@ -47,6 +56,7 @@ export function proposePuts(call: UnaryCall, bytes: Uint8Array, ports: PutBundle
   });
 }
 
+/** Proposes the puts in order, and responds when the last of them has completed. */
 function proposeAll(
   call: UnaryCall,
   requests: readonly PutRequest[],
@@ -61,13 +71,16 @@ function proposeAll(
         outcome.error === undefined
           ? (outcome.response.header?.revision ?? member.store.currentRevision)
           : rpcFailure(outcome.error);
-      if (--left === 0) call.reply(encodedResults(member.raft.term, results));
+      if (--left === 0) call.reply(encodeResults(member.raft.term, results));
     };
     member.propose('put', request, done, identity);
   });
 }
 
-/** Decodes the puts; undefined if one of them does not pass admission, or is not permitted. */
+/**
+ * Decodes the puts; undefined if one fails admission or authorization. Admission runs again here
+ * because the thread's status may be stale, and the thread cannot check the backend quota.
+ */
 function admitAll(
   call: UnaryCall,
   bytes: Uint8Array,
@@ -85,7 +98,7 @@ function admitAll(
   return requests;
 }
 
-function encodedResults(term: Term, results: PutResult[]): Uint8Array {
+function encodeResults(term: Term, results: PutResult[]): Uint8Array {
   writer.reset();
   for (const result of results.reverse()) {
     if (typeof result !== 'number')
@@ -96,8 +109,8 @@ function encodedResults(term: Term, results: PutResult[]): Uint8Array {
   return writer.finishBrief();
 }
 
-/** Decodes a response that is not empty. */
-export function decodedResults(response: Uint8Array): { term: Term; results: PutResult[] } {
+/** Decodes a non-empty response. `results` is in the order of the bundle's puts. */
+export function decodeResults(response: Uint8Array): { term: Term; results: PutResult[] } {
   const reader = new Reader(response);
   const term = reader.uint64Counter();
   const results: PutResult[] = [];

@@ -1,6 +1,7 @@
 /**
- * Validates puts in a connection thread, sends those of one turn to the main thread in bundles, and
- * encodes their responses. It never rejects a put: one that cannot be bundled is forwarded alone.
+ * The fast path for Put. The connection thread validates puts, sends those of one event loop turn
+ * to the main thread in bundles (`put-bundle.ts`), and encodes the responses. It never rejects a
+ * put itself: one that cannot be bundled is forwarded alone, as a regular call.
  */
 import { defined } from '../../../base/assert.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
@@ -19,19 +20,22 @@ import {
   type UnaryHandler,
   unaryHandler,
 } from './main-thread-methods.ts';
-import { decodedResults, encodedPuts } from './put-bundle.ts';
+import { decodeResults, encodePuts } from './put-bundle.ts';
 
-/** Puts in one bundle, which the main thread proposes without yielding. */
+/** Limit for the puts in one bundle, since the main thread proposes them without yielding. */
 export const BUNDLE_PUTS_MAX = 128;
 /** Bytes at which a bundle is full. A larger put is forwarded alone. */
 const BUNDLE_BYTES = 32_768;
-/** Bundled puts that may be in flight. Further puts are forwarded alone, under the relay's bound. */
-const WAITING_PUTS = 16_384;
+/** Limit for bundled puts in flight. More are forwarded alone, under `FORWARDED_BYTES_MAX`. */
+const PUTS_IN_FLIGHT_LIMIT = 16_384;
 
+/** Consecutive puts with the same credentials, possibly from different connections. */
 interface Bundle {
-  /** The main thread sees this call only, so all calls must have its metadata and certificate. */
+  /**
+   * The main thread sees only this call's metadata and certificate, so all calls must share them.
+   */
   readonly first: UnaryCall;
-  /** The values of `RELAYED_METADATA`. */
+  /** The values of `RELAYED_METADATA` in `first`. */
   readonly metadata: readonly (string | undefined)[];
   readonly calls: UnaryCall[];
   readonly requests: Uint8Array[];
@@ -42,82 +46,93 @@ export class ThreadPuts {
   readonly #ports: ThreadPorts;
   readonly #status: SharedStatus;
   readonly #admission: Admission;
-  readonly #alone: UnaryHandler;
-  readonly #together: UnaryHandler;
-  #forming: Bundle | undefined;
-  #waiting = 0;
-  #isPlanned = false;
+  readonly #forwardPut: UnaryHandler;
+  readonly #forwardBundle: UnaryHandler;
+  /** The bundle that is still accepting puts. */
+  #openBundle: Bundle | undefined;
+  /** Bundled puts without a response, those in the open bundle included. */
+  #inFlight = 0;
+  #isSendScheduled = false;
 
   constructor(options: AdmissionOptions, ports: ThreadPorts) {
     this.#ports = ports;
     this.#status = new SharedStatus(ports.member.status);
     this.#admission = new Admission(PUT_PATH, options);
-    this.#alone = unaryHandler(ports.main.table, PUT_PATH);
-    this.#together = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
+    this.#forwardPut = unaryHandler(ports.main.table, PUT_PATH);
+    this.#forwardBundle = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
   }
 
+  /** Handles a Put call. `bytes` is the encoded PutRequest. */
   put(call: UnaryCall, bytes: Uint8Array): void {
     if (!this.#isBundleable(call, bytes)) {
       this.send();
-      return this.#alone(call, bytes);
+      return this.#forwardPut(call, bytes);
     }
     const bundle = this.#bundleFor(call);
     bundle.calls.push(call);
     bundle.requests.push(bytes);
     bundle.bytes += bytes.length;
-    this.#waiting++;
+    this.#inFlight++;
     if (bundle.calls.length === BUNDLE_PUTS_MAX || bundle.bytes >= BUNDLE_BYTES) this.send();
-    if (!this.#isPlanned) this.#ports.scheduler.defer(this.#endTurn);
-    this.#isPlanned = true;
+    if (!this.#isSendScheduled) this.#ports.scheduler.defer(this.#endTurn);
+    this.#isSendScheduled = true;
   }
 
-  /** Sends the open bundle now, so that a later write does not overtake its puts. */
+  /** Sends the open bundle now. To be called before forwarding a write, which would overtake it. */
   send(): void {
-    const bundle = this.#forming;
+    const bundle = this.#openBundle;
     if (bundle === undefined) return;
-    this.#forming = undefined;
+    this.#openBundle = undefined;
+    // A local call, so that the deadline or cancellation of `first` does not fail the other puts.
     const call = new LocalUnaryCall(bundle.first, (outcome) => this.#settle(bundle, outcome));
-    this.#together(call, encodedPuts(bundle.requests));
+    this.#forwardBundle(call, encodePuts(bundle.requests));
   }
 
   readonly #endTurn = (): void => {
-    this.#isPlanned = false;
+    this.#isSendScheduled = false;
     this.send();
+    // The relay's own flush may already have run in this turn; do not wait for the next one.
     this.#ports.main.flush();
   };
 
   /** Whether a put is admitted, valid, cheap to propose, and has only a header as its response. */
   #isBundleable(call: UnaryCall, bytes: Uint8Array): boolean {
-    if (this.#waiting >= WAITING_PUTS || bytes.length > BUNDLE_BYTES) return false;
+    if (this.#inFlight >= PUTS_IN_FLIGHT_LIMIT || bytes.length > BUNDLE_BYTES) return false;
     const status = this.#status.load();
     if (!isFastPathOpen(status) || !this.#admission.admits(call, bytes, status)) return false;
     const request = decoded(PutRequest, bytes, 'unary');
     if (request instanceof RpcError || request.prevKv) return false;
-    // Authorizing a put with a lease visits every key of the lease. Bundles are not queued, so such
-    // a put has to wait in the queue of its own connection.
+    // Authorizing a put with a lease checks every key attached to the lease. Bundles bypass fair
+    // queuing, so a put that expensive must go through its own connection's queue.
     if (status.isAuthEnabled && request.lease !== 0n) return false;
     return checkPutRequest(request) === undefined;
   }
 
+  /**
+   * Returns the open bundle if `call` has its credentials; otherwise sends it and opens another.
+   */
   #bundleFor(call: UnaryCall): Bundle {
-    if (this.#forming !== undefined && hasSameCaller(this.#forming, call)) return this.#forming;
+    if (this.#openBundle !== undefined && hasSameCaller(this.#openBundle, call))
+      return this.#openBundle;
     this.send();
     const metadata = RELAYED_METADATA.map((name) => call.metadata(name));
-    this.#forming = { first: call, metadata, calls: [], requests: [], bytes: 0 };
-    return this.#forming;
+    this.#openBundle = { first: call, metadata, calls: [], requests: [], bytes: 0 };
+    return this.#openBundle;
   }
 
+  /** Completes each call of a bundle from the main thread's response, or forwards each alone. */
   #settle({ first, calls, requests }: Bundle, outcome: Uint8Array | RpcFailure): void {
-    this.#waiting -= calls.length;
+    this.#inFlight -= calls.length;
     if (outcome instanceof Uint8Array && outcome.length === 0) {
-      // Each put is identified again, or rejected before that; its record must say which.
+      // Nothing was proposed. The bundle set `first.user`, but the resent put may be rejected
+      // before it is authenticated, and its request log entry must then name no user.
       first.user = undefined;
-      return calls.forEach((call, at) => this.#alone(call, requests[at] as Uint8Array));
+      return calls.forEach((call, at) => this.#forwardPut(call, requests[at] as Uint8Array));
     }
     this.#ports.requests.count('unary', first.metadata('client-api-version'), calls.length);
     if (!(outcome instanceof Uint8Array)) return calls.forEach((call) => call.fail(outcome));
     const { clusterId, memberId } = this.#ports.member;
-    const { term: raftTerm, results } = decodedResults(outcome);
+    const { term: raftTerm, results } = decodeResults(outcome);
     calls.forEach((call, at) => {
       const result = defined(results[at], 'each put has a result');
       call.user = first.user;

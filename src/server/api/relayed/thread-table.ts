@@ -10,7 +10,10 @@ import {
 import { ThreadPuts } from './thread-puts.ts';
 import type { ThreadReads } from './thread-reads.ts';
 
-/** The services for the clients of a connection thread. */
+/**
+ * Builds the service table that a connection thread's clients see. Range and Put take the fast
+ * paths, all other methods are forwarded, and the internal {@link MainThreadMethod}s are removed.
+ */
 export function threadTable(
   reads: ThreadReads,
   options: AdmissionOptions,
@@ -21,6 +24,7 @@ export function threadTable(
   const serve = (path: string, handler: UnaryHandler): void =>
     void table.set(path, { kind: 'unary', handler });
   for (const path of Object.values(MainThreadMethod)) table.delete(path);
+  // Any other unary call may be a write, and must not overtake the puts in the open bundle.
   for (const [path, method] of table) {
     if (method.kind !== 'unary') continue;
     serve(path, (call, bytes) => {
