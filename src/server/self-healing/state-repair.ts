@@ -92,7 +92,7 @@ export class StateRepair implements PeriodicTask {
         this.#donors = [];
         this.#saving = undefined;
         this.#dueMs = -Infinity;
-        member.raft.renewal.giveUp();
+        member.raft.resync.cancel();
       },
     });
     provenance.admitSnapshot = () => this.#admitSnapshot();
@@ -111,7 +111,7 @@ export class StateRepair implements PeriodicTask {
     if (length > this.#alarms) this.#dueMs = -Infinity;
     this.#alarms = length;
     // The state is about to be replaced, so there is no point in comparing it.
-    if (member.raft.renewal.hasArrived) return;
+    if (member.raft.resync.hasArrived) return;
     await this.#compareIfDue();
     provenance.save();
     if (this.#donors.length > 0) await this.#requestState();
@@ -152,7 +152,7 @@ export class StateRepair implements PeriodicTask {
         'only a sound leader sends its state, and only to members',
       );
     }
-    raft.renewal.send(to.id);
+    raft.resync.send(to.id);
     this.statesSent++;
     return '';
   }
@@ -352,7 +352,7 @@ export class StateRepair implements PeriodicTask {
     const { member, peers, logger } = this.#ports;
     const to = this.#donors.find((id) => peers.activeSince(id) !== undefined);
     if (!member.raft.isLeader || to === undefined) return;
-    member.raft.renewal.giveUp();
+    member.raft.resync.cancel();
     await transferLeadership(member, to).catch((error: unknown) =>
       logger.warn('failed to hand over', { error }),
     );
@@ -365,7 +365,7 @@ export class StateRepair implements PeriodicTask {
    */
   async #requestState(): Promise<void> {
     const { member, callPeer } = this.#ports;
-    const { renewal, id } = member.raft;
+    const { resync, id } = member.raft;
     try {
       await this.#stepDown();
       await this.#saveStateOnce();
@@ -373,12 +373,12 @@ export class StateRepair implements PeriodicTask {
       if (leader === undefined || !this.#donors.includes(leader.id)) {
         throw new RepairError('REPAIR_REJECTED', 'no member of the majority leads');
       }
-      if (renewal.hasArrived) return;
+      if (resync.hasArrived) return;
       // Pause first: the snapshot is useless if this member has applied beyond its index.
-      renewal.expect(leader.id);
+      resync.expect(leader.id);
       await callPeer(leader, 'send-state', hexId(id));
     } catch (error) {
-      renewal.giveUp();
+      resync.cancel();
       this.#donors = [];
       throw error;
     }

@@ -1,5 +1,5 @@
 import { ConfState } from '../../../src/pb/index.ts';
-import type { RaftStatusView } from '../../../src/server/member/node/member-node.ts';
+import type { RaftStatusView } from '../../../src/server/member/node/raft-status-view.ts';
 
 /** A leader of three, one of which learns and has not been reached yet. */
 export const LEADER_VIEW: RaftStatusView = {

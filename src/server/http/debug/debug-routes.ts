@@ -1,6 +1,6 @@
 /** The pages below `/debug/`, for people who look into a running member. */
 import { type CallCounters, type ServiceTable, StatusCode } from '../../../grpc/index.ts';
-import type { RaftStatusView } from '../../member/node/member-node.ts';
+import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
 import { sendText } from '../answers.ts';
 import { type Exchange, onGet, type Route } from '../routes.ts';
 import { type Profiler, profileRoutes } from './profiles.ts';

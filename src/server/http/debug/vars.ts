@@ -4,7 +4,7 @@
  */
 import type { MemberProgress, RoleName } from '../../../raft/index.ts';
 import { hexId } from '../../cluster/member.ts';
-import type { RaftStatusView } from '../../member/node/member-node.ts';
+import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
 import { readProcessFacts } from '../../platform/process-facts.ts';
 import { sendText } from '../answers.ts';
 import type { Exchange } from '../routes.ts';

@@ -1,6 +1,6 @@
 /**
- * Changes of membership on their way through raft, one at a time: raft takes no further one before
- * the last is applied. Changes that wait are offered to it again in every turn.
+ * Queues membership changes and proposes them one at a time (NODE-I10), because raft accepts no
+ * ConfChange while an earlier one is unapplied. The head of the queue is offered in every turn.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -11,23 +11,23 @@ import type { RequestIds } from './request-ids.ts';
 import { neverTaken } from './timeout-error.ts';
 import { Waiters } from './waiters.ts';
 
-/** Changes that may wait; more are turned away with SERVER_TOO_MANY_REQUESTS. */
+/** Limit for the queue; further changes fail with SERVER_TOO_MANY_REQUESTS. */
 export const CONF_CHANGES_WAITING_MAX = 1000;
 
-/** Called once: with why the change was not made, or with undefined in the turn that applies it. */
+/** Called once: with an error, or with undefined in the turn in which the change is applied. */
 export type ConfChangeDone = (error: Error | undefined) => void;
 
-/** A change of membership that passed all checks when it was asked for. */
+/** A membership change that was valid when it was requested. */
 export interface ProposedChange {
   readonly change: Omit<ConfChange, 'id'>;
   /**
-   * Checks again when raft is about to take the change, as those before it may have made it a bad
-   * one. Gives the reason to refuse it, undefined for none.
+   * Validates the change again just before it is proposed, since the changes queued ahead of it may
+   * have made it unsafe. Returns the error to reject it with, or undefined.
    */
   readonly refusal: () => Error | undefined;
 }
 
-interface WaitingChange {
+interface QueuedChange {
   readonly change: ConfChange;
   readonly refusal: () => Error | undefined;
 }
@@ -35,74 +35,75 @@ interface WaitingChange {
 export interface ConfChangePorts {
   readonly ids: RequestIds;
   readonly clock: Clock;
-  /** Plans a turn of the node, which then offers what waits. */
+  /** Schedules a turn of the Ready loop, which calls `offerTo`. */
   readonly wake: () => void;
 }
 
 export class ConfChangeProposals {
   readonly #ports: ConfChangePorts;
   readonly #waiters: Waiters<Error | undefined>;
-  readonly #waiting: WaitingChange[] = [];
-  /** Id of the change that raft took last; the next one waits until that has its outcome. */
-  #taken = 0n;
+  readonly #queue: QueuedChange[] = [];
+  /** The last change that raft accepted. It blocks the queue until it is applied or times out. */
+  #inFlightId = 0n;
 
   constructor(options: { readonly requestTimeoutMs: number }, ports: ConfChangePorts) {
     this.#waiters = new Waiters(options.requestTimeoutMs);
     this.#ports = ports;
   }
 
+  /** Queues a change. Its request timeout starts now, and includes the time in the queue. */
   propose({ change, refusal }: ProposedChange, done: ConfChangeDone): void {
-    if (this.#waiting.length >= CONF_CHANGES_WAITING_MAX) {
+    if (this.#queue.length >= CONF_CHANGES_WAITING_MAX) {
       done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
       return;
     }
     const { ids, clock, wake } = this.#ports;
     const id = ids.next();
     this.#waiters.add(id, clock.monotonicMs(), done);
-    this.#waiting.push({ change: { ...change, id }, refusal });
+    this.#queue.push({ change: { ...change, id }, refusal });
     wake();
   }
 
-  /** Gives raft the next change, if the one before it has its outcome. */
+  /** Proposes the next valid change, unless one is in flight. */
   offerTo(raft: Pick<Raft, 'proposeConfChange'>): void {
-    while (!this.#waiters.has(this.#taken)) {
-      const next = this.#waiting[0];
-      if (next === undefined || !this.#isDealtWith(next, raft)) return;
-      this.#waiting.shift();
+    while (!this.#waiters.has(this.#inFlightId)) {
+      const next = this.#queue[0];
+      if (next === undefined || !this.#tryPropose(next, raft)) return;
+      this.#queue.shift();
     }
   }
 
-  /** To be called when the change `id` was applied, with `error` if it could not take effect. */
+  /** To be called when change `id` is applied; with `error` if applying rejected it. */
   settle(id: bigint, error: Error | undefined): void {
     this.#waiters.settle(id, error);
-    if (this.#waiting.length > 0) this.#ports.wake();
+    if (this.#queue.length > 0) this.#ports.wake();
   }
 
-  /** Ends changes whose time is over; `error` gives the reason for those that raft has taken. */
+  /** Times out overdue changes. `error` is used for those that raft has accepted. */
   expire(error: (startMs: number) => Error): void {
     this.#waiters.expire(this.#ports.clock.monotonicMs(), ({ startMs, id }) =>
-      this.#waiting.some(({ change }) => change.id === id) ? neverTaken() : error(startMs),
+      this.#queue.some(({ change }) => change.id === id) ? neverTaken() : error(startMs),
     );
   }
 
-  /** Ends all changes, as the member stops. */
+  /** Fails all changes with SERVER_STOPPED. */
   stop(): void {
     this.#waiters.settleAll(() => new ServerError('SERVER_STOPPED', 'server stopped'));
   }
 
   checkInvariants(): void {
-    assert(this.#waiting.length <= CONF_CHANGES_WAITING_MAX, 'the queue is bounded');
+    assert(this.#queue.length <= CONF_CHANGES_WAITING_MAX, 'the queue is bounded');
   }
 
-  /** Gives raft a change, or ends it. False when raft cannot take it yet: it has to wait on. */
-  #isDealtWith({ change, refusal }: WaitingChange, raft: Pick<Raft, 'proposeConfChange'>): boolean {
+  /** Proposes or rejects a change. Returns false if raft dropped it and it must stay queued. */
+  #tryPropose({ change, refusal }: QueuedChange, raft: Pick<Raft, 'proposeConfChange'>): boolean {
     const { id } = change;
-    // Its time was over while it waited, and who asked for it was told so.
+    // It timed out in the queue. The caller has its error, so it must not be proposed.
     if (!this.#waiters.has(id)) return true;
     const error = refusal();
     const outcome = error === undefined ? raft.proposeConfChange(change) : undefined;
     if (error !== undefined) this.#waiters.settle(id, error);
-    else if (outcome?.kind !== 'dropped') this.#taken = id;
+    else if (outcome?.kind !== 'dropped') this.#inFlightId = id;
     else if (outcome.reason === 'last-voter') this.#waiters.settle(id, noVoterLeft());
     else return false;
     return true;

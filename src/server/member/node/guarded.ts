@@ -1,12 +1,12 @@
 /**
- * Catches exceptions that leave a task of the member. Such an exception is a bug of ours, or comes
- * of a log that contradicts itself: the member must stop, and say why.
+ * Routes exceptions that escape a member's tasks to its `fatal` handler. Such an exception means a
+ * bug or an inconsistent raft log, so the member must stop and report the cause.
  */
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 
 type Fatal = (error: unknown) => void;
 
-/** Runs `task`; what it throws goes to `fatal`. */
+/** Runs `task`, and passes any exception to `fatal`. */
 export function guarded(task: () => void, fatal: Fatal): void {
   try {
     task();
@@ -15,7 +15,7 @@ export function guarded(task: () => void, fatal: Fatal): void {
   }
 }
 
-/** A scheduler that hands what its tasks throw to `fatal`. */
+/** Wraps `scheduler` so that every task runs under {@link guarded}. */
 export function guardedScheduler(scheduler: Scheduler, fatal: Fatal): Scheduler {
   return {
     defer: (task) => scheduler.defer(() => guarded(task, fatal)),

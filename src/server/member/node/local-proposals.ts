@@ -1,8 +1,7 @@
 /**
- * Finds the request that an entry was made from, if this member made the entry and, as leader,
- * appended it itself. The request is then applied as it came in: decoding the entry would cost 8 %
- * of a put. Index and term name one entry for ever (Raft §5.3), so the entry that is applied there
- * is the one that was appended.
+ * Maps the entries that this member appended as leader back to their decoded requests, so that
+ * applying them needs no decoding, which would cost 8% of a put. An index and a term identify one
+ * entry (Log Matching, Raft §5.3), so a match on both is safe across leader changes.
  */
 import type { Identity } from '../../../auth/index.ts';
 import { assert } from '../../../base/assert.ts';
@@ -11,12 +10,12 @@ import type { Entry } from '../../../pb/index.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { Waiter } from './waiters.ts';
 
-/** A write that was asked of this member: it waits for its outcome, and can be applied as it is. */
-export class OwnRequest<Kind extends RequestKind = RequestKind> extends Waiter<Outcome> {
+/** A write proposed on this member. One object is both its waiter and the applier's input. */
+export class LocalRequest<Kind extends RequestKind = RequestKind> extends Waiter<Outcome> {
   readonly kind: Kind;
   readonly request: RequestOf[Kind];
   readonly identity: Identity;
-  /** Place of its entry in the log, if this member appended that; {@link LocalProposals} writes it. */
+  /** Set by {@link LocalProposals} if this member appended the entry as leader; otherwise 0. */
   entryIndex: LogIndex = 0;
   entryTerm: Term = 0;
 
@@ -26,32 +25,33 @@ export class OwnRequest<Kind extends RequestKind = RequestKind> extends Waiter<O
     startMs: number,
     done: (outcome: Outcome<Kind>) => void,
   ) {
-    // The entry under this id holds a request of this kind, so its outcome is of this kind, too.
+    // The cast is safe: the entry with this ID holds a `Kind` request, so it yields a `Kind`
+    // outcome.
     super(id, startMs, done as (outcome: Outcome) => void);
     this.kind = kind;
     this.request = request;
     this.identity = identity;
   }
 
-  /** This request for the applier. The compiler cannot see that kind and request fit each other. */
+  /** This object as the applier's input. The compiler cannot correlate `kind` and `request`. */
   get logged(): LoggedRequest {
     return this as unknown as LoggedRequest;
   }
 }
 
-/** Applied requests that the array may hold before it is cut. */
+/** How many consumed requests may stay at the front of the array before it is compacted. */
 const APPLIED_MAX = 4096;
 
 export class LocalProposals {
-  /** Ascending by index of their entries. Requests before `#at` are applied. */
-  #requests: OwnRequest[] = [];
+  /** Sorted by entry index. Those before `#at` are consumed. */
+  #requests: LocalRequest[] = [];
   #at = 0;
 
-  /** The entry at (index, term) holds `request`. */
-  appended(request: OwnRequest, index: LogIndex, term: Term): void {
+  /** Records that this member, as leader, appended `request` at `index` in `term`. */
+  appended(request: LocalRequest, index: LogIndex, term: Term): void {
     const requests = this.#requests;
-    // An entry that stood at this index before, and all behind it, were never committed.
-    while (requests.length > this.#at && (requests.at(-1) as OwnRequest).entryIndex >= index) {
+    // Requests recorded at or after `index` belong to uncommitted entries that were truncated.
+    while (requests.length > this.#at && (requests.at(-1) as LocalRequest).entryIndex >= index) {
       requests.pop();
     }
     request.entryIndex = index;
@@ -60,10 +60,11 @@ export class LocalProposals {
   }
 
   /**
-   * The request that `entry` was made from, undefined for entries of others. To be called with each
-   * entry in turn, as it is applied.
+   * Returns the request that the entry encodes, or undefined if the entry must be decoded. To be
+   * called for each entry in log order. Discards requests whose entries another leader has
+   * overwritten.
    */
-  take({ index, term }: Entry): OwnRequest | undefined {
+  take({ index, term }: Entry): LocalRequest | undefined {
     for (;;) {
       const next = this.#requests[this.#at];
       if (next === undefined || next.entryIndex > index) return undefined;

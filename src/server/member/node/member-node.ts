@@ -1,8 +1,9 @@
 /**
- * The loop around raft. It gathers the requests and messages of a turn, hands them to raft, and
- * does what each Ready of raft asks for: write, send, apply. Entries go to the thread of the log at
- * once. While that syncs, the next batch forms here, and all that has queued is written with one
- * sync.
+ * The Ready loop: the counterpart of etcd's `raftNode` and apply loop, on the main thread.
+ *
+ * Messages, proposals and reads are collected during an event loop turn and given to raft together.
+ * WAL writes are asynchronous: further Readys are taken while one is being synced, and those that
+ * queue up share the next fsync (group commit). `README.md` has the order of steps.
  */
 
 import { defined } from '../../../base/assert.ts';
@@ -15,7 +16,7 @@ import {
   type Snapshot,
   type SnapshotMetadata,
 } from '../../../pb/index.ts';
-import { NO_MEMBER, type Raft, type Ready, type SoftState } from '../../../raft/index.ts';
+import { NO_MEMBER, type Ready, type SoftState } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
@@ -26,6 +27,7 @@ import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
 import { PendingProposals, type WaitingRequest } from './pending-proposals.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
+import type { RaftStatusView } from './raft-status-view.ts';
 import {
   AppliedReads,
   LinearizableReads,
@@ -35,70 +37,57 @@ import {
 } from './reads.ts';
 import { StateResync } from './state-resync.ts';
 
-/**
- * Time that one turn may spend on applying entries and on reads, before other events get theirs.
- */
+/** Time budget for applying entries and running reads, after which the loop yields to I/O. */
 const APPLY_SLICE_MS = 5;
-/** Entries applied between two looks at the clock. */
-const APPLY_ENTRIES_PER_LOOK = 64;
+const ENTRIES_PER_CLOCK_READ = 64;
 
-/** Raft without what would change it. */
-export type RaftStatusView = Pick<
-  Raft,
-  | 'id'
-  | 'term'
-  | 'vote'
-  | 'role'
-  | 'leader'
-  | 'transferee'
-  | 'commitIndex'
-  | 'appliedIndex'
-  | 'persistedIndex'
-  | 'confState'
-  | 'progressOf'
->;
-
+/**
+ * Owns the member's `Raft`. Methods that take input only queue it, or pass it to raft, and schedule
+ * a turn; Readys are handled in that turn and when a WAL write completes.
+ */
 export class MemberNode {
-  /** How often a leader became known, the same one as before included. */
+  /**
+   * `etcd_server_leader_changes_seen_total`. The same leader counts again after a leaderless gap.
+   */
   leaderChanges = 0;
-  /** Monotonic time at which this member became leader for the last time; 0 if it never has. */
+  /** Monotonic time at which this member last became leader; 0 if it never has. */
   leaderSinceMs = 0;
-  /** Monotonic time since when the leader is known. */
+  /** Monotonic time at which this member learned of the current leader. */
   leaderKnownSinceMs = 0;
-  readonly renewal: StateResync;
+  readonly resync: StateResync;
   readonly #ports: MemberNodePorts;
   readonly #requestTimeoutMs: number;
   readonly #reads: LinearizableReads;
   readonly #appliedReads = new AppliedReads();
-  readonly #waiting = new PendingProposals();
-  readonly #own = new LocalProposals();
-  readonly #late: MessagesAfterPersist;
+  readonly #pending = new PendingProposals();
+  readonly #local = new LocalProposals();
+  readonly #afterPersist: MessagesAfterPersist;
   readonly #heartbeats: LateHeartbeatDetector;
   readonly #commitBroadcast: CommitBroadcastTimer;
   readonly #membership: MembershipCommit;
-  /** Messages that have come since the last turn. The next turn takes all of them. */
+  /** Peer messages that the next turn steps into raft. */
   #received: Message[] = [];
   /** Committed entries; those from `#committedAt` on are still to be applied. */
   #committed: Entry[] = [];
   #committedAt = 0;
-  #turnPlanned = false;
+  #isTurnScheduled = false;
   #isStopped = false;
-  /** Whether an applied entry has something to be sent before its answer leaves. */
-  #hasNews = false;
+  /** Set by `broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
+  #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
   /**
-   * A commit index that has moved, to be written with the next entries or at the next tick. Written
-   * by itself it would double the writes to the log, and the times that both threads wake up.
+   * A HardState in which only the commit index changed, held for the next entries or tick. Writing
+   * each one at once would double the WAL writes and the wake-ups of both threads.
    */
-  #unwrittenState: HardState | undefined;
+  #unwrittenHardState: HardState | undefined;
 
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
     this.#ports = ports;
     this.#requestTimeoutMs = options.requestTimeoutMs;
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, ports.logger);
-    this.renewal = new StateResync({ ...ports, wake: () => this.wake() });
-    this.#late = new MessagesAfterPersist(ports.transport);
+    this.resync = new StateResync({ ...ports, wake: () => this.wake() });
+    this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
     this.#commitBroadcast = new CommitBroadcastTimer({ ...ports, wake: () => this.wake() });
   }
@@ -107,7 +96,6 @@ export class MemberNode {
     return this.#ports.raft.id;
   }
 
-  /** All of raft's numbers, for metrics and debugging. */
   get status(): RaftStatusView {
     return this.#ports.raft;
   }
@@ -116,7 +104,7 @@ export class MemberNode {
     return this.#ports.raft.term;
   }
 
-  /** Id of the leader; 0 when none is known. */
+  /** The leader's ID; 0 when none is known. */
   get leader(): MemberId {
     return this.#ports.raft.leader;
   }
@@ -133,7 +121,7 @@ export class MemberNode {
     return this.#ports.raft.appliedIndex;
   }
 
-  /** Memory that the log takes, in bytes. */
+  /** Size of the in-memory raft log. */
   get logBytes(): number {
     return this.#ports.raft.logBytes;
   }
@@ -142,37 +130,34 @@ export class MemberNode {
     return this.#ports.raft.lastIndex;
   }
 
-  /**
-   * Index up to which the log of member `id` is known to equal this leader's. Undefined when this
-   * member does not lead, or has no member of that id.
-   */
+  /** `Progress.Match` of member `id`; undefined if it is unknown or this member is not leader. */
   matchOf(id: MemberId): LogIndex | undefined {
     return this.#ports.raft.progressOf(id)?.match;
   }
 
-  /** Number of heartbeats that this member sent too late. */
+  /** `etcd_server_heartbeat_send_failures_total`. */
   get lateHeartbeats(): number {
     return this.#heartbeats.late;
   }
 
-  /** Numbers of ReadIndex rounds that failed: for want of an answer, and by a change of leader. */
+  /** ReadIndex rounds that timed out unconfirmed (slow), or were failed by a leader change. */
   get readIndexes(): { readonly slowRounds: number; readonly failedRounds: number } {
     return this.#reads;
   }
 
   /**
-   * Queues one entry for the batch of this turn. The entry waits while there is no leader or the
-   * log is full; after the request time-out it is dropped, and {@link sweep} returns its request.
+   * Queues an entry for the next turn's batch. It stays queued while raft drops proposals (see
+   * {@link PendingProposals}), until {@link sweep} removes it after the request timeout.
    */
   propose(data: Uint8Array, request: WaitingRequest): void {
     if (this.#isStopped) return;
-    this.#waiting.add(data, request);
+    this.#pending.add(data, request);
     this.wake();
   }
 
   /**
-   * Appends one entry at once, ahead of the queued ones. False when this member does not lead, or
-   * its log is full: the entry is dropped.
+   * Appends an entry at once, ahead of the queue, and never forwards or retries it. Returns false
+   * if the node is stopped, this member is not leader, or raft drops the proposal.
    */
   proposeAsLeader(data: Uint8Array): boolean {
     const { raft } = this.#ports;
@@ -182,85 +167,80 @@ export class MemberNode {
     return true;
   }
 
-  /** Size of the entries that raft has not taken yet. */
+  /** Size of the proposals that raft has not accepted yet. */
   get queuedBytes(): number {
-    return this.#waiting.bytes;
+    return this.#pending.bytes;
   }
 
-  /** Takes messages of other members, which belong to the node from now on, into its next turn. */
+  /** Queues peer messages for the next turn, and takes ownership of them. */
   received(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     for (const message of messages) {
       if (message.type === MessageType.MsgSnap) {
-        if (!this.#hasState(message)) continue;
-        this.renewal.received(message);
+        if (!this.#hasSnapshotDb(message)) continue;
+        this.resync.received(message);
       }
       this.#received.push(message);
     }
     this.wake();
   }
 
-  /**
-   * Whether the database of a snapshot message is here. Without it the member would have no state.
-   */
-  #hasState({ snapshot }: Message): boolean {
+  /** A MsgSnap without its database is dropped: raft would discard its log for a missing state. */
+  #hasSnapshotDb({ snapshot }: Message): boolean {
     const { states } = this.#ports;
     return snapshot !== undefined && states?.has(snapshot.metadata.index) === true;
   }
 
-  /** To be called when a message to member `id` was lost. */
+  /** Reports that a message to member `id` was lost, like etcd's `ReportUnreachable`. */
   unreachable(id: MemberId): void {
     this.#ports.raft.reportUnreachable(id);
     this.wake();
   }
 
-  /**
-   * To be called when member `id` has saved the snapshot that it was sent, or the snapshot was
-   * lost.
-   */
+  /** Reports whether member `id` saved the snapshot sent to it, like etcd's `ReportSnapshot`. */
   snapshotSent(id: MemberId, isSaved: boolean): void {
-    this.renewal.sent(id);
+    this.resync.sent(id);
     this.#ports.raft.reportSnapshot(id, isSaved);
     this.wake();
   }
 
   /**
-   * Has the others told, as leader, what is committed. To be called while an entry is applied: they
-   * hear of it before its answer leaves.
+   * Sends a deferred commit index to the followers before the client gets its response. To be
+   * called while applying an entry that the client may rely on at another member, such as a login.
    */
   broadcastCommit(): void {
     const { raft } = this.#ports;
     if (!raft.hasUnsentCommit) return;
     raft.broadcastCommit();
-    this.#hasNews = true;
+    this.#mustSendCommit = true;
   }
 
-  /** Hands leadership over to a voter, as leader. */
+  /** Starts a leadership transfer to the voter `to`. */
   transferLeadership(to: MemberId): void {
     this.#ports.raft.transferLeadership(to);
     this.wake();
   }
 
-  /** Asks the leader again for all rounds of reads that it has not answered. */
+  /** Resends ReadIndex for the unconfirmed round. Called when a term's first entry is applied. */
   askReadsAgain(): void {
-    this.#askForReads(this.#reads.unconfirmed());
+    this.#requestReadIndex(this.#reads.unconfirmed());
     this.wake();
   }
 
-  /** Runs `read` when this member's state is at least as new as now. */
+  /** Runs `read` after a ReadIndex that starts after this call is confirmed and applied. */
   linearizable(read: WaitingRead): void {
     this.#reads.add(read);
     this.wake();
   }
 
-  /** Runs `read` when everything committed by now is applied. */
+  /** Runs `read` once the current local commit index is applied. Involves no ReadIndex. */
   whenApplied(read: WaitingRead): void {
     const { raft, clock } = this.#ports;
     const { appliedIndex: applied, commitIndex: index } = raft;
     this.#appliedReads.add(read, { index, applied, nowMs: clock.monotonicMs() });
   }
 
-  /** One tick of raft's logical clock. */
+  /** Advances raft's logical clock; called once per heartbeat interval. */
   tick(): void {
     this.#ports.raft.tick();
     this.writeCommit();
@@ -268,34 +248,34 @@ export class MemberNode {
   }
 
   /**
-   * Ends reads and drops entries that have waited for too long at `nowMs`, monotonic, and asks
-   * again for reads without an answer. Returns the ids of the requests whose entries it dropped.
+   * Times out reads and queued proposals at the monotonic time `nowMs`, and retries an overdue
+   * ReadIndex. Returns the request IDs of the dropped proposals, which the caller must fail.
    */
   sweep(nowMs: number): readonly bigint[] {
-    const neverTaken = this.#waiting.dropOverdue(nowMs - this.#requestTimeoutMs);
+    const neverTaken = this.#pending.dropOverdue(nowMs - this.#requestTimeoutMs);
     this.#reads.expire(nowMs);
     this.#appliedReads.expire(nowMs);
-    this.#askForReads(this.#reads.overdue(nowMs));
+    this.#requestReadIndex(this.#reads.overdue(nowMs));
     this.wake();
     return neverTaken;
   }
 
-  /** Plans a turn. To be called when anything has changed that the node may act on. */
+  /** Schedules a turn, unless one is scheduled. To be called whenever the loop may have work. */
   wake(): void {
-    if (this.#turnPlanned || this.#isStopped) return;
-    this.#turnPlanned = true;
+    if (this.#isTurnScheduled || this.#isStopped) return;
+    this.#isTurnScheduled = true;
     this.#ports.scheduler.defer(() => {
-      this.#turnPlanned = false;
+      this.#isTurnScheduled = false;
       this.#turn();
     });
   }
 
   checkInvariants(): void {
     this.#ports.raft.checkInvariants();
-    this.#own.checkInvariants();
+    this.#local.checkInvariants();
   }
 
-  /** Stops the loop, and fails all reads that wait. */
+  /** Stops the loop and fails all waiting reads. `MemberRequests.end` fails the writes. */
   stop(): void {
     this.#isStopped = true;
     const error = new ServerError('SERVER_STOPPED', 'server stopped');
@@ -303,44 +283,46 @@ export class MemberNode {
     this.#appliedReads.failAll(error);
   }
 
+  /** Gives raft all input since the last turn; messages first, since they may change the leader. */
   #turn(): void {
     if (this.#isStopped) return;
     const { raft, confChanges, ids } = this.#ports;
     const received = this.#received;
     this.#received = [];
     for (const message of received) raft.step(message);
-    this.#waiting.offerTo(raft, this.#own);
+    this.#pending.offerTo(raft, this.#local);
     confChanges.offerTo(raft);
-    if (this.#reads.hasForming) {
+    if (this.#reads.canStartRound) {
       const context = ids.next();
       this.#reads.startRound(context, this.#ports.clock.monotonicMs());
-      this.#askForReads([context]);
+      this.#requestReadIndex([context]);
     }
     this.#advance();
   }
 
-  #askForReads(contexts: readonly bigint[]): void {
+  #requestReadIndex(contexts: readonly bigint[]): void {
     for (const context of contexts) this.#ports.raft.readIndex(readContext(context));
   }
 
-  /** Handles every Ready there is, then applies entries and runs reads for a slice of time. */
+  /** Handles the available Readys, then applies entries and runs reads for one time slice. */
   #advance(): void {
     const { raft } = this.#ports;
     while (this.#hasReady) this.#handle(raft.ready());
-    this.#commitBroadcast.look();
+    this.#commitBroadcast.check();
     this.#applySlice();
-    this.renewal.look();
-    if (this.#hasNews) {
-      this.#hasNews = false;
+    this.resync.check();
+    // Client responses are written at the end of the turn, so these MsgApps are sent before them.
+    if (this.#mustSendCommit) {
+      this.#mustSendCommit = false;
       while (this.#hasReady) this.#handle(raft.ready());
       this.wake();
     }
-    this.#leadIfAlone();
+    this.#campaignIfSoleVoter();
   }
 
   /**
-   * Whether to take another Ready. Not while the log's writer has half of the commands that it can
-   * queue: each write that ends leads back here.
+   * Whether to take another Ready. Backpressure: not while the WAL writer's queue is half full.
+   * Each completed write of a Ready calls `#advance`, which resumes the loop.
    */
   get #hasReady(): boolean {
     const { raft, log } = this.#ports;
@@ -348,54 +330,58 @@ export class MemberNode {
     return raft.hasReady() && log.pending < LOG_COMMANDS_MAX / 2;
   }
 
+  /** Starts the I/O of one Ready and queues its committed entries. Never waits for the disk. */
   #handle(taken: Ready): void {
     const { log, transport } = this.#ports;
     const ready = this.#membership.guard(taken);
     const { snapshot } = ready;
-    if (snapshot !== undefined) this.#beginAnew(snapshot);
-    if (ready.softState !== undefined) this.#softState(ready.softState);
+    if (snapshot !== undefined) this.#saveSnapshot(snapshot);
+    if (ready.softState !== undefined) this.#handleSoftState(ready.softState);
+    // These do not depend on the write: a leader replicates while it syncs (Raft thesis §10.2.1).
     if (ready.messages.length > 0) {
       this.#heartbeats.sent(ready.messages);
       transport.send(ready.messages);
     }
-    this.#late.add(ready, ready.mustSync);
-    // A commit index may be lost, as it can be learned again: it waits for entries to go with.
-    this.#unwrittenState = ready.hardState ?? this.#unwrittenState;
+    this.#afterPersist.add(ready, ready.mustSync);
+    // Without `mustSync` only the commit index changed, which raft relearns after a crash.
+    this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
     if (ready.mustSync) {
-      const batch = this.#batchOf(ready.entries);
+      const batch = this.#takeBatch(ready.entries);
+      // The WAL does not sync for a commit index alone, so a membership change has to force it.
       log.append(this.#membership.isSyncing ? { ...batch, mustSync: true } : batch, (error) => {
-        this.#persisted(ready.number, error);
+        this.#onPersisted(ready.number, error);
         if (snapshot !== undefined) this.#install(snapshot.metadata);
       });
     }
-    // A Ready with nothing to write is never reported as persisted: to raft that would mean that
-    // all Readys before it are on disk, and one of them may still be on its way there.
+    // A Ready without a write is never reported as persisted: raft would conclude that all earlier
+    // Readys are durable, while one of them may still be in flight (NODE-I1).
     for (const entry of ready.committedEntries) this.#committed.push(entry);
     for (const state of ready.readStates) {
       this.#reads.confirmed(readContextId(state.context), state.index);
     }
   }
 
-  #batchOf(entries: readonly Entry[]): WalBatch {
-    const state = this.#unwrittenState;
-    this.#unwrittenState = undefined;
+  /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
+  #takeBatch(entries: readonly Entry[]): WalBatch {
+    const state = this.#unwrittenHardState;
+    this.#unwrittenHardState = undefined;
     return encodeBatch(entries, state);
   }
 
   /**
-   * Writes a commit index that has moved without entries to go with: at each tick, and before a
-   * stop. So the log of an idle or stopped member says all that is committed.
+   * Writes a commit index that no entries have carried to the WAL. Called on every tick and before
+   * a stop, so that the WAL of an idle or stopped member has the current commit index.
    */
   writeCommit(): void {
     const { log, fatal } = this.#ports;
-    if (this.#unwrittenState === undefined || log.pending >= LOG_COMMANDS_MAX / 2) return;
-    log.append(this.#batchOf([]), (error) => {
+    if (this.#unwrittenHardState === undefined || log.pending >= LOG_COMMANDS_MAX / 2) return;
+    log.append(this.#takeBatch([]), (error) => {
       if (error !== undefined && !this.#isStopped) fatal(error);
     });
   }
 
-  /** Lets the log begin anew at `snapshot`, whose database will take the place of the state. */
-  #beginAnew(snapshot: Snapshot): void {
+  /** Restarts the WAL at the leader's snapshot, which supersedes all unapplied entries. */
+  #saveSnapshot(snapshot: Snapshot): void {
     this.#committed = [];
     this.#committedAt = 0;
     this.#ports.log.saveSnapshot(snapshot, (error) => {
@@ -403,6 +389,7 @@ export class MemberNode {
     });
   }
 
+  /** Swaps in the snapshot's database. Only valid once the snapshot's Ready is durable. */
   #install(metadata: SnapshotMetadata): void {
     const { raft, states } = this.#ports;
     if (this.#isStopped) return;
@@ -412,26 +399,27 @@ export class MemberNode {
     });
   }
 
-  #persisted(number: number, error: Error | undefined): void {
+  /** Called when the write of Ready `number` completes. Writes complete in order. */
+  #onPersisted(number: number, error: Error | undefined): void {
     if (this.#isStopped) return;
     const { raft, fatal } = this.#ports;
     if (error !== undefined) {
-      // A failed write or sync is never retried: the log on disk is in an unknown state.
+      // A failed write or fsync is never retried: the content of the WAL is unknown after it.
       fatal(error);
       return;
     }
     guarded(() => {
       this.#membership.persisted(number);
       raft.persisted(number);
-      this.#late.persisted(number);
+      this.#afterPersist.persisted(number);
       this.#advance();
     }, fatal);
   }
 
-  #softState(state: SoftState): void {
+  #handleSoftState(state: SoftState): void {
     this.#heartbeats.reset();
-    const former = this.#knownLeader;
-    const isNew = state.leader !== former;
+    const previous = this.#knownLeader;
+    const isNew = state.leader !== previous;
     this.#knownLeader = state.leader;
     if (isNew && state.leader !== NO_MEMBER) {
       this.leaderChanges++;
@@ -439,25 +427,26 @@ export class MemberNode {
       if (state.role === 'leader') this.leaderSinceMs = this.leaderKnownSinceMs;
       this.#reads.leaderChanged();
     }
-    this.#ports.onSoftState(state, former);
+    this.#ports.onSoftState(state, previous);
   }
 
-  /** Campaigns at once as the only voter: there is nobody to wait for. */
-  #leadIfAlone(): void {
+  /** The only voter needs no other votes, so it does not wait for the election timeout. */
+  #campaignIfSoleVoter(): void {
     const { raft } = this.#ports;
     if (raft.role === 'follower' && raft.isSoleVoter && raft.campaign()) this.wake();
   }
 
+  /** False during a membership sync, resync hold or snapshot install, or under backpressure. */
   get #canApply(): boolean {
     const { entries, raft } = this.#ports;
     if (this.#membership.isSyncing) return false;
-    if (raft.appliedIndex >= this.renewal.lastAllowed) return false;
+    if (raft.appliedIndex >= this.resync.lastAllowed) return false;
     return entries().hasRoom && !raft.isInstalling && !this.#isStopped;
   }
 
   /**
-   * Applies committed entries, then runs reads whose index is applied. After {@link APPLY_SLICE_MS}
-   * it leaves the rest to the next turn, so that other events get theirs.
+   * Applies committed entries, then runs the reads whose index is applied. Work that is left after
+   * {@link APPLY_SLICE_MS} continues in the next turn, so a backlog cannot starve heartbeats.
    */
   #applySlice(): void {
     const { raft, clock, coalesce } = this.#ports;
@@ -483,10 +472,10 @@ export class MemberNode {
     const entries = this.#ports.entries();
     let nowMs = startMs;
     while (this.#committedAt < this.#committed.length && this.#canApply) {
-      const end = Math.min(this.#committed.length, this.#committedAt + APPLY_ENTRIES_PER_LOOK);
+      const end = Math.min(this.#committed.length, this.#committedAt + ENTRIES_PER_CLOCK_READ);
       while (this.#committedAt < end && this.#canApply) {
         const entry = this.#committed[this.#committedAt++] as Entry;
-        entries.apply(entry, nowMs, this.#own.take(entry)?.logged);
+        entries.apply(entry, nowMs, this.#local.take(entry)?.logged);
       }
       nowMs = clock.monotonicMs();
       if (nowMs - startMs >= APPLY_SLICE_MS) break;

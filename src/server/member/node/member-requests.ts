@@ -1,7 +1,6 @@
 /**
- * All requests that go through the log: writes, changes of membership, and reads that must not be
- * older than the cluster's state. Each ends once: with its outcome, when its time is over, or when
- * the member stops.
+ * The entry point for requests that need raft: writes, membership changes and consistent reads.
+ * Each completes exactly once: with its outcome, with a timeout, or with SERVER_STOPPED.
  */
 import type { Identity } from '../../../auth/index.ts';
 import type { LeaseId } from '../../../base/ids.ts';
@@ -14,7 +13,7 @@ import type {
   ConfChangeProposals,
   ProposedChange,
 } from './conf-change-proposals.ts';
-import { OwnRequest } from './local-proposals.ts';
+import { LocalRequest } from './local-proposals.ts';
 import type { MemberNode } from './member-node.ts';
 import { type ProposalOptions, Proposals } from './proposals.ts';
 import type { WaitingRead } from './reads.ts';
@@ -32,14 +31,16 @@ export interface MemberRequestsPorts {
   readonly confChanges: ConfChangeProposals;
   readonly clock: Clock;
   readonly meters: Pick<MemberMeters, 'failedProposals' | 'requests' | 'applies'>;
-  /** The error for a request that raft took, that began at `startMs` and did not end in time. */
+  /**
+   * Returns the error for a request that began at `startMs`, was accepted by raft and timed out.
+   */
   readonly timeoutError: (startMs: number) => ServerError;
 }
 
 export class MemberRequests {
   readonly proposals: Proposals;
-  /** For what the member writes itself, however large it is. */
-  readonly #own: Proposals;
+  /** Like `proposals` and with the same waiters, but exempt from `--max-request-bytes`. */
+  readonly #internal: Proposals;
   readonly #ports: MemberRequestsPorts;
   readonly #waiters: Waiters<Outcome>;
   #isStopped = false;
@@ -49,7 +50,10 @@ export class MemberRequests {
     this.#waiters = new Waiters(options.requestTimeoutMs);
     const proposing = { ...ports, target: ports.raft, waiters: this.#waiters };
     this.proposals = new Proposals(options, proposing);
-    this.#own = new Proposals({ ...options, maxRequestBytes: Number.MAX_SAFE_INTEGER }, proposing);
+    this.#internal = new Proposals(
+      { ...options, maxRequestBytes: Number.MAX_SAFE_INTEGER },
+      proposing,
+    );
   }
 
   /** Number of writes that wait for their outcome. */
@@ -61,6 +65,7 @@ export class MemberRequests {
     return this.#ports.ids.nextLease();
   }
 
+  /** See {@link Proposals.propose}. `done` is called synchronously if the request is rejected. */
   propose<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
@@ -71,7 +76,7 @@ export class MemberRequests {
     else this.proposals.propose(kind, request, done, identity);
   }
 
-  /** Proposes what the member writes itself: it may be larger than a client's request. */
+  /** Like {@link propose}, without the size limit: for requests that the server builds itself. */
   proposeOwn<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
@@ -79,10 +84,10 @@ export class MemberRequests {
     identity?: Identity,
   ): void {
     if (this.#isStopped) done({ error: stopped() });
-    else this.#own.propose(kind, request, done, identity);
+    else this.#internal.propose(kind, request, done, identity);
   }
 
-  /** Proposes a change of membership. */
+  /** Proposes a membership change; see {@link ConfChangeProposals}. */
   configure(change: ProposedChange, done: ConfChangeDone): void {
     if (this.#isStopped) done(stopped());
     else this.#ports.confChanges.propose(change, done);
@@ -98,22 +103,27 @@ export class MemberRequests {
     else this.#ports.raft.whenApplied(read);
   }
 
-  /** To be called when a write is applied; its client gets the outcome, if it asked this member. */
+  /**
+   * To be called with the outcome of every applied request. Completes the request if it waits on
+   * this member; the requests of other members, and those that have timed out, are ignored.
+   */
   settled(request: LoggedRequest, outcome: Outcome): void {
     const waiter = this.#waiters.answer(request, outcome);
     this.#measure(waiter, true, this.#ports.meters.applies.endedMs);
   }
 
+  /** Records the request's duration. As in etcd, it counts as a success if raft accepted it. */
   #measure(waiter: Waiter<Outcome> | undefined, isTaken: boolean, nowMs: number): void {
-    if (!(waiter instanceof OwnRequest)) return;
+    if (!(waiter instanceof LocalRequest)) return;
     this.#ports.meters.requests.ended(waiter.kind, isTaken, nowMs - waiter.startMs);
   }
 
-  /** Ends the requests whose time is over. */
+  /** Times out overdue writes, reads and membership changes. To be called periodically. */
   sweep(): void {
     const { raft, confChanges, clock, meters, timeoutError } = this.#ports;
-    // The same time for both searches: else a request that raft never took could end in the second
-    // one, whose error says that it was under way.
+    // Both passes must use the same time. Otherwise a proposal that is still queued could expire in
+    // the second pass only: it would get the error of an accepted proposal, and could still be
+    // proposed.
     const nowMs = clock.monotonicMs();
     for (const id of raft.sweep(nowMs)) {
       meters.failedProposals++;
@@ -127,12 +137,12 @@ export class MemberRequests {
     confChanges.expire(timeoutError);
   }
 
-  /** Refuses all requests from now on. Those that are under way go on until {@link end}. */
+  /** First step of a stop: rejects new requests. Those in flight keep waiting until {@link end}. */
   refuse(): void {
     this.#isStopped = true;
   }
 
-  /** Ends all requests that still wait, with SERVER_STOPPED. */
+  /** Last step of a stop: fails the writes and membership changes in flight with SERVER_STOPPED. */
   end(): void {
     this.#ports.confChanges.stop();
     this.#waiters.settleAll(() => ({ error: stopped() }));

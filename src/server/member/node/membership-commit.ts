@@ -1,7 +1,10 @@
 /**
- * Makes the commit of a membership change durable before any member or client can learn of it.
- * Other commit indexes may be lost in a crash, since the leader sends them again. A removed member
- * exits, and could no longer tell a restarted one that its removal is committed.
+ * Syncs the HardState that commits a membership change before the change is applied, and before the
+ * messages of its Ready are sent (NODE-I22).
+ *
+ * Any other commit index may be lost in a crash, because the leader sends it again. But a removed
+ * member exits. If the remaining member then restarted without the commit of the removal, it could
+ * wait forever for a quorum of the old configuration.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import { EntryType } from '../../../pb/index.ts';
@@ -9,10 +12,12 @@ import type { Ready } from '../../../raft/index.ts';
 
 export class MembershipCommit {
   readonly #startCommit: LogIndex;
-  /** Number of the Ready whose write is awaited. */
+  /** The number of the Ready whose sync is in flight. */
   #write: number | undefined;
 
-  /** Changes up to `startCommit` are replayed after a restart, and need no sync. */
+  /**
+   * `startCommit` is the commit index at startup. Changes up to it are replays and need no sync.
+   */
   constructor(startCommit: LogIndex) {
     this.#startCommit = startCommit;
   }
@@ -22,7 +27,11 @@ export class MembershipCommit {
     return this.#write !== undefined;
   }
 
-  /** If `ready` commits a membership change, returns one whose messages all wait for a sync. */
+  /**
+   * Returns `ready`, unless its committed entries include a membership change. In that case returns
+   * a copy with `mustSync` set and all messages moved to `messagesAfterPersist`; the caller must
+   * force an fsync for it, and call {@link persisted} afterwards.
+   */
   guard(ready: Ready): Ready {
     const changesMembership = ready.committedEntries.some(
       ({ type, index }) => type !== EntryType.EntryNormal && index > this.#startCommit,

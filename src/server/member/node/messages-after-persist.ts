@@ -1,24 +1,25 @@
 /**
- * Messages that promise something the disk must hold first, such as a vote or "I have entry 7":
- * they wait until the write that makes it true has ended.
+ * Holds a Ready's `messagesAfterPersist`, such as MsgVoteResp and MsgAppResp, until the WAL writes
+ * that they vouch for are durable (NODE-I12). If they were sent earlier, a crash could make this
+ * member vote twice in a term, or lose an entry that the leader has counted towards a quorum.
  */
 import type { PeerTransport } from '../../../base/ports/peer-transport.ts';
 import type { Message } from '../../../pb/index.ts';
 import type { Ready } from '../../../raft/index.ts';
 
-interface Waiting {
-  /** Number of the Ready whose write has to end first. */
+interface HeldMessages {
+  /** The number of the Ready that must be durable first. */
   readonly write: number;
   readonly messages: readonly Message[];
 }
 
 export class MessagesAfterPersist {
   readonly #transport: Pick<PeerTransport<Message>, 'send'>;
-  /** In the order of the writes; no more than the log's writer has commands to carry out. */
-  readonly #waiting: Waiting[] = [];
-  /** Number of the last Ready that had something to write. */
+  /** In write order. Drained as the WAL writer completes its commands. */
+  readonly #held: HeldMessages[] = [];
+  /** The number of the last Ready that had something to write. */
   #lastWrite = 0;
-  /** Number of the last Ready that is on disk. */
+  /** The number of the last Ready that is durable. */
   #persisted = 0;
 
   constructor(transport: Pick<PeerTransport<Message>, 'send'>) {
@@ -26,24 +27,26 @@ export class MessagesAfterPersist {
   }
 
   /**
-   * Sends the late messages of a Ready as soon as it and all Readys before it are on disk: at
-   * once, if they are. `isWritten`: this Ready has something to write itself.
+   * Sends the Ready's `messagesAfterPersist` once it and all earlier Readys are durable, which may
+   * be now. `isWritten` says whether this Ready has a write of its own. Even without one its
+   * messages may have to wait: a repeated MsgAppResp can acknowledge entries that are still being
+   * synced.
    */
   add(ready: Pick<Ready, 'number' | 'messagesAfterPersist'>, isWritten: boolean): void {
     if (isWritten) this.#lastWrite = ready.number;
     const messages = ready.messagesAfterPersist;
     if (messages.length === 0) return;
     if (this.#lastWrite <= this.#persisted) this.#transport.send(messages);
-    else this.#waiting.push({ write: this.#lastWrite, messages });
+    else this.#held.push({ write: this.#lastWrite, messages });
   }
 
-  /** To be called when all Readys up to `number` are on disk. */
+  /** To be called when all Readys up to `number` are durable. Sends the messages held for them. */
   persisted(number: number): void {
     this.#persisted = number;
     const due: Message[] = [];
-    while (this.#waiting[0] !== undefined && this.#waiting[0].write <= number) {
-      for (const message of this.#waiting[0].messages) due.push(message);
-      this.#waiting.shift();
+    while (this.#held[0] !== undefined && this.#held[0].write <= number) {
+      for (const message of this.#held[0].messages) due.push(message);
+      this.#held.shift();
     }
     if (due.length > 0) this.#transport.send(due);
   }

@@ -1,33 +1,38 @@
-/** Entries that raft has not taken yet. They wait while there is no leader, or the log is full. */
-import type { ProposeOutcome } from '../../../raft/index.ts';
-import { type LocalProposals, OwnRequest } from './local-proposals.ts';
-
 /**
- * Size of the entries that a follower sends to the leader in one message; a larger one goes alone.
+ * Proposals that raft has not accepted yet. They are collected here to be proposed as one batch per
+ * turn, and stay while raft drops proposals: without a leader, during a leadership transfer, or
+ * while the leader has too many unapplied bytes (`log-full`).
+ *
+ * Only dropped proposals are offered again. A forwarded one is never retried, even though its
+ * MsgProp may be lost: the leader may have appended it, and it would be applied twice.
  */
+import type { ProposeOutcome } from '../../../raft/index.ts';
+import { type LocalProposals, LocalRequest } from './local-proposals.ts';
+
+/** Limit for the entries in one MsgProp to the leader. A larger entry is sent alone. */
 export const FORWARD_BYTES_MAX: number = 1024 * 1024;
 
-/** Raft, as {@link PendingProposals} hands entries to it. */
+/** The part of raft that {@link PendingProposals} needs. */
 export interface EntryTaker {
   readonly role: string;
   propose(payloads: readonly Uint8Array[]): ProposeOutcome;
 }
 
-/** The request that an entry was made from. */
+/** The request that a queued entry encodes. */
 export interface WaitingRequest {
   readonly id: bigint;
   /** Monotonic time of its arrival. */
   readonly startMs: number;
 }
 
-/** The queue has no bound of its own: {@link Proposals} adds nothing beyond `QUEUED_BYTES_MAX`. */
+/** A FIFO queue without a bound of its own: `Proposals` enforces `QUEUED_BYTES_MAX`. */
 export class PendingProposals {
   #entries: Uint8Array[] = [];
-  /** The request of each entry, at the same place. */
+  /** Parallel to `#entries`. */
   #requests: WaitingRequest[] = [];
   #bytes = 0;
 
-  /** Size of all entries that wait. */
+  /** Total size of the queued entries. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -39,26 +44,28 @@ export class PendingProposals {
   }
 
   /**
-   * Gives raft all entries that it takes: a leader appends them in one batch, a follower sends them
-   * on in messages of bounded size. `own` hears where a leader has appended the requests of this
-   * member.
+   * Proposes the queued entries in order, until raft drops a batch. A leader appends all as one
+   * batch and reports the index and term of each to `local`; a follower forwards them in MsgProps
+   * of at most {@link FORWARD_BYTES_MAX}.
    */
-  offerTo(raft: EntryTaker, own: Pick<LocalProposals, 'appended'>): void {
+  offerTo(raft: EntryTaker, local: Pick<LocalProposals, 'appended'>): void {
     while (this.#entries.length > 0) {
       const batch = raft.role === 'leader' ? this.#entries : this.#nextMessage();
       const outcome = raft.propose(batch);
       if (outcome.kind === 'dropped') return;
       if (outcome.kind === 'appended') {
         for (const [at, request] of this.#requests.entries()) {
-          if (request instanceof OwnRequest)
-            own.appended(request, outcome.index + at, outcome.term);
+          if (request instanceof LocalRequest)
+            local.appended(request, outcome.index + at, outcome.term);
         }
       }
       this.#dropFirst(batch.length);
     }
   }
 
-  /** Drops the entries whose requests came at `ms` or before, and returns the ids of those. */
+  /**
+   * Removes the entries whose requests arrived at or before `ms`, and returns their request IDs.
+   */
   dropOverdue(ms: number): readonly bigint[] {
     const inTime = this.#requests.findIndex(({ startMs }) => startMs > ms);
     const count = inTime === -1 ? this.#entries.length : inTime;

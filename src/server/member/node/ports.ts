@@ -1,4 +1,4 @@
-/** Ports of the loop around raft: the rest of the member, the log on disk, time. */
+/** The dependencies of `MemberNode`: raft, the WAL, the state machine, the transport and time. */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -10,52 +10,52 @@ import type { LogWriter } from '../../../wal/index.ts';
 import type { LoggedRequest } from '../../apply/requests.ts';
 import type { RequestIds } from './request-ids.ts';
 
-/** The replicated state, as the node applies committed entries to it. */
+/** The state machine, as the Ready loop sees it. */
 export interface EntrySink {
   /**
-   * Applies the next entry and tells raft. `known` is the request that the entry was made from, if
-   * this member made it: it need not be decoded then.
+   * Applies the next committed entry and calls `raft.applied`. `known` is the request that the
+   * entry encodes, if this member appended the entry as leader; it saves decoding the entry.
    */
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void;
   /**
-   * False while too much of the state is not on disk yet: applying has to wait. The owner of the
-   * state calls {@link MemberNode.wake} when there is room again.
+   * Backpressure from the backend: false while too many applied changes are unflushed. No entry is
+   * applied then, and the owner must call `MemberNode.wake` when it becomes true again.
    */
   readonly hasRoom: boolean;
 }
 
-/** Puts a snapshot of another member in the place of this member's state. */
+/** Replaces this member's state machine with a snapshot received from the leader. */
 export interface SnapshotInstaller {
-  /** Whether the database that belongs to the snapshot at `index` has come, and is on disk. */
+  /** Whether the database of the snapshot at `index` has been received and is on disk. */
   has(index: LogIndex): boolean;
   /**
-   * Installs that database, and calls `done` in the turn in which it becomes the member's state.
-   * The log has to begin at the snapshot by now.
+   * Installs that database, and calls `done` in the turn in which it becomes the state machine. The
+   * WAL must already cover `metadata.index`, by a snapshot record or by entries: a member whose
+   * backend is ahead of its WAL fails to start.
    */
   install(metadata: SnapshotMetadata, done: () => void): void;
 }
 
 export interface MemberNodePorts {
-  /** Runs the applying of several entries, whose events may reach watchers together. */
+  /** Runs `apply`, and lets the watch hub deliver the events of all its entries together. */
   readonly coalesce: (apply: () => void) => void;
   readonly raft: Raft;
   readonly log: LogWriter;
-  /** The state that entries are applied to now; another one when a snapshot was installed. */
+  /** Returns the current state machine. Installing a snapshot replaces it. */
   readonly entries: () => EntrySink;
-  /** Installs snapshots; undefined for a member that takes in none. */
+  /** Undefined for a member that accepts no snapshots: it drops every MsgSnap. */
   readonly states: SnapshotInstaller | undefined;
-  /** Takes messages to other members. */
   readonly transport: Pick<PeerTransport<Message>, 'send'>;
-  /** Gives each round of reads an id that no other member uses. */
+  /** The source of ReadIndex request contexts, which must differ between members. */
   readonly ids: RequestIds;
-  /** Membership changes that wait for raft to take them. */
+  /** The queue of membership changes; offered to raft in every turn. */
   readonly confChanges: { offerTo(raft: Raft): void };
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called when leadership or the known leader changes; `former` led before, 0 if nobody did. */
-  readonly onSoftState: (state: SoftState, former: MemberId) => void;
-  /** Called when the member cannot go on; it then stops this node. */
+  /** Called when the role or the leader changes. `previous` is the leader before, or 0. */
+  readonly onSoftState: (state: SoftState, previous: MemberId) => void;
+  /** Called on an unrecoverable error, such as a failed WAL write. The callee stops this node. */
   readonly fatal: (error: unknown) => void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Turns a request into a raft entry: refuses it when the member is too busy, gives it an id,
- * encodes it, and hands the bytes to the node. The outcome comes back through {@link Waiters}.
+ * Turns a request into a raft proposal, like etcd's `processInternalRaftRequestOnce`: rejects it if
+ * the member is overloaded or the request too large, assigns an ID, encodes an InternalRaftRequest,
+ * and registers a waiter for the outcome.
  */
 import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
@@ -8,50 +9,48 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import { encodedEntry } from '../../apply/entry-data.ts';
 import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { OwnRequest } from './local-proposals.ts';
+import { LocalRequest } from './local-proposals.ts';
 import type { WaitingRequest } from './pending-proposals.ts';
 import type { RequestIds } from './request-ids.ts';
 import type { Waiters } from './waiters.ts';
 
 /**
- * Committed entries that may wait to be applied; beyond, new requests are turned away, as in etcd.
+ * The gap between commit index and applied index above which requests are rejected with
+ * SERVER_TOO_MANY_REQUESTS; etcd's `maxGapBetweenApplyAndCommitIndex`.
  */
 export const UNAPPLIED_ENTRIES_MAX = 5000;
 
 /**
- * The same for revoked leases with the feature gate `PriorityRequest`: their end makes work for the
- * cluster less.
+ * The same gap for LeaseRevoke under the feature gate `PriorityRequest`. It is larger so that
+ * leases still expire, and their keys are deleted, on an overloaded member.
  */
 export const UNAPPLIED_REVOCATIONS_MAX: number = 2 * UNAPPLIED_ENTRIES_MAX;
 
-/**
- * Requests of this member that may be under way at once; more are turned away with
- * SERVER_TOO_MANY_REQUESTS.
- */
+/** Limit for this member's proposals in flight; more fail with SERVER_TOO_MANY_REQUESTS. */
 export const REQUESTS_UNDER_WAY_MAX = 200_000;
 
 /**
- * Bytes of requests that may wait for raft to take them, because there is no leader or its log is
- * full; more requests are turned away with SERVER_TOO_MANY_REQUESTS.
+ * Limit for the bytes in `PendingProposals`, which grow while raft drops proposals; further
+ * requests fail with SERVER_TOO_MANY_REQUESTS.
  */
 export const QUEUED_BYTES_MAX: number = 64 * 1024 * 1024;
 
-/** The node, as {@link Proposals} hands entries to it. */
+/** The part of `MemberNode` that {@link Proposals} needs. */
 export interface ProposalTarget {
-  /** Queues one entry; it joins the batch of this turn. */
+  /** Queues an entry for the next turn's batch. */
   propose(data: Uint8Array, request: WaitingRequest): void;
-  /** Appends one entry at once; false when this member does not lead, or its log is full. */
+  /** Appends an entry at once; false if this member is not leader, or raft drops the proposal. */
   proposeAsLeader(data: Uint8Array): boolean;
-  /** Size of the entries that wait for raft to take them. */
+  /** Size of the proposals that raft has not accepted yet. */
   readonly queuedBytes: number;
   readonly committedIndex: number;
   readonly appliedIndex: number;
 }
 
 export interface ProposalOptions {
-  /** Size of the largest entry that a request may make. */
+  /** `--max-request-bytes`, compared with the size of the encoded InternalRaftRequest. */
   readonly maxRequestBytes: number;
-  /** Whether UNAPPLIED_REVOCATIONS_MAX counts. */
+  /** The feature gate `PriorityRequest`; see {@link UNAPPLIED_REVOCATIONS_MAX}. */
   readonly priorityRequest: boolean;
 }
 
@@ -65,9 +64,7 @@ export interface ProposalPorts {
 export class Proposals {
   readonly #ports: ProposalPorts;
   readonly #options: ProposalOptions;
-  /**
-   * Encoded entries share large buffers: with one each, every garbage collection has more to do.
-   */
+  /** Entries share large buffers: one ArrayBuffer per entry would slow every garbage collection. */
   readonly #entries = new ByteArena();
 
   constructor(options: ProposalOptions, ports: ProposalPorts) {
@@ -76,8 +73,10 @@ export class Proposals {
   }
 
   /**
-   * Proposes `request` in the name of `identity`. `done` is called once, with the outcome of
-   * applying it or with why it was not applied.
+   * Proposes `request` on behalf of `identity`. `done` is called once: synchronously if the request
+   * is rejected, otherwise with the outcome of applying it, a timeout or SERVER_STOPPED. `request`
+   * must not be modified afterwards, because a leader applies this object instead of decoding the
+   * entry.
    */
   propose<K extends RequestKind>(
     kind: K,
@@ -86,18 +85,18 @@ export class Proposals {
     identity: Identity = NOBODY,
   ): void {
     const { target, waiters, clock } = this.#ports;
-    const admitted = this.#admitted(kind, request, identity);
+    const admitted = this.#admit(kind, request, identity);
     if (admitted instanceof ServerError) return done({ error: admitted });
     const { id, data } = admitted;
-    const own = new OwnRequest({ kind, request }, { id, identity }, clock.monotonicMs(), done);
-    waiters.join(own);
-    target.propose(data, own);
+    const local = new LocalRequest({ kind, request }, { id, identity }, clock.monotonicMs(), done);
+    waiters.join(local);
+    target.propose(data, local);
   }
 
   /**
-   * Proposes what only a leader may decide, such as that a lease is over. Fails unless this member
-   * leads. The request is never handed on to the next leader, who may know better: the lease may
-   * have been renewed there.
+   * Proposes a decision that only the leader may make, such as a lease expiry. Fails with
+   * SERVER_NOT_LEADER unless raft appends it at once. It is never queued or forwarded: the next
+   * leader may have renewed the lease.
    */
   proposeAsLeader<K extends RequestKind>(
     kind: K,
@@ -105,18 +104,18 @@ export class Proposals {
     done: (outcome: Outcome<K>) => void,
     identity: Identity = NOBODY,
   ): void {
-    const admitted = this.#admitted(kind, request, identity);
+    const admitted = this.#admit(kind, request, identity);
     if (admitted instanceof ServerError) return done({ error: admitted });
     const { target, waiters, clock } = this.#ports;
     const { id, data } = admitted;
     if (!target.proposeAsLeader(data)) {
       return done({ error: new ServerError('SERVER_NOT_LEADER', 'not leader') });
     }
-    waiters.join(new OwnRequest({ kind, request }, { id, identity }, clock.monotonicMs(), done));
+    waiters.join(new LocalRequest({ kind, request }, { id, identity }, clock.monotonicMs(), done));
   }
 
-  /** The entry of a request with its id, or the error with which the request is turned away. */
-  #admitted<K extends RequestKind>(
+  /** Returns a new request ID and the encoded entry, or the error that rejects the request. */
+  #admit<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
     { username, revision: authRevision }: Identity,

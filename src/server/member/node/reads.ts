@@ -1,10 +1,11 @@
 /**
- * Reads that wait until this member's state is new enough for them.
+ * Reads that wait for the applied index to catch up.
  *
- * A linearizable read must see all writes that were answered before it came, by whichever member.
- * For that the leader confirms a commit index (ReadIndex, thesis §6.4), and the read runs when that
- * is applied here. All reads of a turn share one such round; the next batch forms while it is under
- * way.
+ * A linearizable read must see every write that any member acknowledged before the read arrived.
+ * The leader confirms its commit index with a quorum (ReadIndex, Raft thesis §6.4), and the read
+ * runs once that index is applied locally. As in etcd's `linearizableReadLoop`, reads are batched:
+ * a *round* is one ReadIndex request and the reads that share it. A read never joins a round that
+ * has started, because that round's index may predate a write that the read must see.
  */
 import { assert, defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
@@ -14,62 +15,66 @@ import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 
-/** Reads of each kind that may wait at once; more fail with SERVER_TOO_MANY_REQUESTS. */
+/** Limit for the waiting reads of each class below; more fail with SERVER_TOO_MANY_REQUESTS. */
 export const READS_WAITING_MAX = 200_000;
 
-/**
- * A round without an answer is asked for again after this time, as in etcd: messages may be lost.
- */
+/** An unconfirmed ReadIndex is resent after this time, as in etcd: messages can be lost. */
 const RETRY_MS = 500;
 
-/** Reads that are run between two looks at the clock. */
-const READS_PER_LOOK = 4;
+const READS_PER_CLOCK_READ = 4;
 
-/** A read that waits. Either of its functions is called, once. */
+/** A waiting read. Exactly one of its methods is called, once, possibly synchronously. */
 export interface WaitingRead {
-  /** Reads the state and answers; called when the state is new enough. */
+  /** Performs the read and responds. Called when the required index is applied. */
   run(): void;
   fail(error: ServerError): void;
 }
 
-/** Reads for which the leader is asked together. */
+/** One ReadIndex request and the reads that share it. */
 interface Round {
-  /** Names the round in messages to the leader and from it. */
+  /** The request context, which matches a ReadState to its round. */
   readonly context: bigint;
   readonly deadlineMs: number;
   readonly reads: readonly WaitingRead[];
-  /** Number of its reads that have run; they run in order. */
+  /** How many of `reads` have run. A large round can take several turns. */
   ran: number;
-  /** When the leader was asked last. */
-  askedMs: number;
-  /** Index that has to be applied before the reads; undefined until the leader has confirmed it. */
+  /** When the ReadIndex request was last sent. */
+  sentMs: number;
+  /** The read index; undefined until the leader has confirmed it. */
   index: LogIndex | undefined;
 }
 
+/**
+ * Tracks the rounds; `MemberNode` sends their requests. At most one round is unconfirmed at a time,
+ * while any number of confirmed rounds may wait for their index to be applied (NODE-I2).
+ */
 export class LinearizableReads {
-  /** Number of rounds that ended because the leader did not confirm them in time. */
+  /** Rounds that timed out unconfirmed: `etcd_server_slow_read_indexes_total`. */
   slowRounds = 0;
-  /** Number of rounds that ended because the leader changed. */
+  /** Rounds that were failed by a leader change: `etcd_server_read_indexes_failed_total`. */
   failedRounds = 0;
   readonly #timeoutMs: number;
   readonly #logger: Pick<Logger, 'warn'>;
-  /** Reads for the next round. Their time begins with it: the round before has a time-out, too. */
-  #forming: WaitingRead[] = [];
-  /** Rounds that wait for the leader or for their index to be applied, oldest first. */
+  /**
+   * Reads for the next round. Their timeout starts with that round; until then, the timeout of the
+   * unconfirmed round bounds their wait.
+   */
+  #nextRound: WaitingRead[] = [];
+  /** Rounds that wait for confirmation or for their index to be applied, oldest first. */
   readonly #rounds: Round[] = [];
-  /** Number of reads that wait, in rounds or for the next one. */
+  /** The number of reads in `#rounds` and `#nextRound` that have not run. */
   #waiting = 0;
-  /** The last round that ended without an answer, which may still come; 0 for none. */
-  #unanswered = 0n;
+  /** The context of the last round that timed out unconfirmed, to log a late response; or 0. */
+  #lastTimedOut = 0n;
 
   constructor(timeoutMs: number, logger: Pick<Logger, 'warn'>) {
     this.#timeoutMs = timeoutMs;
     this.#logger = logger;
   }
 
-  /** Whether a round is to be started: there are reads for it, and the leader owes no answer. */
-  get hasForming(): boolean {
-    return this.#forming.length > 0 && !this.#rounds.some((round) => round.index === undefined);
+  /** Whether reads are waiting for a round, and no round is unconfirmed. */
+  get canStartRound(): boolean {
+    return this.#nextRound.length > 0 && !this.#rounds.some((round) => round.index === undefined);
   }
 
   /** Adds a read to the next round. */
@@ -79,30 +84,28 @@ export class LinearizableReads {
       return;
     }
     this.#waiting += 1;
-    this.#forming.push(read);
+    this.#nextRound.push(read);
   }
 
-  /**
-   * Starts a round, named `context`, for the reads that have come. The caller asks the leader now.
-   */
+  /** Starts a round with all queued reads. The caller must send ReadIndex with `context`. */
   startRound(context: bigint, nowMs: number): void {
-    assert(this.#forming.length > 0, 'a round has reads');
-    const reads = this.#forming;
-    this.#forming = [];
+    assert(this.#nextRound.length > 0, 'a round has reads');
+    const reads = this.#nextRound;
+    this.#nextRound = [];
     const deadlineMs = nowMs + this.#timeoutMs;
-    this.#rounds.push({ context, deadlineMs, reads, ran: 0, askedMs: nowMs, index: undefined });
+    this.#rounds.push({ context, deadlineMs, reads, ran: 0, sentMs: nowMs, index: undefined });
   }
 
-  /** Names of the rounds that the leader has not confirmed yet. */
+  /** The contexts of the rounds that the leader has not confirmed. */
   unconfirmed(): bigint[] {
     return this.#unconfirmed.map(({ context }) => context);
   }
 
-  /** Names of the rounds that have waited long enough for an answer. The caller asks again now. */
+  /** The contexts that are unconfirmed after {@link RETRY_MS}. The caller must resend them. */
   overdue(nowMs: number): bigint[] {
-    const overdue = this.#unconfirmed.filter(({ askedMs }) => askedMs + RETRY_MS <= nowMs);
+    const overdue = this.#unconfirmed.filter(({ sentMs }) => sentMs + RETRY_MS <= nowMs);
     for (const round of overdue) {
-      round.askedMs = nowMs;
+      round.sentMs = nowMs;
       this.#logger.warn('waiting for ReadIndex response took too long, retrying', {
         'sent-request-id': round.context,
         'retry-timeout': goDurationText(RETRY_MS),
@@ -115,13 +118,11 @@ export class LinearizableReads {
     return this.#rounds.filter(({ index }) => index === undefined);
   }
 
-  /**
-   * To be called when the leader has confirmed a round: its reads may run once `index` is applied.
-   */
+  /** Handles a ReadState. Retries can yield several for one round; the first is kept. */
   confirmed(context: bigint, index: LogIndex): void {
     const round = this.#rounds.find((candidate) => candidate.context === context);
     if (round !== undefined) round.index ??= index;
-    else if (context === this.#unanswered) {
+    else if (context === this.#lastTimedOut) {
       this.#logger.warn(
         'ignored out-of-date read index response; local node read indexes queueing up and waiting to be in sync with leader',
         { 'received-request-id': context },
@@ -130,8 +131,9 @@ export class LinearizableReads {
   }
 
   /**
-   * To be called when everything up to `index` is applied: runs the reads that waited for it, at
-   * least one, until `isOver` says that the time is up. True when some of them are left.
+   * Runs the reads whose read index is at most the applied `index`. Stops early, and returns true,
+   * when `isOver` reports that the time slice is used up: the caller must then call again. Some
+   * reads run before `isOver` is first checked, so applying entries cannot starve them.
    */
   applied(index: LogIndex, isOver: () => boolean = () => false): boolean {
     for (let ran = 1; ; ran++) {
@@ -141,11 +143,11 @@ export class LinearizableReads {
       this.#waiting -= 1;
       if (++round.ran === round.reads.length) this.#rounds.splice(this.#rounds.indexOf(round), 1);
       read.run();
-      if (ran % READS_PER_LOOK === 0 && isOver()) return true;
+      if (ran % READS_PER_CLOCK_READ === 0 && isOver()) return true;
     }
   }
 
-  /** Fails all rounds whose time is over. */
+  /** Fails the remaining reads of every round that is past its deadline, confirmed or not. */
   expire(nowMs: number): void {
     for (const round of this.#rounds.filter((candidate) => candidate.deadlineMs <= nowMs)) {
       this.#rounds.splice(this.#rounds.indexOf(round), 1);
@@ -155,7 +157,10 @@ export class LinearizableReads {
     }
   }
 
-  /** Fails the rounds that the former leader was asked for, as it will not answer any more. */
+  /**
+   * Fails the unconfirmed round with SERVER_LEADER_CHANGED, since the old leader will not respond.
+   * Confirmed rounds stay: their index is committed, whichever member leads.
+   */
   leaderChanged(): void {
     const error = new ServerError('SERVER_LEADER_CHANGED', 'leader changed');
     for (const round of this.#rounds.filter((candidate) => candidate.index === undefined)) {
@@ -165,15 +170,15 @@ export class LinearizableReads {
     }
   }
 
-  /** Fails all reads, as the member stops. */
+  /** Fails all reads, at shutdown. */
   failAll(error: ServerError): void {
     for (const { reads, ran } of this.#rounds.splice(0)) this.#fail(reads.slice(ran), error);
-    this.#fail(this.#forming.splice(0), error);
+    this.#fail(this.#nextRound.splice(0), error);
   }
 
   #timedOut({ context }: Round): void {
     this.slowRounds++;
-    this.#unanswered = context;
+    this.#lastTimedOut = context;
     this.#logger.warn(
       'timed out waiting for read index response (local node might have slow network)',
       { timeout: goDurationText(this.#timeoutMs) },
@@ -186,38 +191,39 @@ export class LinearizableReads {
   }
 }
 
-/** The name of a round as messages carry it: 8 bytes, big endian, as etcd's. */
+/** Encodes a round's ID as a ReadIndex request context: 8 bytes, big-endian, as in etcd. */
 export function readContext(id: bigint): Uint8Array {
   return u64BeBytes(id);
 }
 
-/** The name of the round that a message carries. */
+/** The inverse of {@link readContext}. */
 export function readContextId(context: Uint8Array): bigint {
   return uint64Of(readU32Be(context, 4), readU32Be(context, 0));
 }
 
-/** Time that a read may wait for its index to be applied, as in etcd. */
+/** How long a read in {@link AppliedReads} may wait; the timeout of etcd's `waitAppliedIndex`. */
 const APPLIED_TIMEOUT_MS = 1000;
 
 interface Waiting {
-  /** Index that has to be applied first. */
+  /** The commit index when the read arrived. */
   readonly index: LogIndex;
   readonly deadlineMs: number;
   readonly read: WaitingRead;
 }
 
 /**
- * Reads of what only the leader knows, such as how long a lease has to live. Each runs when all
- * that was committed as it came is applied, whoever leads by then. They run in the order of their
- * coming.
+ * Reads that wait until the local commit index at their arrival is applied, like etcd's
+ * `waitAppliedIndex`. Lease renewals and TTL queries use this so that they see a committed grant or
+ * revocation. There is no quorum check, and a leader change does not fail them. They run in arrival
+ * order (NODE-I3).
  */
 export class AppliedReads {
-  /** In the order of coming, which is the order of indexes and of deadlines, too. */
+  /** In arrival order, which is also the order of indexes and of deadlines. */
   readonly #waiting = new Set<Waiting>();
 
   /**
-   * Runs `read` when `index` is applied, which is the commit index now. That is at once if it is
-   * applied already and no other read waits.
+   * Runs `read` once `at.index`, the current commit index, is applied: synchronously if it already
+   * is and no earlier read is waiting.
    */
   add(read: WaitingRead, at: { index: LogIndex; applied: LogIndex; nowMs: number }): void {
     const { index, applied, nowMs } = at;
@@ -230,7 +236,7 @@ export class AppliedReads {
     }
   }
 
-  /** To be called when everything up to `index` is applied: runs the reads that waited for it. */
+  /** Runs the reads that wait for at most the applied `index`. */
   applied(index: LogIndex): void {
     for (const waiting of this.#waiting) {
       if (waiting.index > index) return;
@@ -239,7 +245,7 @@ export class AppliedReads {
     }
   }
 
-  /** Fails the reads that have waited for too long. */
+  /** Fails the reads that have waited for {@link APPLIED_TIMEOUT_MS}. */
   expire(nowMs: number): void {
     for (const waiting of this.#waiting) {
       if (waiting.deadlineMs > nowMs) return;
@@ -250,7 +256,7 @@ export class AppliedReads {
     }
   }
 
-  /** Fails all reads, as the member stops. */
+  /** Fails all reads, at shutdown. */
   failAll(error: ServerError): void {
     for (const waiting of this.#waiting) {
       this.#waiting.delete(waiting);

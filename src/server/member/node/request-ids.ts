@@ -1,8 +1,8 @@
 /**
- * Request ids, by which a member finds the request that waits for an applied entry. They are made
- * as etcd makes them (`pkg/idutil/id.go`): the 16 low bits of the member's id, then 48 bits that
- * begin with the start time in ms, times 256, and grow by one with each request. So the ids of two
- * members differ, and so do those of two runs of one member.
+ * Request IDs, which match an applied entry to the request that waits for it. The layout is etcd's
+ * (`pkg/idutil/id.go`): the low 16 bits of the member ID, then a 48-bit counter that starts at 256
+ * times the start time in milliseconds. The prefix separates members, and the start time separates
+ * this process from earlier ones, whose entries may still be in the raft log.
  */
 import { assert } from '../../../base/assert.ts';
 import { lowHalf, uint64Of } from '../../../base/halves.ts';
@@ -11,7 +11,7 @@ import type { LeaseId, MemberId } from '../../../base/ids.ts';
 const SUFFIX_SIZE = 2 ** 48;
 
 export class RequestIds {
-  /** The member's bits, at their place in the high half. */
+  /** The member's 16 bits, shifted to the top of the ID's high 32-bit half. */
   readonly #prefix: number;
   #suffix: number;
 
@@ -26,7 +26,7 @@ export class RequestIds {
     return uint64Of(this.#suffix >>> 0, this.#prefix | (this.#suffix / 2 ** 32));
   }
 
-  /** An id for a lease: made in the same way, and positive. */
+  /** Returns a lease ID from the same sequence. As in etcd, it is a positive int64. */
   nextLease(): LeaseId {
     for (;;) {
       const id = BigInt.asUintN(63, this.next());

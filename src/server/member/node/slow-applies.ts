@@ -12,10 +12,10 @@ import type { OnSlowApply } from '../../meters/apply-meters.ts';
 
 export interface SlowApply {
   readonly tookMs: number;
-  /** Time from which on a request is slow (`--warning-apply-duration`). */
+  /** The threshold, `--warning-apply-duration`. */
   readonly expectedMs: number;
   readonly kind: RequestKind | 'range';
-  /** Makes the texts, which takes longer than writing them: only called for a line in the log. */
+  /** Lazy, because formatting a request is expensive: called only if the line is logged. */
   readonly texts: () => SlowApplyTexts;
 }
 
@@ -28,7 +28,7 @@ export interface SlowApplyTexts {
   readonly error: string | undefined;
 }
 
-/** Warns of the entry or read, or counts it when there are many. */
+/** Logs the warning for an entry or a read. `log` is rate limited, and only counts the excess. */
 export function warnOfSlowApply(
   log: BoundedLog,
   { tookMs, expectedMs, kind, texts }: SlowApply,
@@ -50,7 +50,7 @@ export function warnOfSlowApply(
   });
 }
 
-/** Hears of entries that took longer than `expectedMs` to apply, and warns of them. */
+/** Returns the callback that logs the warning for an entry that took longer than `expectedMs`. */
 export function warningOfSlowEntries(log: BoundedLog, expectedMs: number): OnSlowApply {
   return (request, outcome, tookMs) =>
     warnOfSlowApply(log, {
@@ -74,7 +74,7 @@ export function entryTexts({ kind, id, request }: LoggedRequest, outcome: Outcom
   };
 }
 
-/** The response message to each request message. */
+/** The codec of the response, by the codec of the request. */
 const RESPONSES: ReadonlyMap<MessageCodec<object>, MessageCodec<object>> = new Map(
   SERVICES.flatMap(({ methods }) => Object.values(methods)).map(({ request, response }) => [
     request,

@@ -1,7 +1,13 @@
 /**
- * Replaces the state of a follower whose log is fine. The leader sends a snapshot that raft has not asked
- * for. The follower applies nothing until it is there, then applies up to its last entry, and exchanges the
- * states at that very place: so raft never learns of it, and the log holds the state's end at any crash.
+ * Replaces the diverged backend of a follower whose raft log is intact. etcd has no equivalent.
+ *
+ * 1. The follower pauses applying (`expect`), so that it cannot pass the snapshot's index.
+ * 2. The leader sends a MsgSnap at its applied index, which raft did not ask for (`send`).
+ * 3. The follower applies entries up to exactly that index, then swaps the backend (`check`).
+ *
+ * The applied index is the same before and after the swap, so raft is not involved and the member
+ * keeps voting and acknowledging entries. The WAL already holds that index, so no crash can leave
+ * the backend ahead of the WAL.
  */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { Message, MessageType, Snapshot, type SnapshotMetadata } from '../../../pb/index.ts';
@@ -11,15 +17,20 @@ type StateResyncPorts = Pick<MemberNodePorts, 'raft' | 'transport' | 'states'> &
   readonly wake: () => void;
 };
 
+/**
+ * `awaiting`: applying is paused until the snapshot arrives. `nearing`: it has arrived, and entries
+ * are applied up to its index. `installing`: the backend is being swapped.
+ */
 type Phase =
   | { readonly name: 'idle' | 'installing' }
   | { readonly name: 'awaiting'; readonly leader: MemberId }
-  | { readonly name: 'nearing'; readonly place: SnapshotMetadata };
+  | { readonly name: 'nearing'; readonly target: SnapshotMetadata };
 
 export class StateResync {
-  /** No entry behind this one may be applied. */
+  /** The highest index that the Ready loop may apply; 0 pauses applying. */
   lastAllowed: LogIndex = Infinity;
   readonly #ports: StateResyncPorts;
+  /** On the leader: the followers to which a resync snapshot is in flight. */
   readonly #sendingTo = new Set<MemberId>();
   #phase: Phase = { name: 'idle' };
 
@@ -27,12 +38,12 @@ export class StateResync {
     this.#ports = ports;
   }
 
-  /** Whether the snapshot has come, and is not in place yet. */
+  /** Whether the snapshot has been received, but is not installed yet. */
   get hasArrived(): boolean {
     return this.#phase.name === 'nearing' || this.#phase.name === 'installing';
   }
 
-  /** Sends the state to a member, as leader, unless one is on its way there. */
+  /** On the leader: sends a snapshot to the follower `to`, unless one is already in flight. */
   send(to: MemberId): void {
     const { raft, transport } = this.#ports;
     const progress = raft.progressOf(to);
@@ -43,38 +54,40 @@ export class StateResync {
     transport.send([Message.create({ type: MessageType.MsgSnap, from, to, term, snapshot })]);
   }
 
+  /** On the leader: to be called when a snapshot transfer to `to` has completed or failed. */
   sent(to: MemberId): void {
     this.#sendingTo.delete(to);
   }
 
-  /** Stops applying until a snapshot of `leader` has come, or {@link giveUp} is called. */
+  /** Pauses applying until a snapshot from `leader` arrives, or {@link cancel} is called. */
   expect(leader: MemberId): void {
     this.#enter({ name: 'awaiting', leader }, 0);
   }
 
-  giveUp(): void {
+  /** Resumes applying if the snapshot has not arrived; otherwise has no effect. */
+  cancel(): void {
     if (this.#phase.name === 'awaiting') this.#enter({ name: 'idle' }, Infinity);
   }
 
-  /** To be called with each snapshot message whose database is here. */
+  /** To be called with every MsgSnap whose database is on disk. Ignores an unexpected one. */
   received({ from, snapshot }: Message): void {
     const phase = this.#phase;
     if (phase.name !== 'awaiting' || from !== phase.leader || snapshot === undefined) return;
-    this.#enter({ name: 'nearing', place: snapshot.metadata }, snapshot.metadata.index);
+    this.#enter({ name: 'nearing', target: snapshot.metadata }, snapshot.metadata.index);
   }
 
-  /** To be called after each slice of applying. */
-  look(): void {
+  /** Starts the swap once the snapshot's index is applied. To be called after each apply slice. */
+  check(): void {
     if (this.#phase.name !== 'nearing') return;
     const { raft, states } = this.#ports;
-    const { place } = this.#phase;
+    const { target } = this.#phase;
     const end = (): void => this.#enter({ name: 'idle' }, Infinity);
-    // Raft has use for a snapshot itself, or this one is older than the state.
-    if (raft.isInstalling || raft.appliedIndex > place.index || states?.has(place.index) !== true)
+    // Abort if raft is installing a snapshot itself, or if this one is stale or its file is gone.
+    if (raft.isInstalling || raft.appliedIndex > target.index || states?.has(target.index) !== true)
       return end();
-    if (raft.appliedIndex < place.index) return;
+    if (raft.appliedIndex < target.index) return;
     this.#phase = { name: 'installing' };
-    states.install(place, end);
+    states.install(target, end);
   }
 
   #enter(phase: Phase, lastAllowed: LogIndex): void {

@@ -1,5 +1,5 @@
 /**
- * The error for a request whose time is over. It names the likely reason, by the rules of etcd
+ * Errors for proposals that time out. They name the likely cause by etcd's rules
  * (`parseProposeCtxErr` in `server/etcdserver/server.go`).
  */
 import type { MemberId } from '../../../base/ids.ts';
@@ -7,13 +7,13 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 
-/** The cluster as the member knows it when a request runs out of time. */
+/** The member's view of the cluster at the moment of the timeout. */
 export interface TimeoutView {
-  /** Id of the leader; 0 when none is known. */
+  /** The leader's ID; 0 when none is known. */
   readonly leader: MemberId;
   /**
-   * Monotonic time at which this member became leader for the last time. As in etcd, only a member
-   * that has become leader itself tells clients that the leader before it failed.
+   * Monotonic time at which this member last became leader. As in etcd, only a member that won the
+   * election itself blames a timeout on the failure of the previous leader.
    */
   readonly leaderSinceMs: number;
   readonly electionTimeoutMs: number;
@@ -21,12 +21,24 @@ export interface TimeoutView {
   readonly peers: PeerActivity;
 }
 
-/** The error for a request that raft never took: there was no leader, or its log was full. */
+/**
+ * The error for a proposal that timed out before raft accepted it, and so is certain not to be
+ * applied. Clients see DeadlineExceeded, as from etcd.
+ */
 export function neverTaken(): ServerError {
   return new ServerError('SERVER_NEVER_TAKEN', 'raft took no requests');
 }
 
-/** The error for a request that raft has taken, and that began at `startMs`, monotonic. */
+/**
+ * The error for a proposal that raft accepted, and that may still be applied. `startMs` is its
+ * monotonic start time. The first case that holds decides:
+ *
+ * - SERVER_TIMEOUT_LEADER_FAILED: it began less than two election timeouts before this member
+ *   became leader.
+ * - SERVER_TIMEOUT_CONNECTION_LOST: since it began, a leader has not stayed connected to a
+ *   majority, or a follower to its leader.
+ * - SERVER_TIMEOUT otherwise, and when no leader is known.
+ */
 export function timeoutError(startMs: number, view: TimeoutView): ServerError {
   const { leader, leaderSinceMs, electionTimeoutMs, cluster } = view;
   if (startMs > leaderSinceMs - 2 * electionTimeoutMs && startMs < leaderSinceMs) {

@@ -1,17 +1,17 @@
 /**
- * Requests that were proposed and wait until their entry is applied. All have the same time-out, so
- * they run out of time in the order in which they began, and a search looks at the oldest only.
+ * Proposed requests that wait for their entry to be applied; the counterpart of etcd's `pkg/wait`.
+ * All have the same timeout, so they expire in insertion order and expiry checks only the oldest.
  *
- * A waiter is found by links between waiters, not by a Map. With an insert and a delete for each
- * request V8 replaces the tables of a Map all the time. A dead table in old space keeps the later
- * ones, and all requests in them, from cheap collection: 1.7 KB for each put.
+ * This is an intrusive hash table and list instead of a `Map`. With one insert and one delete per
+ * request, V8 keeps replacing a Map's backing table. A dead table in old space keeps its successors
+ * and their requests alive through young-generation collections, which cost 1.7 KB per put.
  */
 import { assert } from '../../../base/assert.ts';
 import { lowHalf } from '../../../base/halves.ts';
 
 type Settle<Outcome> = (outcome: Outcome) => void;
 
-/** A request that waits. Only {@link Waiters} writes its links to others. */
+/** One waiting request. Only {@link Waiters} may write `isWaiting` and the links. */
 export class Waiter<Outcome> {
   readonly id: bigint;
   readonly startMs: number;
@@ -29,16 +29,17 @@ export class Waiter<Outcome> {
 }
 
 const BUCKETS_MIN = 64;
-/** A table with more chains is replaced by a small one when nobody waits any more. */
+/** A table with more buckets shrinks to {@link BUCKETS_MIN} when it becomes empty. */
 const BUCKETS_KEPT_MAX = 4096;
 
+/** Calls each waiter's `settle` once, after removing the waiter, so `settle` may add others. */
 export class Waiters<Outcome> {
   readonly #timeoutMs: number;
-  /** Chains of waiters with the same low bits in their ids; their number is a power of two. */
+  /** Hash chains, by the low bits of the ID. The number of buckets is a power of two. */
   #buckets: (Waiter<Outcome> | undefined)[] = emptyBuckets(BUCKETS_MIN);
   #mask = BUCKETS_MIN - 1;
   #size = 0;
-  /** Ends of a list of all waiters, in the order in which they run out of time. */
+  /** Head and tail of a doubly linked list of all waiters, in order of expiry. */
   #oldest: Waiter<Outcome> | undefined;
   #newest: Waiter<Outcome> | undefined;
 
@@ -50,12 +51,13 @@ export class Waiters<Outcome> {
     return this.#size;
   }
 
+  /** Registers a request. `nowMs` is monotonic, and starts its timeout. */
   add(id: bigint, nowMs: number, settle: Settle<Outcome>): void {
     assert(!this.has(id), 'request ids are unique');
     this.join(new Waiter(id, nowMs, settle));
   }
 
-  /** Adds a waiter that was made elsewhere. Its id must never have been used. */
+  /** Like {@link add} for a waiter built by the caller, without the check that its ID is unique. */
   join(waiter: Waiter<Outcome>): void {
     waiter.isWaiting = true;
     waiter.previous = this.#newest;
@@ -67,12 +69,11 @@ export class Waiters<Outcome> {
     else this.#link(waiter);
   }
 
-  /** Whether a request with this id waits. */
   has(id: bigint): boolean {
     return this.#find(id) !== undefined;
   }
 
-  /** Hands `outcome` to the request with this id, if it (still) waits; returns who waited. */
+  /** Completes the request `id` and returns its waiter; undefined if no such request is waiting. */
   settle(id: bigint, outcome: Outcome): Waiter<Outcome> | undefined {
     const waiter = this.#find(id);
     if (waiter !== undefined) this.#end(waiter, outcome);
@@ -80,8 +81,8 @@ export class Waiters<Outcome> {
   }
 
   /**
-   * Hands `outcome` to the waiter of `request`, and returns it if it still waited. If the request is a
-   * waiter itself, nothing is looked up.
+   * Like {@link settle}, but skips the lookup if `request` is itself a waiter, as a `LocalRequest`
+   * is.
    */
   answer(request: { readonly id: bigint }, outcome: Outcome): Waiter<Outcome> | undefined {
     if (!(request instanceof Waiter)) return this.settle(request.id, outcome);
@@ -90,7 +91,7 @@ export class Waiters<Outcome> {
     return request;
   }
 
-  /** Ends every waiter whose time is over; `outcome` gives what to tell it. */
+  /** Completes every waiter that has timed out at `nowMs` with the result of `outcome`. */
   expire(nowMs: number, outcome: (waiter: Waiter<Outcome>) => Outcome): void {
     for (let waiter = this.#oldest; waiter !== undefined; waiter = this.#oldest) {
       if (waiter.startMs + this.#timeoutMs > nowMs) return;
@@ -99,7 +100,7 @@ export class Waiters<Outcome> {
     }
   }
 
-  /** Ends all waiters, as the member stops. */
+  /** Completes all waiters, at shutdown. */
   settleAll(outcome: () => Outcome): void {
     this.expire(Number.POSITIVE_INFINITY, outcome);
   }
@@ -122,7 +123,7 @@ export class Waiters<Outcome> {
     waiter.settle(outcome);
   }
 
-  /** Ids of one member grow by one, so their low bits spread them well. */
+  /** A member's IDs are sequential, so their low bits are a good hash. */
   #bucketOf(id: bigint): number {
     return lowHalf(id) & this.#mask;
   }
@@ -139,7 +140,7 @@ export class Waiters<Outcome> {
     this.#buckets[bucket] = waiter;
   }
 
-  /** Takes a waiter out and cuts its links: one that V8 still keeps must not keep others alive. */
+  /** Also clears the waiter's links, so that a dead waiter in old space keeps no others alive. */
   #remove(waiter: Waiter<Outcome>): void {
     const { previous, next, nextInBucket } = waiter;
     if (previous === undefined) this.#oldest = next;

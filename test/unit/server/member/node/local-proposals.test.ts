@@ -4,17 +4,17 @@ import { NOBODY } from '../../../../../src/auth/index.ts';
 import { Entry, PutRequest } from '../../../../../src/pb/index.ts';
 import {
   LocalProposals,
-  OwnRequest,
+  LocalRequest,
 } from '../../../../../src/server/member/node/local-proposals.ts';
 
 const put = { kind: 'put', request: PutRequest.create() } as const;
 let id = 0n;
 
-function request(): OwnRequest {
-  return new OwnRequest(put, { id: ++id, identity: NOBODY }, 0, () => undefined) as OwnRequest;
+function request(): LocalRequest {
+  return new LocalRequest(put, { id: ++id, identity: NOBODY }, 0, () => undefined) as LocalRequest;
 }
 
-function taken(own: LocalProposals, index: number, term: number): OwnRequest | undefined {
+function taken(own: LocalProposals, index: number, term: number): LocalRequest | undefined {
   own.checkInvariants();
   return own.take(Entry.create({ index, term }));
 }

@@ -30,9 +30,9 @@ describe('linearizable reads', () => {
     reads.add(read('b'));
     reads.startRound(1n, 0);
     reads.add(read('c'));
-    assert.equal(reads.hasForming, false, 'one round is asked for at a time');
+    assert.equal(reads.canStartRound, false, 'one round is asked for at a time');
     reads.confirmed(1n, 5);
-    assert.equal(reads.hasForming, true);
+    assert.equal(reads.canStartRound, true);
     reads.applied(4);
     assert.deepEqual(seen, []);
     reads.applied(5);
@@ -109,7 +109,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, []);
     reads.expire(1000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT']);
-    assert.equal(reads.hasForming, true, 'the next round has all its time');
+    assert.equal(reads.canStartRound, true, 'the next round has all its time');
     reads.startRound(2n, 1000);
     reads.expire(1999);
     assert.equal(seen.length, 1);
@@ -131,7 +131,7 @@ describe('linearizable reads', () => {
     reads.add(read('forming'));
     reads.leaderChanged();
     assert.deepEqual(seen, ['asked: SERVER_LEADER_CHANGED']);
-    assert.equal(reads.hasForming, true);
+    assert.equal(reads.canStartRound, true);
     reads.applied(7);
     assert.deepEqual(seen, ['asked: SERVER_LEADER_CHANGED', 'confirmed']);
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [0, 1], 'counted by round');
