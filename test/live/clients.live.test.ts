@@ -2,6 +2,7 @@
  * Clients that others wrote, each with an HTTP/2 stack of its own, on a real member. etcdctl
  * (grpc-go) and @grpc/grpc-js have tests of their own besides.
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -17,6 +18,7 @@ import {
   type Fields,
   grpcClient,
 } from '../support/grpc-client.ts';
+import { skipWithout } from '../support/prerequisites.ts';
 import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
 import {
   type PythonCall,
@@ -40,8 +42,7 @@ function curlSkipReason(): string | false {
   } catch {
     // None at all.
   }
-  if (process.env['CI'] === 'true') throw new TypeError('needs curl with HTTP/2');
-  return 'needs curl with HTTP/2';
+  return skipWithout('curl', 'needs curl with HTTP/2');
 }
 
 interface CurlAnswer {

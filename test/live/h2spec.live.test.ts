@@ -2,6 +2,7 @@
  * h2spec, the conformance test of HTTP/2 and HPACK, strict, on the member's HTTP/2 server with a
  * handler of the simplest kind: the member's own pages are answered before a request has ended.
  */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,6 +15,7 @@ import { Http2Server } from '../../src/server/net/http2-server.ts';
 import { realClock, realScheduler } from '../../src/server/platform/real-ports.ts';
 import { HELLO_ACCEPTOR } from '../support/http2/hello-acceptor.ts';
 import { HTTP2_OPTIONS } from '../support/http2/http2-options.ts';
+import { skipWithout } from '../support/prerequisites.ts';
 
 /** h2spec 2.2.1 has so many cases in these groups. */
 const CASES = 146;
@@ -24,12 +26,9 @@ function h2spec(): string | undefined {
   return [process.env['H2SPEC_BIN'] ?? '', ...onPath].find((path) => existsSync(path));
 }
 
-/** In CI a missing tool is a failure, never a skip. */
 function skipReason(): string | false {
   if (h2spec() !== undefined) return false;
-  const reason = 'needs h2spec on the PATH or in H2SPEC_BIN';
-  if (process.env['CI'] === 'true') throw new TypeError(reason);
-  return reason;
+  return skipWithout('h2spec', 'needs h2spec on the PATH or in H2SPEC_BIN');
 }
 
 describe('h2spec', { skip: skipReason() }, () => {

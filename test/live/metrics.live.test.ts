@@ -2,6 +2,7 @@
  * `/metrics` of real processes: ours alone, against the committed list; and the same calls to a
  * real etcd and to ours, compared by name, type, labels, help and, where it can be, by value.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -31,7 +32,7 @@ import {
   parsePrometheus,
   valueOf,
 } from '../support/metrics/prometheus-text.ts';
-import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { CONNECTION_THREADS, liveSkipReason, MemberProcess } from '../support/processes.ts';
 
 type Page = Map<string, Family>;
 
@@ -119,7 +120,7 @@ describe('metrics: ours', () => {
       await scrape(member);
       const end = await someCalls(client);
       const later = [...SHOWN_LATER, ...SHOWN_WITH_PEERS, ...SHOWN_WITH_V2];
-      const ofThreads = 'ETCD_CONNECTION_THREADS' in process.env && {
+      const ofThreads = CONNECTION_THREADS > 0 && {
         etcd_ts_thread_connections: ['gauge', 'thread'],
         etcd_ts_thread_reads_total: ['counter'],
       };

@@ -1,4 +1,5 @@
 /** The member as a process: how it starts, refuses to start, and ends. Needs no real etcd. */
+
 import assert from 'node:assert/strict';
 import {
   existsSync,
@@ -19,6 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { residentBytes } from '../../bench/run/process-metrics.ts';
 import { encode, type GrpcClient, grpcClient, KV, openStream } from '../support/grpc-client.ts';
 import {
+  CONNECTION_THREADS,
   ETCD_TS,
   freePort,
   type MemberOptions,
@@ -220,7 +222,7 @@ describe('process: start', () => {
   }, async () => {
     await withMember({}, async (member) => {
       const untilMs = Date.now() + REST_MS_MAX;
-      const ofThreads = 20_000_000 * Number(process.env['ETCD_CONNECTION_THREADS'] ?? 0);
+      const ofThreads = 20_000_000 * CONNECTION_THREADS;
       while (residentBytes(member.pid) > REST_BYTES_MAX + ofThreads) {
         assert.ok(Date.now() < untilMs, `${residentBytes(member.pid)} bytes`);
         await new Promise((resolve) => setTimeout(resolve, 500));

@@ -1,10 +1,16 @@
 /** Starts real servers as processes, ours and real etcd, each on free ports in a folder of its own. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { freePort } from './free-port.ts';
+import { skipWithout } from './prerequisites.ts';
+
+export { freePort };
+
+/** Of every member that a test starts, since members inherit the environment; 0 if unset. */
+export const CONNECTION_THREADS = Number(process.env['ETCD_CONNECTION_THREADS'] ?? 0);
 
 const DIST = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 /** Of the checkout. */
@@ -20,6 +26,16 @@ export function realTool(name: 'etcd' | 'etcdctl' | 'etcdutl'): string | undefin
     .find((path) => existsSync(path));
 }
 
+let knownLine: string | undefined;
+
+/** The release line of the etcd that the tests compare with, such as `3.5`; empty if there is none. */
+export function etcdLine(): string {
+  const etcd = realTool('etcd');
+  if (etcd === undefined) return '';
+  knownLine ??= /\d+\.\d+/.exec(execFileSync(etcd, ['--version'], { encoding: 'utf8' }))?.[0];
+  return knownLine ?? '';
+}
+
 /** Every etcdctl to be tried: the one of `ETCD_BIN_DIR` and the one on the PATH, newest first. */
 export function etcdctls(): string[] {
   const fromPath = (process.env['PATH'] ?? '')
@@ -30,44 +46,11 @@ export function etcdctls(): string[] {
   return [...new Set(found)];
 }
 
-/**
- * Why the live tests cannot run here, or false when they can. In CI a missing tool is a failure,
- * never a skip.
- */
+/** Why a test that needs these tools cannot run here, or false if it can. */
 export function liveSkipReason(...tools: ('etcd' | 'etcdctl' | 'etcdutl')[]): string | false {
   const missing = tools.filter((tool) => realTool(tool) === undefined);
   if (missing.length === 0) return false;
-  const reason = `needs ${missing.join(', ')} on the PATH or in ETCD_BIN_DIR`;
-  if (process.env['CI'] === 'true') throw new TypeError(reason);
-  return reason;
-}
-
-/**
- * Below the range from which the system picks ports for outgoing connections, and between those that
- * compose.yaml publishes.
- */
-const PORT_FIRST = 22_400;
-const PORTS = 9_600;
-let nextPort = (process.pid * 101) % PORTS;
-
-/** A port that nobody listens on, and that no outgoing connection takes until it is used. */
-export async function freePort(): Promise<number> {
-  for (let tries = 0; tries < PORTS; tries++) {
-    const port = PORT_FIRST + nextPort;
-    nextPort = (nextPort + 1) % PORTS;
-    if (await canListen(port)) return port;
-  }
-  throw new TypeError('no free port');
-}
-
-async function canListen(port: number): Promise<boolean> {
-  const server = createServer();
-  const listens = await new Promise<boolean>((resolve) => {
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => resolve(true));
-  });
-  if (listens) await new Promise<void>((resolve) => server.close(() => resolve()));
-  return listens;
+  return skipWithout('etcd', `needs ${missing.join(', ')} on the PATH or in ETCD_BIN_DIR`);
 }
 
 export function temporaryFolder(): string {

@@ -1,5 +1,7 @@
 /** Python's gRPC client (C core) as a process that makes the calls it is told and prints their ends. */
+
 import { execFileSync } from 'node:child_process';
+import { skipWithout } from './prerequisites.ts';
 import { run } from './processes.ts';
 
 /** The system's, for which Debian packages grpcio. */
@@ -68,15 +70,13 @@ with grpc.insecure_channel(told['endpoint'], options=options) as channel:
 print(json.dumps(results))
 `;
 
-/** Why it cannot be run here, or false. In CI a client that is missing is a failure. */
+/** Why it cannot be run here, or false. */
 export function pythonSkipReason(): string | false {
   try {
     execFileSync(PYTHON, ['-c', 'import grpc'], { stdio: 'ignore' });
     return false;
   } catch {
-    const reason = `needs grpcio in ${PYTHON}`;
-    if (process.env['CI'] === 'true') throw new TypeError(reason);
-    return reason;
+    return skipWithout('grpcio', `needs grpcio in ${PYTHON}`);
   }
 }
 

@@ -1,17 +1,17 @@
 /** A real S3 server, SeaweedFS, on this machine: `weed` on the PATH. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { skipWithout } from './prerequisites.ts';
 import { freePort, temporaryFolder } from './processes.ts';
 import { comes } from './self-healing.ts';
 
-/** In CI a missing server is a failure. */
 export const s3SkipReason = (): string | false =>
-  process.env['CI'] !== 'true' &&
   spawnSync('weed', ['version']).error !== undefined &&
-  'needs weed on the PATH';
+  skipWithout('weed', 'needs weed on the PATH');
 
 export class S3Server {
   endpoint = '';

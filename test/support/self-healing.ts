@@ -1,9 +1,9 @@
-/** Small things that the live tests of a cluster which looks after itself share. */
-import assert from 'node:assert/strict';
+/** Helpers for the live tests of self-healing and backups. */
+
 import type { TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveCluster } from './live-cluster.ts';
 import { ETCD_TS, type MemberProcess, realTool, run } from './processes.ts';
+import { until } from './until.ts';
 
 export async function clusterWith(
   t: TestContext,
@@ -17,10 +17,14 @@ export async function clusterWith(
 
 /** Waits until a text matches. */
 export async function comes(pattern: RegExp, read: () => string | Promise<string>): Promise<void> {
-  for (const endMs = Date.now() + 45_000; Date.now() < endMs; await sleep(50)) {
-    if (pattern.test(await read())) return;
-  }
-  assert.fail(`${pattern} never came in:\n${(await read()).slice(-4000)}`);
+  let text = '';
+  await until(
+    () => `${pattern} in:\n${text.slice(-4000)}`,
+    async () => {
+      text = await read();
+      return pattern.test(text);
+    },
+  );
 }
 
 /** Status and body. */

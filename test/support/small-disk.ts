@@ -1,18 +1,18 @@
 /** A file system of its own in memory, of a size that can be filled, changed and made read-only. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipWithout } from './prerequisites.ts';
 import { temporaryFolder } from './processes.ts';
 
-/** Why there can be no such disk here, or false when there can. In CI that is a failure. */
+/** Why there can be no such disk here, or false when there can. */
 export function smallDiskSkipReason(): string | false {
   try {
     new SmallDisk(1).dispose();
     return false;
   } catch (error) {
-    const reason = 'needs to mount: Linux and root';
-    if (process.env['CI'] === 'true') throw new TypeError(reason, { cause: error });
-    return reason;
+    return skipWithout('root', 'needs to mount: Linux and root', error);
   }
 }
 

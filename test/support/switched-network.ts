@@ -2,7 +2,9 @@
  * Machines on one switch, as far as Linux' network namespaces go: each with an address of its own,
  * all within reach of this process, and what one sends to another can be lost on the way.
  */
+
 import { execFileSync } from 'node:child_process';
+import { skipWithout } from './prerequisites.ts';
 import type { Place } from './processes.ts';
 
 /** Nobody has this address: what is sent to it is lost, and the sender is not told. */
@@ -11,7 +13,7 @@ const BRIDGE_HOST = 254;
 
 let created = 0;
 
-/** Why there can be no such network here, or false when there can. In CI that is a failure. */
+/** Why there can be no such network here, or false when there can. */
 export function networkSkipReason(): string | false {
   const name = `ets${process.pid}-try`;
   try {
@@ -19,9 +21,7 @@ export function networkSkipReason(): string | false {
     ip('netns', 'delete', name);
     return false;
   } catch (error) {
-    const reason = 'needs network namespaces: Linux, iproute2 and root';
-    if (process.env['CI'] === 'true') throw new TypeError(reason, { cause: error });
-    return reason;
+    return skipWithout('root', 'needs network namespaces: Linux, iproute2 and root', error);
   }
 }
 
