@@ -1,0 +1,50 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    name: etcd ${{ matrix.etcd }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        etcd: [v3.5.30, v3.6.14, v3.7.1]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+
+      - uses: mamba-org/setup-micromamba@v2
+
+      - name: Download etcd's release binaries
+        env:
+          GH_TOKEN: ${{ github.token }}
+          VERSION: ${{ matrix.etcd }}
+        working-directory: ${{ runner.temp }}
+        run: |
+          name=etcd-$VERSION-linux-amd64
+          gh release download "$VERSION" --repo etcd-io/etcd --pattern "$name.tar.gz" --pattern SHA256SUMS
+          sha256sum --check --ignore-missing SHA256SUMS
+          tar -xzf "$name.tar.gz"
+          echo "ETCD_BIN_DIR=$PWD/$name" >>"$GITHUB_ENV"
+
+      # Root is for system packages, network namespaces and mounts. Ubuntu's chromium is a snap.
+      - name: Run the gate
+        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run
