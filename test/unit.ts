@@ -1,10 +1,47 @@
 /**
- * All unit tests, in one process: each file in its own, as `--test` has them, takes twice the time.
- * Some of them: `node --test dist/test/unit/raft/*.test.js`.
+ * Runs the unit tests in one process, which takes half the time of `--test`'s process for each file.
+ * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
 import { readdirSync } from 'node:fs';
+import { parseArgs } from 'node:util';
 
-const folder = new URL('unit/', import.meta.url);
-for (const path of readdirSync(folder, { encoding: 'utf8', recursive: true }).sort()) {
-  if (path.endsWith('.test.js')) await import(new URL(path, folder).href);
+/**
+ * Tests that take seconds, since they fill a disk or a limit, crash at every step, or start
+ * processes. `npm test` runs them.
+ */
+const SLOW = [
+  'bench/',
+  'mvcc/backend/batch-seal',
+  'mvcc/range/range-reader',
+  'mvcc/watch/catch-up',
+  'server/authn/web-tokens',
+  'server/backend/rows/packed-backend',
+  'server/backend/snapshot-thread',
+  'server/backup/stores/stores',
+  'server/cli/etcdutl/data-dir-commands',
+  'server/member/crash',
+  'server/member/failure',
+  'server/member/install',
+  'server/net/tls/trusted-chain',
+  'server/offline/check/damage',
+  'server/snapshot/stage-snapshot',
+  'server/srv-discovery',
+];
+
+const { values } = parseArgs({
+  options: { quick: { type: 'boolean' }, shard: { type: 'string', default: '0/1' } },
+});
+const [shard = 0, shards = 1] = values.shard.split('/').map(Number);
+
+// The sources name the files: an incremental build leaves the output of a deleted test behind.
+const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
+  encoding: 'utf8',
+  recursive: true,
+})
+  .filter((path) => path.endsWith('.test.ts'))
+  .filter((path) => values.quick !== true || !SLOW.some((prefix) => path.startsWith(prefix)))
+  .sort()
+  .filter((_path, index) => index % shards === shard);
+for (const path of sources) {
+  await import(new URL(`unit/${path.replace(/\.ts$/, '.js')}`, import.meta.url).href);
 }

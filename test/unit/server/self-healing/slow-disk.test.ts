@@ -20,11 +20,11 @@ function leaderBeside(...othersMs: [number, number]) {
     },
     moveLeader: (to: bigint, done: () => void) => [moves.push(to), done()],
   };
-  const ask = async ({ id }: { id: bigint }) => String(othersMs[Number(id)]);
+  const callPeer = async ({ id }: { id: bigint }) => String(othersMs[Number(id)]);
   const ports = {
     member,
     syncs,
-    ask,
+    callPeer,
     peers: { activeSince: () => 0 },
     logger: new RecordingLogger(),
   };
