@@ -39,7 +39,7 @@ const SOURCES = [
 const TESTS = filesUnder('test', '.ts');
 const READMES = filesUnder('src', 'README.md');
 
-/** The rooms of the edge from the bottom up: each imports from itself and from lower ones only. */
+/** The packages of the server from the bottom up: each imports from itself and from lower ones only. */
 const SERVER_PACKAGES: readonly string[] = [
   'cluster',
   'apply',
@@ -71,9 +71,9 @@ const SERVER_PACKAGES: readonly string[] = [
   'discovery',
   'proxy',
   'cli',
-].map((room) => `src/server/${room}`);
+].map((name) => `src/server/${name}`);
 
-/** Rooms up to this one are plugged into the machine by ports, so that simulations can run them. */
+/** Packages up to this one reach the machine through injected interfaces, so that simulations can run them. */
 const LAST_SIMULATED_PACKAGE = 'src/server/v2';
 
 /** Layers from the bottom up; a module imports only from itself and from lower layers. */
@@ -82,7 +82,7 @@ const RANKS: readonly (readonly string[])[] = [
   ['src/pb'],
   ['src/raft', 'src/wal', 'src/mvcc', 'src/lease', 'src/auth', 'src/bbolt', 'src/http2', 'src/v2'],
   ['src/grpc', 'src/console'],
-  ...SERVER_PACKAGES.map((room) => [room]),
+  ...SERVER_PACKAGES.map((name) => [name]),
   ['src/server'],
   ['bin'],
 ];
@@ -154,11 +154,11 @@ function impureImports(files: readonly SourceFile[]): string[] {
 const MACHINE =
   /^node:(fs|net|tls|https?|http2|dns|dgram|timers|worker_threads|child_process|process|os)\b|^(pino|level|ws)$/;
 
-/** Imports of the machine by rooms that are to get it through ports. */
+/** Imports of the machine by packages that are to get it through ports. */
 function machineImports(files: readonly SourceFile[]): string[] {
-  const rooms = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf(LAST_SIMULATED_PACKAGE) + 1);
+  const packages = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf(LAST_SIMULATED_PACKAGE) + 1);
   return files
-    .filter((file) => rooms.some((room) => file.path.startsWith(`${room}/`)))
+    .filter((file) => packages.some((name) => file.path.startsWith(`${name}/`)))
     .flatMap((file) =>
       importsOf(file)
         .filter((target) => MACHINE.test(target))
@@ -166,14 +166,14 @@ function machineImports(files: readonly SourceFile[]): string[] {
     );
 }
 
-/** The files of the edge that belong to no room: they wire one process. */
+/** The files of the server that belong to no package: they wire one process. */
 const WIRING = ['src/server/server.ts', 'src/server/serving.ts'];
 
 function looseFiles(files: readonly SourceFile[]): string[] {
   return files
     .map((file) => file.path)
     .filter((path) => path.startsWith('src/server/') && !WIRING.includes(path))
-    .filter((path) => !SERVER_PACKAGES.some((room) => path.startsWith(`${room}/`)));
+    .filter((path) => !SERVER_PACKAGES.some((name) => path.startsWith(`${name}/`)));
 }
 
 const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] = [
@@ -185,6 +185,10 @@ const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] 
     instead: 'nodes: markup can run',
   },
   { pattern: /\bas any\b/, instead: 'unknown and a check' },
+  {
+    pattern: /^\s*(\/\*\*|\*|\/\/).*\b(first API|anew|mends?|time-outs?|whoever|lies? in)\b/i,
+    instead: 'the standard term: v2 API, again, repair, timeout, the caller, is stored in',
+  },
   { pattern: /compat-facts|design decision/, instead: 'the fact itself: that text is not here' },
 ];
 
@@ -256,11 +260,11 @@ describe('tidy: the tree', () => {
     assert.deepEqual(impureImports(SOURCES), []);
   });
 
-  it('rooms of the server up to api reach the machine through ports alone', () => {
+  it('packages of the server up to v2 reach the machine through ports alone', () => {
     assert.deepEqual(machineImports(SOURCES), []);
   });
 
-  it('every file of the server is in a room that has its place', () => {
+  it('every file of the server is in a listed package', () => {
     assert.deepEqual(looseFiles(SOURCES), []);
   });
 
@@ -321,7 +325,7 @@ describe('tidy: the rules themselves', () => {
     assert.equal(upwardImports([up, sideways, down, inside]).length, 2);
   });
 
-  it('upwardImports: a room of the server that imports from a higher one is found, types too', () => {
+  it('upwardImports: a package of the server that imports from a higher one is found, types too', () => {
     const up = file('src/server/storage/a.ts', "import type { x } from '../member/b.ts';\n");
     const wiring = file('src/server/member/a.ts', "import { y } from '../server.ts';\n");
     const down = file('src/server/member/a/b.ts', "import { z } from '../../storage/b.ts';\n");
@@ -341,7 +345,7 @@ describe('tidy: the rules themselves', () => {
     assert.deepEqual(found, ['src/server/api/a.ts imports node:net']);
   });
 
-  it('looseFiles: files in no room and in unlisted ones are found, the wiring is not', () => {
+  it('looseFiles: files in no package and in unlisted ones are found, the wiring is not', () => {
     const loose = ['src/server/new.ts', 'src/server/unlisted/a.ts'];
     const files = ['src/server/server.ts', 'src/server/api/a.ts', ...loose];
     assert.deepEqual(looseFiles(files.map((path) => file(path, ''))), loose);
@@ -357,6 +361,7 @@ describe('tidy: the rules themselves', () => {
     const bad = [
       'throw new Error("x")',
       '// TODO later',
+      '// Whoever calls this waits.',
       '// @ts-ignore',
       'x as any',
       '// As etcd does (compat-facts 3).',

@@ -8,7 +8,7 @@ import type { Clock } from '../base/ports/clock.ts';
 
 /**
  * Most tokens known at a time; beyond, those least recently used are forgotten, and their users log
- * in anew.
+ * in again.
  */
 export const TOKENS_MAX = 1_000_000;
 
@@ -61,7 +61,7 @@ export class SimpleTokens implements Tokens {
   }
 
   /**
-   * The user of a token, whose time then begins anew; undefined for a token that is not known (any
+   * The user of a token, whose TTL then restarts; undefined for a token that is not known (any
    * more).
    */
   userOf(token: string): string | undefined {

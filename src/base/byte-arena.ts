@@ -3,7 +3,7 @@
  * side in few large buffers: a buffer for each costs an allocation, and V8 looks at every one of
  * them whenever it collects garbage.
  *
- * A copy keeps the whole buffer it lies in alive, so what is to be kept for long needs one of its
+ * A copy keeps its whole underlying buffer alive, so what is to be kept for long needs one of its
  * own.
  */
 import { EMPTY_BYTES } from './bytes.ts';

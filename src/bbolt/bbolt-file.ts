@@ -11,7 +11,7 @@ export const BUCKETS_MAX = 1024;
 export class BboltFile {
   readonly source: PageSource;
   readonly meta: Meta;
-  /** The bucket that the top-level buckets lie in. */
+  /** The bucket that contains the top-level buckets. */
   readonly root: BboltBucket;
 
   private constructor(source: PageSource, meta: Meta) {

@@ -1,4 +1,4 @@
-/** Layout of pages and of what lies in them; see README for the format. */
+/** Layout of pages and of their contents; see README for the format. */
 import {
   readU16Le,
   readU32Le,

@@ -2,7 +2,7 @@ import { BboltError } from './bbolt-error.ts';
 
 /**
  * The bytes of a file, at any place. A `FileHandle` is one as it is. Synchronous: a file is read a
- * page at a time from a local disk, and whoever reads much of it decides by `rowsMax` how long it
+ * page at a time from a local disk, and a caller that reads much of it decides by `rowsMax` how long it
  * goes on before others have their turn.
  */
 export interface PageSource {

@@ -78,7 +78,7 @@ export class TreeNode {
     return low;
   }
 
-  /** Throws BBOLT_KEY_ORDER unless all keys lie in [lower, upper), as the branch above says. */
+  /** Throws BBOLT_KEY_ORDER unless all keys are within [lower, upper), as the branch above says. */
   checkRange(lower: Uint8Array | undefined, upper: Uint8Array | undefined): void {
     if (this.count === 0) return;
     if (lower !== undefined && compareBytes(this.key(0), lower) < 0) {

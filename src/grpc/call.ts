@@ -2,7 +2,7 @@
  * A call, as its service handler sees it. The handler knows no transport and needs no promise: the
  * answer is given when it is ready, in this turn or a later one.
  *
- * The first ending counts, whoever gives it: the handler's reply, end or fail, the client's
+ * The first completion takes effect, from either side: the handler's reply, end or fail, the client's
  * cancellation, the deadline or an abort. What comes after it is ignored, so that a handler need
  * not know whether somebody still waits.
  */
@@ -39,7 +39,7 @@ export interface Call {
   readonly cancelled: boolean;
   /** Calls `listener` once, when the call becomes cancelled; at once if it is. One per call. */
   onCancel(listener: () => void): void;
-  /** Calls `listener` once, when the call has ended, whoever ended it. One per call. */
+  /** Calls `listener` once, when the call has completed, for any reason. One per call. */
   onEnd(listener: () => void): void;
   /** Ends the call with an error; messages already sent go out first. */
   fail(failure: RpcFailure): void;

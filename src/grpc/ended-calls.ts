@@ -1,5 +1,5 @@
 /**
- * Hands the calls that have ended to whoever keeps records of them, all of a turn at once: so that
+ * Hands the calls that have completed to their observer, all of a turn at once: so that
  * a call costs no look at the clock of its own, neither when it begins nor when it ends.
  */
 import type { Clock } from '../base/ports/clock.ts';

@@ -9,8 +9,8 @@ import type { Stream } from './stream.ts';
 import type { StreamTable } from './stream-table.ts';
 
 /**
- * Bytes that a peer may send on a connection. Half of them is given back when it has come, whoever
- * holds it.
+ * The connection's receive window. It is replenished whenever half of it has arrived, whether or
+ * not the streams have consumed the data.
  */
 export const CONNECTION_WINDOW_BYTES = 16_777_216;
 

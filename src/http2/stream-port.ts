@@ -3,7 +3,7 @@
  *
  * All calls are synchronous. What a user sends is queued and leaves when the turn ends, all streams
  * of the connection in one write. A user may call any method of a stream from any of the callbacks.
- * Once the stream has ended, whoever ended it, the stream's methods do nothing and the user hears
+ * Once the stream is closed, by either side, the stream's methods do nothing and the user hears
  * nothing more.
  */
 import type { ErrorCode } from './error-code.ts';

@@ -15,7 +15,7 @@ interface Scheduled {
 }
 
 export class CheckpointSchedule<Lease extends Scheduled> {
-  /** When each lease is due. Whoever is put in comes last, so the order is that of the times. */
+  /** When each lease is due. A new entry comes last, so the order is that of the times. */
   readonly #dueMs = new Map<Lease, number>();
 
   /** Puts a lease in that is not there, unless it is too short. */

@@ -108,7 +108,7 @@ export class Lessor {
 
   /**
    * Replaces everything by the rows of bucket `lease`; not on the primary. Keys are not in
-   * them: whoever restores the keys attaches them. Throws WireError for a row that is no lease.
+   * them: the code that restores the keys attaches them. Throws WireError for a row that is no lease.
    */
   restore(rows: Iterable<{ readonly value: Uint8Array }>): void {
     assert(!this.isPrimary, 'lessor: restored while primary');
@@ -125,7 +125,7 @@ export class Lessor {
    * Throws LEASE_NOT_FOUND for id 0, LEASE_TTL_TOO_LARGE, LEASE_EXISTS.
    */
   grant(id: LeaseId, ttlS: number, nowMs: number): number {
-    // Id 0 means "no lease"; whoever proposes picks an id, so only a foreign entry holds it.
+    // Id 0 means "no lease"; the proposer picks an id, so only a foreign entry holds it.
     if (id === 0n) throw notFound(id);
     if (ttlS > LEASE_TTL_S_MAX) {
       throw new LeaseError('LEASE_TTL_TOO_LARGE', `lease TTL of ${ttlS} s is too large`);
@@ -148,7 +148,7 @@ export class Lessor {
   }
 
   /**
-   * Keys of the lease in byte order: whoever revokes it deletes these first, in one
+   * Keys of the lease in byte order: a revocation deletes these first, in one
    * transaction. Throws LEASE_NOT_FOUND.
    */
   keys(id: LeaseId): Uint8Array[] {
@@ -190,7 +190,7 @@ export class Lessor {
   }
 
   /**
-   * Starts the lease's time anew and returns its TTL in seconds; 0 when it is unknown, or
+   * Restarts the lease's countdown and returns its TTL in seconds; 0 when it is unknown, or
    * expired and about to be revoked. Throws LEASE_NOT_PRIMARY.
    */
   renew(id: LeaseId, nowMs: number): number {

@@ -145,7 +145,7 @@ export class WriteBuffer implements BucketWriter {
 
   /**
    * Removes a row of bucket `key`, which compaction has made unreachable: in memory it may be
-   * seen until the run it lies in is dropped, on disk until the batch is committed.
+   * seen until the run that contains it is dropped, on disk until the batch is committed.
    */
   removeRevision(row: RevisionKey): void {
     this.remove(Bucket.key, this.#rowKey(row));

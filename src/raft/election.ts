@@ -66,7 +66,7 @@ function tickLeader(state: RaftState, leader: LeaderRole): void {
       becomeFollower(state, state.term, NO_MEMBER);
       return;
     }
-    // Whoever leadership was offered to has not taken it within an election timeout.
+    // The target of a leadership transfer has not become leader within an election timeout.
     leader.transferee = NO_MEMBER;
   }
   if (state.heartbeatElapsedTicks < state.options.heartbeatTicks) return;

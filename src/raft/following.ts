@@ -35,7 +35,7 @@ export function handleAppend(state: RaftState, message: Message): void {
 }
 
 /**
- * Starts anew from a snapshot, unless this log holds all of it or the snapshot cannot be meant
+ * Restarts the log from a snapshot, unless this log holds all of it or the snapshot cannot be meant
  * for this member. The state itself follows when the caller has installed it. The answer says
  * either way how far this member is, once that is on disk.
  */

@@ -5,7 +5,7 @@ import type { SnapshotMetadata } from '../pb/index.ts';
 
 export interface RaftOptions {
   readonly id: MemberId;
-  /** A follower that hears of no leader for [n, 2n) ticks, drawn anew each time, campaigns. */
+  /** A follower that hears of no leader for [n, 2n) ticks, randomized each time, campaigns. */
   readonly electionTicks: number;
   /** A leader sends heartbeats every so many ticks; less than `electionTicks`. */
   readonly heartbeatTicks: number;

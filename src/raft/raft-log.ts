@@ -154,7 +154,7 @@ export class RaftLog {
   }
 
   /**
-   * Starts anew after `base`, which a snapshot ends with; all entries are dropped. What is on disk
+   * Restarts the log after `base`, which a snapshot ends with; all entries are dropped. What is on disk
    * is still the old log, of which only the committed part is sure to be part of the snapshot.
    */
   restore(base: EntryId): void {

@@ -208,7 +208,7 @@ export class Raft {
   }
 
   /**
-   * Forgets the entries up to and including `index`, which are applied: whoever lacks one of them
+   * Forgets the entries up to and including `index`, which are applied: a follower that lacks one of them
    * needs the state itself.
    */
   compact(index: LogIndex): void {

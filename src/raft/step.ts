@@ -115,7 +115,7 @@ function isPreVote({ reject, type }: Message): boolean {
 }
 
 /**
- * Tells a leader of a past term, or whoever would like to lead, about this one (§5.1); other old
+ * Tells a leader of a past term, or a candidate, about this one (§5.1); other old
  * news is dropped. Without the answer to an old leader, a member that campaigned while it was cut
  * off could not come back: others ignore its votes, and it ignores its leader's appends.
  */

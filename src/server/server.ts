@@ -127,7 +127,7 @@ export class Server {
     this.failed = new Promise<never>((_resolve, reject) => {
       fail = reject;
     });
-    // Whoever awaits it hears of a failure; nobody awaiting it yet is no error of its own.
+    // A caller that awaits it gets the failure; until then it is no unhandled rejection.
     this.failed.catch(() => undefined);
     this.#fail = fail;
   }

@@ -61,7 +61,7 @@ export interface ServingParts {
   readonly askPeers: AskPeers;
   readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
   readonly profiler: MainThreadProfiler | undefined;
-  /** Keys of the first API that a real etcd has left. */
+  /** Keys of the v2 API that a real etcd has left. */
   readonly pendingV2Rows: readonly Row[];
   readonly logger: NamedLogger;
 }
@@ -185,7 +185,7 @@ export class Serving implements Reloadable {
       putAside: (state) => quarantineState(this.#config, state),
       onServing: (serves) => {
         this.#calls.endThose(() => !serves, failureOf('API_REPAIRING'));
-        // The tree of the first API is a copy of the state, and as wrong.
+        // The tree of the v2 API is a copy of the state, and as wrong.
         this.#v2?.stop();
         this.#v2 = serves ? this.#openV2([]) : undefined;
       },

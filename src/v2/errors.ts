@@ -1,4 +1,4 @@
-/** The errors of etcd's first API: a number, a text that belongs to it, and a cause. */
+/** The errors of the v2 API: a number, a text that belongs to it, and a cause. */
 import { CodedError } from '../base/coded-error.ts';
 
 /** The texts by error number, as etcd sends them. */

@@ -25,7 +25,7 @@ export function stepsTo(path: string): string[] {
   return steps;
 }
 
-/** Whether `path` lies in the directory `directory`, at any depth. */
+/** Whether `path` is inside the directory `directory`, at any depth. */
 export function isBelow(path: string, directory: string): boolean {
   if (directory === ROOT) return path !== ROOT;
   return path.startsWith(directory) && path[directory.length] === '/';
@@ -36,7 +36,7 @@ export function isHidden(name: string): boolean {
   return name.startsWith('_');
 }
 
-/** Whether something between `directory` and `path`, which lies in it, is hidden. */
+/** Whether something between `directory` and `path`, which is inside it, is hidden. */
 export function isHiddenIn(path: string, directory: string): boolean {
   return path.slice(directory === ROOT ? 0 : directory.length).includes('/_');
 }

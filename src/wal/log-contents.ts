@@ -32,7 +32,7 @@ export class LogContents {
   #startEntryTerm: Term | undefined;
   /**
    * A leader's snapshot that does not follow the entries before it. Once the commit index reaches
-   * it, the log begins anew there.
+   * it, the log restarts there.
    */
   #diverged: SnapshotId | undefined;
 
@@ -148,7 +148,7 @@ export class LogContents {
 
   /**
    * A snapshot of this member's own follows the entries before it. One from a leader may not: the
-   * log begins anew there, once the commit index says that it counts.
+   * log restarts there, once the commit index says that it counts.
    */
   #addSnapshot(snapshot: SnapshotId, record: LogRecord): void {
     this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);

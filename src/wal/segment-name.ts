@@ -77,7 +77,7 @@ function requireSequence(segments: readonly SegmentName[]): void {
   }
 }
 
-/** The folder an absolute path lies in. */
+/** The parent directory of an absolute path. */
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }

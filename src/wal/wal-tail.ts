@@ -5,11 +5,11 @@ import type { WalPosition } from './wal-position.ts';
 const NUMBERS = 12;
 const VOTE_AT = NUMBERS * Float64Array.BYTES_PER_ELEMENT;
 
-/** Bytes of the memory that a tail lies in. */
+/** Size of the memory that holds a tail. */
 export const TAIL_BYTES: number = VOTE_AT + BigUint64Array.BYTES_PER_ELEMENT;
 
 /**
- * Where a log ends, and how much of it is sure to be found after a restart. The numbers lie in memory
+ * Where a log ends, and how much of it is sure to be found after a restart. The numbers are stored in memory
  * that two threads can share: either may append then, one at a time, as long as each has heard that the
  * other one is done.
  */

@@ -18,7 +18,7 @@ export function holds({ key, rangeEnd }: ByteRange, one: Bytes): boolean {
   return rangeEnd === '' ? one === key : one >= key && (rangeEnd === '\0' || one < rangeEnd);
 }
 
-/** The parts of a prefix that lie in the stretches of a session. */
+/** The parts of a prefix that are within the key ranges of a session. */
 export function partsOf(
   prefix: Bytes,
   stretches: readonly { start: Bytes; end: Bytes }[],
@@ -31,7 +31,7 @@ export function partsOf(
   });
 }
 
-/** The folders that a key lies in, the outermost first. */
+/** The folders that contain a key, the outermost first. */
 export function foldersOf(key: Bytes, separator: Bytes): Bytes[] {
   const folders: Bytes[] = [];
   if (separator === '') return folders;

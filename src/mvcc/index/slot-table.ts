@@ -1,7 +1,7 @@
 /**
  * Finds the slot of a key in constant time, where the tree takes a step for each level. A hash
  * table with chains through the slots themselves, which grows by one bucket at a time (linear
- * hashing): no insert ever waits for all keys to be hashed anew.
+ * hashing): no insert ever waits for all keys to be rehashed.
  */
 import { assert } from '../../base/assert.ts';
 import type { ByteSlabs } from '../../base/byte-slabs.ts';

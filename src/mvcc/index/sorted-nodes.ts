@@ -161,7 +161,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     target.count[rowOf(to)] = count + moved;
   }
 
-  /** Computes the common prefix and all words anew: after entries came from another node. */
+  /** Recomputes the common prefix and all words: after entries came from another node. */
   refresh(node: NodeId): void {
     const page = this.page(node);
     const count = page.count[rowOf(node)] as number;

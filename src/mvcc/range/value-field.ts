@@ -1,4 +1,4 @@
-/** Where the value lies in an encoded KeyValue, whose fields ascend and have tags of one byte. */
+/** Locates the value in an encoded KeyValue, whose fields ascend and have tags of one byte. */
 
 /** Tag of field 5, delimited by its length; only `lease` comes behind it. */
 const VALUE_TAG = 0x2a;

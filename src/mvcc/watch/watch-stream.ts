@@ -105,7 +105,7 @@ export class WatchStream implements Outlet {
   }
 
   /**
-   * To be called when the sink takes responses again. Whoever holds refused requests offers them
+   * To be called when the sink takes responses again. A caller that holds rejected requests offers them
    * now, before the hub's next catch-up, which may well fill the sink again.
    */
   drained(): void {

@@ -58,13 +58,13 @@ export class Writer {
   finish(): Uint8Array {
     if (this.length <= COPIED_BYTES_MAX) return this.#buffer.slice(this.#at);
     const message = this.view();
-    // Whoever keeps the message keeps the whole buffer: rather copy than hold on to much unused.
+    // A retained message retains the whole buffer: rather copy than hold on to much unused.
     if (this.#at > message.length / SPARE_PART_MAX) return new Uint8Array(message);
     this.#renew(INITIAL_BYTES);
     return message;
   }
 
-  /** As `finish`, for a message that is soon dropped: a short one lies in {@link briefBytes}. */
+  /** As `finish`, for a message that is soon dropped: a short one is stored in {@link briefBytes}. */
   finishBrief(): Uint8Array {
     const { length } = this;
     return length <= ON_HEAP_BYTES || length > COPIED_BYTES_MAX

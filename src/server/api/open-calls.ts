@@ -51,7 +51,7 @@ export class OpenCalls {
   }
 }
 
-/** Streams are ended after so many election time-outs in a row without a leader. */
+/** Streams are ended after so many election timeouts in a row without a leader. */
 const TIMEOUTS_WITHOUT_LEADER = 3;
 
 export interface LeaderWatchPorts {

@@ -1,6 +1,6 @@
 /**
- * Applies committed entries to the replicated state: the same effects on every member, whatever
- * it is and whoever waits for the result. A request that fails is applied too, as a failure; an
+ * Applies committed entries to the replicated state: the same effects on every member, whichever
+ * member proposed them. A request that fails is applied too, as a failure; an
  * exception that leaves this file is a bug of ours and stops the member.
  */
 
@@ -25,7 +25,7 @@ import { type SpaceCheck, spaceCost } from './space-cost.ts';
 /** Calls by which the applier tells others of what it has applied. */
 export interface ApplyEvents {
   /**
-   * A request has been applied, which began at `sinceMs` or later. `settled` then tells whoever
+   * A request has been applied, which began at `sinceMs` or later. `settled` then notifies the caller that
    * waits for it.
    */
   applied(request: LoggedRequest, outcome: Outcome, sinceMs: number): void;
@@ -33,7 +33,7 @@ export interface ApplyEvents {
   settled(request: LoggedRequest, outcome: Outcome): void;
   /**
    * The request was applied, as everywhere, but this member had no room for it: it raises the
-   * alarm, and whoever waits here is then told that there is no space.
+   * alarm, and a caller that waits on this member then gets a no-space error.
    */
   outgrown(request: LoggedRequest): void;
   /** A leader's first entry of its term is applied: all before it is, too. */

@@ -1,6 +1,6 @@
 /**
  * JSON web tokens, as members of etcd sign and read them. A token holds a user's name, and the auth
- * revision at which the user logged in. Whoever has the key can make one; members share nothing but
+ * revision at which the user logged in. Any holder of the key can make one; members share nothing but
  * the key.
  */
 

@@ -42,7 +42,7 @@ interface RowIterator {
 
 const MIB = 1024 * 1024;
 
-/** LevelDB's sizes stay as they are: nearly all data is history, which lies in row files. */
+/** LevelDB's sizes stay as they are: nearly all data is history, which is stored in row files. */
 const LEVEL_OPTIONS = {
   keyEncoding: 'view',
   valueEncoding: 'view',

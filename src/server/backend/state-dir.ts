@@ -1,5 +1,5 @@
 /**
- * The folder of the backend, `member/kv`: state lies in the numbered folder inside it that the
+ * The folder of the backend, `member/kv`: state is stored in the numbered folder inside it that the
  * pointer names. A snapshot is installed by filling the folder with the next number and then
  * setting the pointer; numbered folders beside the one it names are unfinished or outdated.
  *

@@ -1,4 +1,4 @@
-/** Decides whether a process is a member or a proxy for the first API, and starts it. */
+/** Decides whether a process is a member or a proxy for the v2 API, and starts it. */
 import { resolve } from 'node:path';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';

@@ -21,7 +21,7 @@ export interface QuorumView {
 
 /**
  * Throws SERVER_NOT_ENOUGH_STARTED or SERVER_UNHEALTHY when the member must not be added. A cluster
- * of one may always grow. A learner may join whoever has started, but needs a connected majority.
+ * of one may always grow. A learner may join however few members have started, but needs a connected majority.
  */
 export function checkMayAdd(
   { isLearner }: Pick<ClusterMember, 'isLearner'>,

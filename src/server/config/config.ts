@@ -141,7 +141,7 @@ export interface Config {
   readonly authTokenTtlMs: number;
   readonly grpcKeepaliveMinTimeMs: number;
   /**
-   * Idle time before the server pings a client. If this or the time-out is 0, gRPC's defaults hold
+   * Idle time before the server pings a client. If this or the timeout is 0, gRPC's defaults hold
    * for both: 2 h and 20 s.
    */
   readonly grpcKeepaliveIntervalMs: number;
@@ -158,7 +158,7 @@ export interface Config {
     readonly label: string;
     readonly origins: readonly string[];
   };
-  /** Serves etcd's first API. */
+  /** Serves the v2 API. */
   readonly enableV2: boolean;
   /** Whether to be a proxy in place of a member, and settings for it. */
   readonly v2Proxy: V2ProxyConfig;

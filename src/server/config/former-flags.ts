@@ -68,7 +68,7 @@ function presentOf(
   }
 }
 
-/** Whoever was given a file of authorities by the old flag also asked clients for certificates. */
+/** The old flag set the CA file, and also required client certificates. */
 function authority(
   former: FormerFlagName,
   path: unknown,

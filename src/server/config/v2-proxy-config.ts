@@ -1,4 +1,4 @@
-/** The proxy for etcd's first API, from its flags. */
+/** The proxy for the v2 API, from its flags. */
 import type { FlagValues } from './flag-table.ts';
 
 export interface V2ProxyConfig {

@@ -40,7 +40,7 @@ export class Gate {
   trusts({ headers, httpVersion, from }: Visit): boolean {
     if (this.#console.access !== 'auto') return true;
     if (this.#asksForCertificates) return from.isTls;
-    // Whoever reaches a proxy on this machine can make up `Host` and `Origin`: any sign of one counts.
+    // Any client that reaches a proxy on this machine can make up `Host` and `Origin`: any sign of one counts.
     const isProxied =
       this.#console.origins.length > 0 ||
       httpVersion === '1.0' ||

@@ -88,7 +88,7 @@ function sizeOf(text: string | undefined): number {
   throw new DiscoveryError('DISCOVERY_BAD_SIZE', 'discovery: size key is bad');
 }
 
-/** Repeats `attempt` until it succeeds, or fails with an error that no other try can mend. */
+/** Repeats `attempt` until it succeeds, or fails with an error that a retry cannot fix. */
 async function persistently<T>(
   reason: string,
   attempt: () => Promise<T>,

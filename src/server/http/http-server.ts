@@ -16,7 +16,7 @@ export interface HttpPorts extends MonitoringPorts {
   readonly access: HttpAccess;
   /** The JSON API; undefined with `--enable-grpc-gateway=false`. */
   readonly gateway: Pick<JsonGateway, 'answer'> | undefined;
-  /** etcd's first API; undefined without `--enable-v2`. */
+  /** The v2 API; undefined without `--enable-v2`. */
   readonly v2?: Pick<V2Api, 'answer'> | undefined;
   readonly version: VersionView;
   readonly debug: DebugPorts;

@@ -46,7 +46,7 @@ export interface MemberOptions {
   readonly preVote: boolean;
   /** Bounds of replication that replace raft's own; simulations draw tight ones. */
   readonly replication?: ReplicationBounds;
-  /** Whether to skip most of the first election time-out; see `advanceElectionTicks`. */
+  /** Whether to skip most of the first election timeout; see `advanceElectionTicks`. */
   readonly initialElectionTickAdvance: boolean;
   /** Whether to refuse changes of membership that may cost the cluster its majority. */
   readonly strictReconfigCheck: boolean;
@@ -156,7 +156,7 @@ export interface PeerEnds {
 }
 
 /**
- * Shortest TTL of a lease: one and a half election time-outs, in whole seconds. So no lease ends
+ * Shortest TTL of a lease: one and a half election timeouts, in whole seconds. So no lease ends
  * while a new leader is elected. Shorter ones that clients ask for are raised to it, as in etcd.
  */
 export function leaseTtlSMin({ electionTicks, heartbeatIntervalMs }: MemberOptions): number {

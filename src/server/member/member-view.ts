@@ -76,7 +76,7 @@ export interface MemberView {
   };
   /** Gives the space of removed rows back to the disk; resolves when that is done. */
   defragment(): Promise<void>;
-  /** A snapshot with everything that is applied by now. Whoever asked for it has to close it. */
+  /** A snapshot with everything that is applied by now. The caller must close it. */
   stateSnapshot(): Promise<StateSnapshot>;
   /** Ends the member, after a bug of ours or a failure of the disk. */
   fatal(error: unknown): void;

@@ -162,7 +162,7 @@ const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Request fields that the bridge writes anew (`host`, `cookie`) or leaves out (`expect`). */
+/** Request fields that the bridge rewrites (`host`, `cookie`) or leaves out (`expect`). */
 const REPLACED_FIELDS: ReadonlySet<string> = new Set(['cookie', 'expect', 'host']);
 
 /** Methods whose requests need no `content-length: 0` to say that they have no body. */

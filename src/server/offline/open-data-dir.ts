@@ -18,7 +18,7 @@ import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
 import type { StoppedPorts } from './ports.ts';
 
-/** Where things lie in a data directory. Ours and a real etcd's differ only in the state. */
+/** The layout of a data directory. Ours and a real etcd's differ only in the state. */
 export interface DataDirPaths {
   readonly dataDir: string;
   readonly member: string;

@@ -17,7 +17,7 @@ export interface PrefixFollowerPorts {
 }
 
 export interface PrefixListener {
-  /** All keys follow anew: at the start, and whenever changes may have been missed. */
+  /** All keys are delivered again: at the start, and whenever changes may have been missed. */
   onReset(): void;
   onPut(kv: KeyValue): void;
   onDelete(key: Uint8Array): void;

@@ -1,4 +1,4 @@
-/** A lease of the proxy itself: granted, kept alive, and granted anew whenever it has ended. */
+/** A lease of the proxy itself: granted, kept alive, and granted again whenever it has expired. */
 import type { LeaseId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';

@@ -11,8 +11,8 @@ const PAGE_BYTES = 4096;
 /** Bytes of pages that are written at once. */
 const PIECE_BYTES: number = 1 << 20;
 /**
- * Bytes after which the disk is waited for. All of them in the end would hold up the syncs of a
- * running member, and whoever gives the file up half way.
+ * The file is synced after this many bytes. One large sync at the end would delay the fsyncs of a
+ * running member, and a caller that aborts the write.
  */
 const UNSYNCED_BYTES_MAX: number = 32 << 20;
 

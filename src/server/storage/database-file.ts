@@ -1,6 +1,6 @@
 /**
  * Leaves `member/snap/db` as a real etcd would: all of the state in one file, for an etcd that is
- * started on this data directory, and for whoever copies that file as a backup. Our own state stays
+ * started on this data directory, and for an operator who copies that file as a backup. Our own state stays
  * beside it, and knows the file (`db-fingerprint.ts`).
  */
 import type { Backend } from '../../base/ports/backend.ts';

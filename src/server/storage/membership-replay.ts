@@ -4,7 +4,7 @@
  * what changed.
  *
  * Up to 3.4 the database tells neither: voters are not in it, and its rows of members may be of a
- * later entry than its keys. In 3.5 the rows may be older ones, by a bug that 3.6 mends at start.
+ * later entry than its keys. In 3.5 the rows may be older ones, by a bug that 3.6 repairs at start.
  */
 
 import { assert } from '../../base/assert.ts';

@@ -180,7 +180,7 @@ function membershipIn({ file }: OpenedSnapshot): Membership {
 /**
  * The cluster version in the database, for a cluster that began with a restored snapshot: its log
  * does not tell one, while its other members may be of etcd and hold it for decided. Undefined for
- * a version that is too low for us: the cluster decides anew.
+ * a version that is too low for us: the cluster decides again.
  */
 function kept({ file }: OpenedSnapshot): string | undefined {
   const row = file.bucket(utf8Bytes('cluster'))?.get(CLUSTER_VERSION_KEY);

@@ -1,4 +1,4 @@
-/** Users and roles of etcd's first API, as they are kept in its tree. */
+/** Users and roles of the v2 API, as they are kept in its tree. */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 

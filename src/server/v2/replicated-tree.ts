@@ -1,5 +1,5 @@
 /**
- * The tree of etcd's first API, kept in the cluster's keys. A write is tried on this member's copy;
+ * The tree of the v2 API, kept in the cluster's keys. A write is tried on this member's copy;
  * what it changes is proposed as one transaction, which fails if anybody wrote in between. All writes
  * that wait go together.
  */

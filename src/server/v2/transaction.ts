@@ -1,4 +1,4 @@
-/** Changes of the tree as transactions on the keys that it lies in, and how they are proposed. */
+/** Changes of the tree as transactions on the keys that store it, and how they are proposed. */
 import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import {

@@ -1,6 +1,6 @@
 /**
- * Users, roles and rights of etcd's first API. They have nothing to do with those of the current
- * one, and lie in the tree beside the keys.
+ * Users, roles and rights of the v2 API. They have nothing to do with those of the current
+ * one, and are stored in the tree beside the keys.
  */
 import { CodedError } from '../../base/coded-error.ts';
 import { TreeError, type WriteRequest } from '../../v2/index.ts';

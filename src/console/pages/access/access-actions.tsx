@@ -112,7 +112,7 @@ export function askForRight(name: string): void {
   });
 }
 
-/** Root is made anew with a password: one that was made without can never get one, and nobody could log in. */
+/** Root is recreated with a password: one that was made without can never get one, and nobody could log in. */
 export function askToEnable(users: readonly string[]): void {
   const name = 'root';
   const others = users.filter((user) => user !== name).length;

@@ -237,7 +237,7 @@ export class ChunkDirectory {
     this.#keys = larger;
   }
 
-  /** Builds the arrays anew from the chunks that are there: these get new numbers. */
+  /** Rebuilds the arrays from the chunks that are there: these get new numbers. */
   #dropGone(): void {
     const former = new ChunkDirectory();
     former.#columns = this.#columns;

@@ -231,7 +231,7 @@ export class ChunkUpdates {
     this.updates.push(...made);
   }
 
-  /** Changes rows that the same batch has added: packs all of its rows anew. */
+  /** Changes rows that the same batch has added: repacks all of its rows. */
   #rebuilt(added: ChunkBuilder, changes: readonly RowChange[]): ChunkBuilder {
     const rows = added.chunks.flatMap(({ page, start, end }) =>
       rowsOf(page.bytes.subarray(start, end)),

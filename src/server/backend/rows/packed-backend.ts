@@ -275,7 +275,7 @@ function openView(view: BackendView): OpenView {
   return view;
 }
 
-/** The part of the span that lies in bucket `key`; undefined when there is none. */
+/** The part of the span that is within bucket `key`; undefined when there is none. */
 function packedPart({ from, to }: BackendSpan): ChunkSpan | undefined {
   if (from !== undefined && from.bucket > PACKED) return undefined;
   if (to !== undefined && to.bucket < PACKED) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Keeps the rows of one bucket packed into chunks, which lie in row files. LevelDB has one small
+ * Keeps the rows of one bucket packed into chunks, which are stored in row files. LevelDB has one small
  * entry for each chunk, by the key of the chunk's first row, that says where the chunk is. So rows
  * that are written in order, as history is, reach the disk once and are never merged.
  */

@@ -1,4 +1,4 @@
-/** Flags of etcd's first API, and of the proxy for it. */
+/** Flags of the v2 API, and of the proxy for it. */
 import { flag } from '../flag.ts';
 import { bool, choice, type Kind, uint } from '../kinds.ts';
 

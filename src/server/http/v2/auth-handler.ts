@@ -1,4 +1,4 @@
-/** `/v2/auth`: users, roles and rights of the first API. */
+/** `/v2/auth`: users, roles and rights of the v2 API. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { ClusterId } from '../../../base/ids.ts';

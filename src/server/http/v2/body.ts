@@ -1,4 +1,4 @@
-/** Reads the bodies of requests to the first API. */
+/** Reads the bodies of requests to the v2 API. */
 import type { IncomingMessage } from 'node:http';
 
 const FORM_TYPE = /^application\/x-www-form-urlencoded\s*(?:;|$)/i;

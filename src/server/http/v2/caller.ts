@@ -1,4 +1,4 @@
-/** Finds the user of a request to the first API, and checks that user's rights. */
+/** Finds the user of a request to the v2 API, and checks that user's rights. */
 import type { IncomingMessage } from 'node:http';
 import { originOf } from '../../net/connection-origin.ts';
 import { GUEST_NAME, permits, ROOT_NAME } from '../../v2/auth-records.ts';

@@ -1,4 +1,4 @@
-/** `/v2/keys`: reads, writes and waits for what the tree of etcd's first API holds. */
+/** `/v2/keys`: reads, writes and waits for what the tree of the v2 API holds. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CodedError } from '../../../base/coded-error.ts';
 import { isRemoval, TreeError } from '../../../v2/index.ts';

@@ -1,4 +1,4 @@
-/** Puts etcd's first API together, for a member that serves it. */
+/** Puts the v2 API together, for a member that serves it. */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';

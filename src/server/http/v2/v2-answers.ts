@@ -1,4 +1,4 @@
-/** Answers that the paths of etcd's first API, beside `/v2/keys`, have in common. */
+/** Answers that the paths of the v2 API, beside `/v2/keys`, have in common. */
 import type { ServerResponse } from 'node:http';
 import { jsonText } from './go-text.ts';
 

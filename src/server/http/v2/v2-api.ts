@@ -1,4 +1,4 @@
-/** etcd's first API, at the paths below `/v2/`, with `--enable-v2`. */
+/** The v2 API, at the paths below `/v2/`, with `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { posix } from 'node:path';
 import { redirect, requestTarget } from '../../net/request-target.ts';

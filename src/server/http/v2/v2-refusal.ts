@@ -1,4 +1,4 @@
-/** Tells whoever runs a member without `--enable-v2` why old clients fail. */
+/** Logs why v2 clients fail on a member without `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { sendText } from '../answers.ts';

@@ -79,7 +79,7 @@ export interface LeaderRequestHandlerPorts {
   readonly requests: LeaderRequests | undefined;
 }
 
-/** Takes questions for the leader, whoever that is. */
+/** Routes requests to the current leader, which may be this member. */
 export class LeaderRequestHandler {
   readonly #ports: LeaderRequestHandlerPorts;
   readonly #timeoutMs: number;
@@ -91,7 +91,7 @@ export class LeaderRequestHandler {
   }
 
   /**
-   * Asks whoever leads; `done` is called once, with the answer or with an error. When the time is
+   * Calls the current leader; `done` is called once, with the response or with an error. When the time is
    * over, that is SERVER_NO_LEADER if no leader is known and the last try asked nobody, else
    * SERVER_TIMEOUT.
    */

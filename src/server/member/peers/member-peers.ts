@@ -95,7 +95,7 @@ export class MemberPeers {
 
   /**
    * Hands leadership over to the voter that has been connected for longest, if this member leads.
-   * Resolves when that voter leads, at the latest after an election time-out, when raft gives it
+   * Resolves when that voter leads, at the latest after an election timeout, when raft gives it
    * up.
    */
   async handOver(): Promise<void> {

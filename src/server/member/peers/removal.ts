@@ -24,7 +24,7 @@ export class Removal {
 
   /**
    * To be called when the removal of this member is applied. The member goes on for an election
-   * time-out: if it leads, the others have to learn of its removal from it.
+   * timeout: if it leads, the others have to learn of its removal from it.
    */
   applied(): void {
     if (this.#isKnown) return;

@@ -92,7 +92,7 @@ export class CurrentState {
     return this.#machine;
   }
 
-  /** A snapshot with everything that is applied by now. Whoever asked for it has to close it. */
+  /** A snapshot with everything that is applied by now. The caller must close it. */
   snapshot(): Promise<StateSnapshot> {
     return this.#machine.snapshot();
   }

@@ -91,7 +91,7 @@ export class StateMachine implements EntrySink {
     this.#snapshots.force();
   }
 
-  /** A snapshot with everything that is applied by now. Whoever asked for it has to close it. */
+  /** A snapshot with everything that is applied by now. The caller must close it. */
   async snapshot(): Promise<StateSnapshot> {
     const { backend, buffer } = this.state;
     const { scheduler, takeSnapshot } = this.#ports;

@@ -42,7 +42,7 @@ export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
   });
   connection.on('keylog', (line: Buffer) => alerts.note(connection, line));
   const emit = connection.emit.bind(connection) as (event: string, ...rest: unknown[]) => boolean;
-  // Whoever listens for this event takes the server for the right one, and begins to speak.
+  // Listeners of this event assume that the server is verified, and start to send.
   connection.emit = (event: string, ...rest: unknown[]): boolean => {
     if (event !== 'secureConnect') return emit(event, ...rest);
     const refusal = whyNot(connection, host, rules);

@@ -172,7 +172,7 @@ function logOf(paths: DataDirPaths, files: FileSystem): StoppedLog {
   }
 }
 
-/** Writes the database anew; the new file takes the place of the old one when it is whole. */
+/** Rewrites the database; the new file takes the place of the old one when it is whole. */
 async function rewrite(
   { source, paths }: EtcdState,
   edits: DatabaseEdits,

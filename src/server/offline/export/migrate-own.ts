@@ -212,7 +212,7 @@ export function removeLeftOvers(paths: DataDirPaths, files: FileSystem): void {
   removeIfThere(formerPath(paths), paths.member, files);
 }
 
-/** Removes a file or folder that lies in `folder`, so that no power loss brings it back. */
+/** Removes a file or directory inside `folder`, so that no power loss brings it back. */
 function removeIfThere(path: string, folder: string, files: FileSystem): void {
   if (files.stat(path) === undefined) return;
   files.removeTree(path);

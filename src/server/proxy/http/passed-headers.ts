@@ -17,7 +17,7 @@ const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
 
 const FORWARDED_FOR = 'x-forwarded-for';
 
-/** Fields of a request that are written anew; clients have had the answer to `expect` already. */
+/** Fields of a request that are rewritten; clients have had the answer to `expect` already. */
 const REPLACED_FIELDS: ReadonlySet<string> = new Set([FORWARDED_FOR, 'expect']);
 
 /** Methods whose requests need no `content-length: 0` to say that they have no body. */

@@ -8,7 +8,7 @@ export type V2ProxyErrorCode =
   /** A member did not accept a connection, or what is sent to it, in time. */
   | 'V2_PROXY_TIMEOUT';
 
-/** Thrown when a proxy for the first API cannot start, and when a member does not do its part. */
+/** Thrown when a proxy for the v2 API cannot start, and when a member does not do its part. */
 export class V2ProxyError extends CodedError<V2ProxyErrorCode> {
   override readonly name = 'V2ProxyError';
 

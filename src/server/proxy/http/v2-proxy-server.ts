@@ -1,4 +1,4 @@
-/** A proxy for the first API as a process runs it: ports, TLS, and the list of the members. */
+/** A proxy for the v2 API as a process runs it: ports, TLS, and the list of the members. */
 import { resolve } from 'node:path';
 import { CallCounters, GrpcServer } from '../../../grpc/index.ts';
 import { PeerAgents } from '../../client/peer-agents.ts';
