@@ -1,8 +1,8 @@
 /** A cluster of several processes on this machine. */
-import assert from 'node:assert/strict';
 import { Metadata } from '@grpc/grpc-js';
 import { call, type Fields, type GrpcClient, grpcClient } from './grpc-client.ts';
 import { freePort, type MemberOptions, MemberProcess, type Place } from './processes.ts';
+import { until } from './until.ts';
 
 /** What a member says of itself. */
 export interface MemberStatus {
@@ -99,32 +99,29 @@ export class LiveCluster {
 
   /** The leader of the members given, of which all agree on it. */
   async leader(members = this.members): Promise<MemberProcess> {
-    for (let tries = 0; tries < 400; tries++) {
+    return until('the members agree on a leader', async () => {
       const found = await Promise.all(members.map((member) => this.status(member)));
-      const [first] = found;
-      const at = found.findIndex(({ id }) => id === first?.leader);
-      const leader = members[at];
-      if (leader !== undefined && found.every((other) => other.leader === first?.leader)) {
-        return leader;
-      }
-      await new Promise((resolve) => setTimeout(resolve, 25));
-    }
-    return assert.fail('the members agree on no leader');
+      const leader = found[0]?.leader;
+      const isAgreed = found.every((other) => other.leader === leader);
+      return isAgreed && members[found.findIndex(({ id }) => id === leader)];
+    });
   }
 
   /** The hash of every member, when all have applied the same; fails when they differ. */
   async equalHash(members = this.members): Promise<string> {
     const path = '/etcdserverpb.Maintenance/HashKV';
     let seen: string[] = [];
-    for (let tries = 0; tries < 200; tries++) {
-      const answers = await Promise.all(
-        members.map((member) => call(this.client(member), path, {}, PATIENT)),
-      );
-      seen = answers.map(({ hash, header }) => `${String(hash)} at ${revisionOf(header)}`);
-      if (new Set(seen).size === 1) return seen[0] ?? '';
-      await new Promise((resolve) => setTimeout(resolve, 25));
-    }
-    return assert.fail(`the members differ: ${seen.join(', ')}`);
+    await until(
+      () => `equal hashes, not ${seen.join(', ')}`,
+      async () => {
+        const answers = await Promise.all(
+          members.map((member) => call(this.client(member), path, {}, PATIENT)),
+        );
+        seen = answers.map(({ hash, header }) => `${String(hash)} at ${revisionOf(header)}`);
+        return new Set(seen).size === 1;
+      },
+    );
+    return seen[0] ?? '';
   }
 
   async dispose(): Promise<void> {
