@@ -5,17 +5,17 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { ClusterLoad } from '../support/cluster-load.ts';
-import { call, type Fields } from '../support/grpc-client.ts';
+import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import {
+  etcdLine,
   freePort,
   liveSkipReason,
   MemberProcess,
-  type RunResult,
   realTool,
   run,
 } from '../support/processes.ts';
-import { oracleLine } from './grpc-differences.ts';
+import { until } from '../support/until.ts';
 
 type Kind = 'etcd' | 'etcd-ts';
 
@@ -34,8 +34,6 @@ const REPLACEMENTS: readonly Replacement[] = [
 /** So that members need not be connected for 5 s before each change. */
 const FLAGS = ['--strict-reconfig-check=false'];
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   const cluster = new LiveCluster();
   let load: ClusterLoad | undefined;
@@ -44,15 +42,13 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     await cluster.dispose();
   });
 
-  it('three real members -> three of ours -> three real ones, and nothing is lost', {
-    timeout: 180_000,
-  }, async (t) => {
+  it('three real members -> three of ours -> three real ones, and nothing is lost', async (t) => {
     await startReal();
     load = await ClusterLoad.start(() => cluster.members.map(({ endpoint }) => endpoint));
     await replaceAll('etcd-ts');
     await untilVersion('3.7.0');
     t.diagnostic(`${load.acknowledged} writes when all are ours`);
-    const line = await oracleLine();
+    const line = etcdLine();
     const isDowngraded = line !== '3.7';
     // A downgrade goes one minor version at a time.
     for (const step of ['3.6', '3.5'].filter((each) => each >= line)) {
@@ -142,16 +138,15 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     await cluster.leader();
   }
 
-  /** Tries again what fails for a moment: while there is no leader, or a learner is behind. */
+  /** Repeats only a promotion that is rejected because the learner has not caught up yet. */
   async function etcdctl(...args: string[]): Promise<string> {
-    let result: RunResult | undefined;
-    for (let tries = 0; tries < 20; tries++) {
-      const path = realTool('etcdctl') ?? 'etcdctl';
-      result = await run(path, [`--endpoints=${cluster.endpoints}`, ...args]);
-      if (result.code === 0) return result.stdout;
-      await pause(250);
-    }
-    return assert.fail(`etcdctl ${args.join(' ')}: ${result?.stderr}`);
+    const path = realTool('etcdctl') ?? 'etcdctl';
+    const { code, stdout, stderr } = await until('the learner catches up', async () => {
+      const result = await run(path, [`--endpoints=${cluster.endpoints}`, ...args]);
+      return !/Error: .*in sync with leader/.test(result.stderr) && result;
+    });
+    assert.equal(code, 0, `etcdctl ${args.join(' ')}: ${stderr}`);
+    return stdout;
   }
 
   async function hexId(member: MemberProcess): Promise<string> {
@@ -168,18 +163,16 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     assert.equal(new Set(hashes).size, 1, hashes.join(', '));
   }
 
-  async function hashAt(member: MemberProcess, revision: string): Promise<string> {
-    for (let tries = 0; ; tries++) {
-      try {
-        const path = '/etcdserverpb.Maintenance/HashKV';
-        const { hash } = await call(cluster.client(member), path, { revision });
-        return String(hash);
-      } catch (error) {
-        // It is behind, and the revision in its future.
-        if (tries === 200) throw error;
-        await pause(25);
-      }
-    }
+  function hashAt(member: MemberProcess, revision: string): Promise<string> {
+    return until(`${member.endpoint} reaches revision ${revision}`, () =>
+      call(cluster.client(member), '/etcdserverpb.Maintenance/HashKV', { revision }).then(
+        ({ hash }) => String(hash),
+        (error: CallError) => {
+          if (error.details.includes('future revision')) return undefined;
+          throw error;
+        },
+      ),
+    );
   }
 
   async function downgrade(action: string, version = ''): Promise<void> {
@@ -191,14 +184,15 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
   async function untilVersion(version: string): Promise<void> {
     const path = '/etcdserverpb.Maintenance/Status';
     let found: string[] = [];
-    for (let tries = 0; tries < 400; tries++) {
-      const answers = await Promise.all(
-        cluster.members.map((member) => call(cluster.client(member), path, {})),
-      );
-      found = answers.map(({ storageVersion }) => String(storageVersion));
-      if (found.every((each) => each === version)) return;
-      await pause(25);
-    }
-    assert.fail(`the members are at ${found.join(', ')}`);
+    await until(
+      () => `storage version ${version}, not ${found.join(', ')}`,
+      async () => {
+        const answers = await Promise.all(
+          cluster.members.map((member) => call(cluster.client(member), path, {})),
+        );
+        found = answers.map(({ storageVersion }) => String(storageVersion));
+        return found.every((each) => each === version);
+      },
+    );
   }
 });

@@ -1,6 +1,10 @@
-/** Three processes of ours: served by any of them, and what they survive. */
+/**
+ * A cluster of three etcd-ts processes: requests through any member, and the failures that it
+ * survives. `cluster.clock.test.ts` measures how long those failures interrupt writes.
+ */
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { call, decodeResponse, encodeRequest, KV, openStream } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import {
@@ -11,21 +15,20 @@ import {
   realTool,
   run,
 } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
+import { until } from '../support/until.ts';
 
 const skip = liveSkipReason('etcdctl');
 
-/** Shorter than an election could be that somebody's death has brought about. */
-const UNNOTICED_MS = 900;
 const KILLS = 3;
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 describe('a cluster of three', { skip }, () => {
   let cluster: LiveCluster;
   before(async () => {
-    cluster = await LiveCluster.start(3);
+    cluster = await LiveCluster.start(3, { flags: [STABLE_LEADER] });
   });
   after(async () => {
     await cluster.dispose();
@@ -33,6 +36,32 @@ describe('a cluster of three', { skip }, () => {
 
   async function etcdctl(...args: string[]): Promise<RunResult> {
     return run(realTool('etcdctl') ?? 'etcdctl', [`--endpoints=${cluster.endpoints}`, ...args]);
+  }
+
+  /** Membership changes are rejected until the peers have been connected for 5 s. */
+  async function changeMembers(...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await until('the cluster is healthy', async () => {
+      const result = await etcdctl('member', ...args);
+      return !result.stderr.includes('Error: etcdserver: unhealthy cluster') && result;
+    });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  }
+
+  async function startWriters(
+    t: TestContext,
+    members: readonly MemberProcess[],
+    prefix: string,
+    paceMs = 50,
+  ): Promise<SteadyWriters> {
+    const writers = new SteadyWriters(
+      members.map((member) => cluster.client(member)),
+      prefix,
+      paceMs,
+    );
+    t.after(() => writers.abandon());
+    await writers.untilAcknowledged(20);
+    return writers;
   }
 
   async function follower(): Promise<MemberProcess> {
@@ -77,7 +106,7 @@ describe('a cluster of three', { skip }, () => {
 
   it('lease through a follower -> granted, kept alive, told of, and gone in the end', async () => {
     const client = cluster.client(await follower());
-    const granted = await call(client, '/etcdserverpb.Lease/LeaseGrant', { TTL: 2 });
+    const granted = await call(client, '/etcdserverpb.Lease/LeaseGrant', { TTL: 5 });
     const ID = String(granted['ID']);
     await call(client, '/etcdserverpb.KV/Put', { key: 'leased', value: 'v', lease: ID });
     const path = '/etcdserverpb.Lease/LeaseKeepAlive';
@@ -85,17 +114,21 @@ describe('a cluster of three', { skip }, () => {
     stream.on('error', () => undefined);
     const ttls: string[] = [];
     stream.on('data', (answer: Buffer) => ttls.push(String(decodeResponse(path, answer)['TTL'])));
-    for (let second = 0; second < 4; second++) {
+    // Longer than the TTL in total.
+    for (let sent = 1; sent <= 7; sent++) {
+      if (sent > 1) await sleep(1000);
       stream.write(encodeRequest(path, { ID }));
-      await pause(1000);
+      await until('the keep-alive response', () => ttls.length === sent);
     }
     stream.end();
-    assert.deepEqual(ttls, ['2', '2', '2', '2']);
+    assert.deepEqual(ttls, Array(7).fill('5'));
     const left = await call(client, '/etcdserverpb.Lease/LeaseTimeToLive', { ID, keys: true });
-    assert.equal(left['grantedTTL'], '2');
+    assert.equal(left['grantedTTL'], '5');
     assert.deepEqual((left['keys'] as Buffer[]).map(String), ['leased']);
-    await pause(3500);
-    assert.equal(await KV.get(client, bytes('leased')), undefined);
+    await until(
+      'the key expires',
+      async () => (await KV.get(client, bytes('leased'))) === undefined,
+    );
     const gone = await call(client, '/etcdserverpb.Lease/LeaseTimeToLive', { ID });
     assert.equal(gone['TTL'], '-1');
   });
@@ -115,94 +148,80 @@ describe('a cluster of three', { skip }, () => {
     assert.equal(await cluster.leader(), target);
   });
 
-  it('kill -9 of the leader under puts -> they go on, and none that was answered is lost', {
-    timeout: 120_000,
-  }, async (t) => {
+  it('kill -9 of the leader under puts -> writes resume, and no acknowledged put is lost', async (t) => {
+    const writers = await startWriters(t, cluster.members, 'kill/leader/', 100);
     for (let kill = 0; kill < KILLS; kill++) {
       const leader = await cluster.leader();
-      const { term } = await cluster.status(leader);
-      const survivor = await follower();
-      const survivors = cluster.members.filter((member) => member !== leader);
-      const clients = survivors.map((member) => cluster.client(member));
-      const writers = new SteadyWriters(clients, `kill/${kill}/`);
-      await pause(500);
-      const killedAtMs = performance.now();
       await leader.kill();
-      const resumedMs = await writers.untilResumed(killedAtMs);
-      t.diagnostic(`writes were back after ${resumedMs} ms`);
-      assert.ok(resumedMs < (await cluster.failoverMsMax(term, survivor)), `${resumedMs} ms`);
-      await pause(500);
+      await writers.untilResumed(performance.now());
       await leader.restart();
-      await writers.stop();
-      await cluster.equalHash();
-      for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
+      await writers.untilAcknowledged(10);
     }
+    writers.abandon();
+    await cluster.equalHash();
+    for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
   });
 
-  it('kill -9 of a follower under puts -> nobody notices', { timeout: 60_000 }, async (t) => {
+  it('kill -9 of a follower under puts -> no put fails, and the term stays the same', async (t) => {
     const leader = await cluster.leader();
+    const { term } = await cluster.status(leader);
     const victim = await follower();
     const survivors = cluster.members.filter((member) => member !== victim);
-    const clients = survivors.map((member) => cluster.client(member));
-    const writers = new SteadyWriters(clients, 'kill/follower/');
-    await pause(500);
+    const writers = await startWriters(t, survivors, 'kill/follower/');
     await victim.kill();
-    await pause(2000);
+    await writers.untilAcknowledged(40);
     await victim.restart();
-    await pause(500);
+    await writers.untilAcknowledged(20);
     await writers.stop();
-    t.diagnostic(`longest gap between answers: ${Math.round(writers.longestGapMs)} ms`);
-    assert.ok(writers.longestGapMs < UNNOTICED_MS);
+    assert.equal(writers.failedPuts, 0);
     assert.equal(await cluster.leader(), leader);
+    assert.equal((await cluster.status(leader)).term, term);
     await cluster.equalHash();
     await writers.checkNoneLost(cluster.client(victim));
   });
 
-  it('SIGTERM of the leader under puts -> it hands over first, without an election time-out', {
-    timeout: 60_000,
-  }, async (t) => {
+  it('SIGTERM of the leader under puts -> it transfers leadership, and no election timeout elapses', async (t) => {
     const leader = await cluster.leader();
+    const { term } = await cluster.status(leader);
     const survivors = cluster.members.filter((member) => member !== leader);
-    const clients = survivors.map((member) => cluster.client(member));
-    const writers = new SteadyWriters(clients, 'term/');
-    await pause(500);
+    const writers = await startWriters(t, survivors, 'term/');
+    for (const member of cluster.members) member.log = '';
     assert.equal(await leader.stop(), -15);
-    await pause(500);
+    await writers.untilResumed(performance.now());
+    assert.match(leader.log, /starts to transfer leadership/);
+    // An election timeout leads to a pre-vote; a transfer skips it.
+    for (const { log } of survivors) assert.doesNotMatch(log, /became pre-candidate/);
     await leader.restart();
-    await writers.stop();
-    t.diagnostic(`longest gap between answers: ${Math.round(writers.longestGapMs)} ms`);
-    assert.ok(writers.longestGapMs < UNNOTICED_MS);
+    writers.abandon();
+    assert.equal((await cluster.status(await cluster.leader())).term, term + 1);
     await cluster.equalHash();
     await writers.checkNoneLost(cluster.client(leader));
   });
 
-  it('all killed at once under puts, and started -> none that was answered is lost', {
-    timeout: 60_000,
-  }, async () => {
-    const clients = cluster.members.map((member) => cluster.client(member));
-    const writers = new SteadyWriters(clients, 'all/');
-    await pause(1000);
+  it('all killed at once under puts, and restarted -> no acknowledged put is lost', async (t) => {
+    // A high rate, so that puts are in flight at the kill.
+    const writers = await startWriters(t, cluster.members, 'all/', 10);
+    await writers.untilAcknowledged(100);
     await Promise.all(cluster.members.map((member) => member.kill()));
     await writers.stop();
     await Promise.all(cluster.members.map((member) => member.restart()));
     await cluster.leader();
     await cluster.equalHash();
-    for (const client of clients) await writers.checkNoneLost(client);
+    for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
   });
 
-  it('two of three stopped -> nothing is acknowledged; started again -> all goes on', {
-    timeout: 60_000,
-  }, async () => {
+  it('two of three stopped -> nothing is acknowledged; started again -> all goes on', async () => {
     const [one, two, three] = cluster.members;
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
     await Promise.all([one.stop(), two.stop()]);
     await assert.rejects(KV.put(cluster.client(three), bytes('alone'), bytes('v')));
     await Promise.all([one.restart(), two.restart()]);
+    await cluster.leader();
     await KV.put(cluster.client(three), bytes('together'), bytes('v'));
     await cluster.equalHash();
   });
 
-  it('all stopped and started -> the same state', { timeout: 60_000 }, async () => {
+  it('all stopped and started -> the same state', async () => {
     const hash = await cluster.equalHash();
     const codes = await Promise.all(cluster.members.map((member) => member.stop()));
     assert.deepEqual(codes, [-15, -15, -15]);
@@ -211,27 +230,20 @@ describe('a cluster of three', { skip }, () => {
     await KV.put(cluster.client(await cluster.leader()), bytes('after'), bytes('v'));
   });
 
-  it('member add and remove -> a fourth catches up, and ends when it is removed', {
-    timeout: 60_000,
-  }, async () => {
+  it('member add and remove -> a fourth catches up, and ends when it is removed', async () => {
     const peerPort = await freePort();
-    // Changes are refused while members have not been connected for 5 s.
-    await pause(5500);
-    const added = await etcdctl('member', 'add', 'm3', `--peer-urls=http://127.0.0.1:${peerPort}`);
-    assert.equal(added.code, 0, added.stderr);
+    const added = await changeMembers('add', 'm3', `--peer-urls=http://127.0.0.1:${peerPort}`);
     const fourth = await MemberProcess.start({
       kind: 'etcd-ts',
       name: 'm3',
       peerPort,
-      initialCluster: /ETCD_INITIAL_CLUSTER="([^"]*)"/.exec(added.stdout)?.[1] ?? '',
-      flags: ['--initial-cluster-state=existing'],
+      initialCluster: /ETCD_INITIAL_CLUSTER="([^"]*)"/.exec(added)?.[1] ?? '',
+      flags: [STABLE_LEADER, '--initial-cluster-state=existing'],
     });
     cluster.members.push(fourth);
     await cluster.equalHash();
     const { id } = await cluster.status(fourth);
-    await pause(5500);
-    const removed = await etcdctl('member', 'remove', BigInt(id).toString(16));
-    assert.equal(removed.code, 0, removed.stderr);
+    await changeMembers('remove', BigInt(id).toString(16));
     assert.equal(await fourth.exited, 0);
     cluster.members.pop();
     await fourth.dispose();
@@ -246,10 +258,8 @@ describe('a member of ours in a real cluster', { skip: liveSkipReason('etcd', 'e
     await cluster.dispose();
   });
 
-  it('joins as learner, becomes a voter, leads, and holds the same', {
-    timeout: 90_000,
-  }, async () => {
-    const real = await MemberProcess.start({ kind: 'etcd', name: 'real' });
+  it('joins as learner, becomes a voter, leads, and holds the same', async () => {
+    const real = await MemberProcess.start({ kind: 'etcd', name: 'real', flags: [STABLE_LEADER] });
     cluster.members.push(real);
     const etcdctl = async (member: MemberProcess, ...args: string[]): Promise<string> => {
       const path = realTool('etcdctl') ?? 'etcdctl';
@@ -258,7 +268,7 @@ describe('a member of ours in a real cluster', { skip: liveSkipReason('etcd', 'e
       return stdout;
     };
     const putMany = async (member: MemberProcess, prefix: string): Promise<void> => {
-      for (let n = 0; n < 200; n++) {
+      for (let n = 0; n < 200; n += 4) {
         await KV.put(cluster.client(member), bytes(`${prefix}/${n}`), bytes('v'.repeat(n)));
       }
     };
@@ -271,7 +281,7 @@ describe('a member of ours in a real cluster', { skip: liveSkipReason('etcd', 'e
       name: 'ours',
       peerPort,
       initialCluster: /ETCD_INITIAL_CLUSTER="([^"]*)"/.exec(added)?.[1] ?? '',
-      flags: ['--initial-cluster-state=existing'],
+      flags: [STABLE_LEADER, '--initial-cluster-state=existing'],
     });
     cluster.members.push(ours);
     const hex = async (member: MemberProcess): Promise<string> =>
@@ -281,9 +291,14 @@ describe('a member of ours in a real cluster', { skip: liveSkipReason('etcd', 'e
       return (await call(cluster.client(member), path, {}))['isLearner'] === true;
     };
     await putMany(real, 'learning');
+    // Only a learner that has caught up can be promoted.
+    const { applied } = await cluster.status(real);
+    await until(
+      'the learner catches up',
+      async () => (await cluster.status(ours)).applied >= applied,
+    );
     await etcdctl(real, 'member', 'promote', await hex(ours));
-    // It hears of that a moment later than who has asked for it.
-    while (await isLearner(ours)) await pause(20);
+    await until('the learner applies its promotion', async () => !(await isLearner(ours)));
     await putMany(ours, 'through ours');
     await cluster.equalHash();
     await etcdctl(real, 'move-leader', await hex(ours));

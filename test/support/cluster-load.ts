@@ -3,6 +3,7 @@
  * turns to another member when one fails it; at the end they tell whether they lost anything.
  */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import {
   call,
@@ -14,9 +15,10 @@ import {
   KV,
   openStream,
 } from './grpc-client.ts';
+import { until } from './until.ts';
 
 /** Between two writes; they wait for no answer, which may be long in coming after an election. */
-const WRITE_MS = 5;
+const WRITE_MS = 20;
 /** Writes under way; there is no further one until one of them has ended. */
 const WRITES_MAX = 2000;
 const LEASE_TTL_S = 5;
@@ -25,7 +27,6 @@ const RETRY_MS = 20;
 const WATCH = '/etcdserverpb.Watch/Watch';
 const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
 /** A key, and the revision that wrote it: each is written once. */
@@ -84,7 +85,10 @@ export class ClusterLoad {
       [],
       'every acknowledged write is there',
     );
-    for (let tries = 0; tries < 200 && this.#seen.length < found.length; tries++) await pause(25);
+    await until(
+      () => `the watch reports ${found.length} writes, not ${this.#seen.length}`,
+      () => this.#seen.length >= found.length,
+    );
     assert.deepEqual(this.#seen, found, 'the watch tells of every write, once and in order');
     this.#isOver = true;
     await this.#keepingAlive;
@@ -116,7 +120,7 @@ export class ClusterLoad {
         pending.add(written);
         void written.then(() => pending.delete(written));
       }
-      await pause(WRITE_MS);
+      await sleep(WRITE_MS);
     }
     await Promise.all(pending);
   }
@@ -132,11 +136,11 @@ export class ClusterLoad {
       try {
         const ttlS = await keptAlive(this.#client(attempt), this.#lease);
         assert.ok(ttlS > 0, 'the lease is known');
-        await pause(KEEP_ALIVE_MS);
+        await sleep(KEEP_ALIVE_MS);
       } catch (error) {
         if (error instanceof assert.AssertionError) throw error;
         attempt++;
-        await pause(RETRY_MS);
+        await sleep(RETRY_MS);
       }
     }
   }

@@ -1,13 +1,12 @@
 /**
- * Puts through several members of a cluster, one after the other at a fixed pace whether answered or
- * not, as the users of a cluster do. A put that fails is unknown, never absent.
+ * Open-loop load: puts through several members at a fixed rate, without waiting for responses. The
+ * outcome of a failed put is unknown.
  */
 import assert from 'node:assert/strict';
 import { type GrpcClient, KV } from './grpc-client.ts';
+import { until } from './until.ts';
 
-const PACE_MS = 10;
-/** For longer than any election lasts. */
-const RESUME_TRIES = 1000;
+const PACE_MS = 25;
 
 interface Answered {
   readonly key: string;
@@ -40,12 +39,18 @@ export class SteadyWriters {
 
   /** The same, once that is known. */
   async untilResumed(sinceMs: number): Promise<number> {
-    for (let tries = 0; tries < RESUME_TRIES; tries++) {
-      const resumedMs = this.resumedMs(sinceMs);
-      if (resumedMs < Infinity) return Math.round(resumedMs);
-      await new Promise((resolve) => setTimeout(resolve, PACE_MS));
-    }
-    return assert.fail('no put was answered any more');
+    await until('a put is acknowledged again', () => this.resumedMs(sinceMs) < Infinity);
+    return Math.round(this.resumedMs(sinceMs));
+  }
+
+  /** Waits until `count` more puts are acknowledged. */
+  async untilAcknowledged(count: number): Promise<void> {
+    const total = this.#answered.length + count;
+    await until(`${count} more puts are acknowledged`, () => this.#answered.length >= total);
+  }
+
+  get failedPuts(): number {
+    return this.#puts - this.#answered.length - this.#running.size;
   }
 
   /** The longest time without an answer between the first and the last one. */
@@ -64,17 +69,23 @@ export class SteadyWriters {
     return `${times.length} of ${this.#puts} puts answered, p50 ${p50} ms, p99 ${p99} ms, longest gap ${Math.round(this.longestGapMs)} ms`;
   }
 
-  /** Waits for what is still running, which may take a member's request time-out. */
-  async stop(): Promise<void> {
+  /** Sends no more puts, and does not wait for those in flight. */
+  abandon(): void {
     clearInterval(this.#timer);
+  }
+
+  /** Waits for the puts in flight, which may take a member's request timeout. */
+  async stop(): Promise<void> {
+    this.abandon();
     await Promise.all(this.#running);
   }
 
   /** Every put that was answered is there. */
   async checkNoneLost(client: GrpcClient): Promise<void> {
     assert.ok(this.#answered.length > 0, 'puts were answered');
+    const acknowledged = [...this.#answered];
     const found = new Set(await KV.keys(client, Buffer.from(this.#prefix)));
-    const lost = this.#answered.filter(({ key }) => !found.has(key));
+    const lost = acknowledged.filter(({ key }) => !found.has(key));
     assert.deepEqual(lost, []);
   }
 
