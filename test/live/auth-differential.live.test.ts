@@ -9,8 +9,7 @@ import { SeededRandom } from '../sim/seeded-random.ts';
 import { AuthSide } from '../support/auth/auth-side.ts';
 import { AuthWorkload, auth, passwordOf, type Step } from '../support/auth/auth-workload.ts';
 import { storedAuth } from '../support/auth/stored-auth.ts';
-import { liveSkipReason, MemberProcess } from '../support/processes.ts';
-import { oracleLine } from './grpc-differences.ts';
+import { etcdLine, liveSkipReason, MemberProcess } from '../support/processes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_121);
 const STEPS = Number(process.env['STEPS'] ?? 900);
@@ -66,13 +65,11 @@ describe('auth against real etcd', { skip: liveSkipReason('etcd', 'etcdctl') }, 
     }
   });
 
-  it(`commands and requests -> the same answers and rows (SEED=${SEED})`, {
-    timeout: 180_000,
-  }, async (t) => {
+  it(`commands and requests -> the same answers and rows (SEED=${SEED})`, async (t) => {
     const random = new SeededRandom(SEED);
     const workload = new AuthWorkload(random);
     const answers = new Map<string, number>();
-    const line = await oracleLine();
+    const line = etcdLine();
     const same = async (step: Step, user?: string): Promise<void> => {
       const [expected, got] = await Promise.all([real.send(step, user), ours.send(step, user)]);
       const isOwn = OWN.test(step.path) && !step.path.includes('Auth/');

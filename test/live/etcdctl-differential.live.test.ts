@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { describe, it } from 'node:test';
 import {
   etcdctls,
+  etcdLine,
   freePort,
   liveSkipReason,
   MemberProcess,
@@ -35,7 +36,7 @@ async function outputsOf(
 
 describe('etcdctl against etcd and etcd-ts', { skip }, () => {
   for (const etcdctl of skip === false ? etcdctls() : []) {
-    it(`${basename(etcdctl)} ${etcdctl === realTool('etcdctl') ? '3.5' : '3.4'}: same bytes`, async (t) => {
+    it(`${basename(etcdctl)} ${etcdctl === realTool('etcdctl') ? etcdLine() : 'on the PATH'}: same bytes`, async (t) => {
       const version = await run(etcdctl, ['version'], { env: { ETCDCTL_API: '3' } });
       t.diagnostic(version.stdout.split('\n')[0] ?? '');
       // The same ports for both, so that member and cluster ids are the same.

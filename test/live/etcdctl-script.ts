@@ -18,6 +18,8 @@ export interface LiveStep {
   readonly live: readonly string[];
   readonly input?: string;
   readonly during: readonly CommandStep[];
+  /** Watchers that must exist before `during` begins; 1 unless given. */
+  readonly watchers?: number;
   /** Lines after which the watch has shown all that it should. */
   readonly lines: number;
   readonly normalise?: (output: string) => string;
@@ -220,6 +222,7 @@ const WATCHES: Step[] = [
   {
     live: ['watch', '-i'],
     input: 'watch i1\nwatch i2 --prefix\n',
+    watchers: 2,
     during: [cmd('put i1 1'), cmd('put i2a 2')],
     lines: 6,
   },

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { untilVersionIsSet } from '../support/cluster-version.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { GATEWAY_SCRIPT } from './gateway-script.ts';
 import { oracleLine } from './grpc-differences.ts';
@@ -17,7 +18,13 @@ async function answersOf(
   const member = await MemberProcess.start({ kind, ...ports });
   const answers: HttpAnswer[] = [];
   try {
-    for (const step of STEPS) answers.push(await httpCall(member.endpoint, step));
+    await untilVersionIsSet(member);
+    for (const step of STEPS) {
+      const patienceMs = kind === 'etcd' ? step.etcdPatienceMs : undefined;
+      answers.push(
+        await httpCall(member.endpoint, patienceMs === undefined ? step : { ...step, patienceMs }),
+      );
+    }
   } finally {
     await member.dispose();
   }
@@ -33,7 +40,7 @@ function knownOf(etcd: HttpAnswer, ours: HttpAnswer): KnownHttpDifference | unde
 }
 
 describe('HTTP calls to the gateways of etcd and etcd-ts', { skip: liveSkipReason('etcd') }, () => {
-  it('every route, good and bad: same status and JSON', { timeout: 240_000 }, async (t) => {
+  it('every route, good and bad: same status and JSON', async (t) => {
     const line = await oracleLine();
     // The same ports for both, so that member and cluster ids are the same.
     const ports = { clientPort: await freePort(), peerPort: await freePort() };

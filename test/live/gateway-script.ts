@@ -101,7 +101,7 @@ const WATCHES: readonly HttpStep[] = [
     ...call('watch', { create_request: { key: b64('w'), filters: ['NOPUT', 1], fragment: true } }),
     lines: 1,
   },
-  { ...call('watch', { progress_request: {}, create_request: {} }), patienceMs: 500 },
+  { ...call('watch', { progress_request: {}, create_request: {} }), etcdPatienceMs: 500 },
 ];
 
 const CLUSTER: readonly HttpStep[] = [
@@ -181,8 +181,8 @@ const MALFORMED: readonly HttpStep[] = [
   call('auth/user/add', '{"name":"\\ud800"}'),
   call('auth/user/add', '{"name":"\\x"}'),
   call('auth/user/add', '{"name":"a\nb"}'),
-  { ...call('watch', '{"create_request":'), patienceMs: 500 },
-  { ...call('watch', 'nonsense'), patienceMs: 500 },
+  { ...call('watch', '{"create_request":'), etcdPatienceMs: 500 },
+  { ...call('watch', 'nonsense'), etcdPatienceMs: 500 },
   call('lease/keepalive', ''),
   call('lease/keepalive', 'nonsense'),
   call('lease/keepalive', '{"ID":"x"}'),

@@ -1,6 +1,7 @@
 /** Raw gRPC calls get the same bytes, codes and texts from us as from real etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { untilVersionIsSet } from '../support/cluster-version.ts';
 import { grpcClient } from '../support/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { LEASE_SCRIPT } from './grpc-calls/lease.ts';
@@ -22,11 +23,11 @@ import { GrpcScriptRun, type StepResult } from './run-grpc-script.ts';
 const skip = liveSkipReason('etcd');
 
 const SCRIPTS: Readonly<Record<string, readonly GrpcStep[]>> = {
+  watch: WATCH_SCRIPT,
   range: RANGE_SCRIPT,
   write: WRITE_SCRIPT,
   txn: TXN_SCRIPT,
   lease: LEASE_SCRIPT,
-  watch: WATCH_SCRIPT,
   member: MEMBER_SCRIPT,
   malformed: MALFORMED_SCRIPT,
 };
@@ -39,12 +40,16 @@ interface Runs {
 async function bothRuns(script: readonly GrpcStep[], line: OracleLine): Promise<Runs> {
   // The same ports for both, so that member and cluster ids are the same.
   const ports = { clientPort: await freePort(), peerPort: await freePort() };
+  let expectedCounts: readonly number[] = [];
   const run = async (kind: 'etcd' | 'etcd-ts'): Promise<StepResult[]> => {
     const member = await MemberProcess.start({ kind, ...ports });
     const client = grpcClient(member.endpoint);
     const is35 = kind === 'etcd' && line === '3.5';
     try {
-      return await new GrpcScriptRun(client, { is35 }).all(script);
+      await untilVersionIsSet(member);
+      const scriptRun = new GrpcScriptRun(client, { is35, expectedCounts });
+      expectedCounts = scriptRun.settledCounts;
+      return await scriptRun.all(script);
     } finally {
       client.close();
       await member.dispose();
@@ -56,15 +61,18 @@ async function bothRuns(script: readonly GrpcStep[], line: OracleLine): Promise<
 describe('raw gRPC calls to etcd and etcd-ts', { skip }, () => {
   const runs: Runs[] = [];
 
-  for (const [name, script] of Object.entries(SCRIPTS)) {
-    it(`${name}: same bytes, codes and texts`, { timeout: 240_000 }, async (t) => {
-      const line = await oracleLine();
-      const both = await bothRuns(script, line);
-      runs.push(both);
-      assert.deepEqual(unknownDifferences(line, both.etcd, both.ours), []);
-      t.diagnostic(`${script.length} steps against etcd ${line}`);
-    });
-  }
+  // The watch script mostly waits, so the others run alongside it.
+  describe('scripts', { concurrency: 2 }, () => {
+    for (const [name, script] of Object.entries(SCRIPTS)) {
+      it(`${name}: same bytes, codes and texts`, async (t) => {
+        const line = await oracleLine();
+        const both = await bothRuns(script, line);
+        runs.push(both);
+        assert.deepEqual(unknownDifferences(line, both.etcd, both.ours), []);
+        t.diagnostic(`${script.length} steps against etcd ${line}`);
+      });
+    }
+  });
 
   it('known differences: every one was seen', async () => {
     assert.equal(runs.length, Object.keys(SCRIPTS).length, 'all scripts ran');

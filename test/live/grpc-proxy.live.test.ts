@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { call, decode, encode, grpcClient, openStream } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
 import { ProxyProcess } from '../support/proxy/proxy-process.ts';
+import { until } from '../support/until.ts';
 import type { CommandStep, Step } from './etcdctl-script.ts';
 import { ScriptRun, type StepOutput } from './run-script.ts';
 
@@ -44,7 +45,7 @@ const SCRIPT: readonly Step[] = [
   {
     live: ['watch', 'w', '--prefix', '--prev-kv'],
     during: [line('put w1 1'), line('put w1 2'), line('put x 1'), line('del w1')],
-    lines: 11,
+    lines: 13,
     normalise: comparable,
   },
   { live: ['watch', 'a', '--rev=2'], during: [], lines: 9, normalise: comparable },
@@ -78,7 +79,9 @@ const SCRIPT: readonly Step[] = [
 async function outputs(proxyKind: Kind, member: MemberProcess): Promise<StepOutput[]> {
   const proxy = await ProxyProcess.start({ kind: proxyKind, endpoints: [member.endpoint] });
   try {
-    return await new ScriptRun(realTool('etcdctl') ?? '', proxy.endpoint).all(SCRIPT);
+    return await new ScriptRun(realTool('etcdctl') ?? '', proxy.endpoint, member.endpoint).all(
+      SCRIPT,
+    );
   } finally {
     await proxy.dispose();
   }
@@ -168,12 +171,6 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
   };
 
-  const until = async (condition: () => boolean, limitMs = 10_000): Promise<void> => {
-    const endMs = Date.now() + limitMs;
-    while (!condition() && Date.now() < endMs) await new Promise((go) => setTimeout(go, 20));
-    assert.ok(condition(), 'it has not come to that in time');
-  };
-
   it('1000 watchers of a key are one in the cluster, and go on when the member comes back', async () => {
     const clients = Array.from({ length: 10 }, () => grpcClient(proxy.endpoint));
     let heard = 0;
@@ -185,12 +182,16 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     assert.equal(await metric(member.endpoint, '/metrics', watchers), 1);
     const put = (): Promise<unknown> => call(clients[0] as never, PUT, { key: 'k', value: 'v' });
     await put();
-    await until(() => heard === 1000);
+    await until('all watchers get the event', () => heard === 1000);
     await member.kill();
     await assert.rejects(put(), /UNAVAILABLE/);
     await member.restart();
+    await until(
+      'the proxy watches again',
+      async () => (await metric(member.endpoint, '/metrics', watchers)) === 1,
+    );
     await put();
-    await until(() => heard === 2000);
+    await until('all watchers get the second event', () => heard === 2000);
     for (const client of clients) client.close();
   });
 

@@ -13,6 +13,8 @@ export interface HttpStep {
   readonly lines?: number;
   /** How long to wait for an answer that may not come; then its status is 0. */
   readonly patienceMs?: number;
+  /** The same for etcd alone, where etcd-ts does respond. */
+  readonly etcdPatienceMs?: number;
 }
 
 export interface HttpAnswer {

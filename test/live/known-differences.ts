@@ -20,6 +20,7 @@
  *
  * Ranges that are sorted have at most 12 rows: etcd's sort is stable only up to there.
  */
+import { etcdLine } from '../support/processes.ts';
 import type { StepOutput } from './run-script.ts';
 
 export type OracleLine = '3.5' | '3.6' | '3.7';
@@ -45,6 +46,7 @@ const KNOWN: readonly KnownDifference[] = [
 
 /** Whether `mine` differs from real 3.5's output just as this table says it must. */
 export function expectedDifference(step: StepOutput, mine: string): boolean {
+  if (etcdLine() !== '3.5') return false;
   return KNOWN.some(
     (known) =>
       known.command.test(step.command) && known.etcd.test(step.output) && known.ours.test(mine),

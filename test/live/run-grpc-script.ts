@@ -1,4 +1,6 @@
 /** Runs a script of raw gRPC calls on one member; returns what came back, byte by byte. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
 import {
   type CallError,
@@ -9,6 +11,7 @@ import {
   type GrpcClient,
   openStream,
 } from '../support/grpc-client.ts';
+import { until } from '../support/until.ts';
 import type { CallStep, Failure, GrpcStep, Request, Rewrite, StreamStep } from './grpc-script.ts';
 
 /** An answer: its bytes in hex when nothing in it is rewritten, and what they say. */
@@ -28,15 +31,27 @@ export interface StepResult {
 }
 
 const QUIET_MS = 150;
-const SETTLE_MS_MAX = 10_000;
+
+interface RunOptions {
+  readonly is35: boolean;
+  /**
+   * The `settledCounts` of a run of the same script on etcd. This run waits for as many responses,
+   * however late they come.
+   */
+  readonly expectedCounts?: readonly number[];
+}
 
 export class GrpcScriptRun {
   readonly #client: GrpcClient;
   /** The member is real etcd 3.5, which some steps must not be sent to. */
   readonly #is35: boolean;
+  readonly #expectedCounts: readonly number[];
   #revision = 1;
+  /** How many responses the open stream had received, each time that it had settled. */
+  readonly settledCounts: number[] = [];
 
-  constructor(client: GrpcClient, options: { is35: boolean }) {
+  constructor(client: GrpcClient, options: RunOptions) {
+    this.#expectedCounts = options.expectedCounts ?? [];
     this.#client = client;
     this.#is35 = options.is35;
   }
@@ -79,18 +94,44 @@ export class GrpcScriptRun {
         texts.push(this.#text(action.send));
         log.stream.write(this.#body(path, action.send));
       } else if ('settle' in action) {
-        await log.settled(action.settle);
+        await this.#settle(log, action.settle);
       } else {
         log.stream.end();
       }
     }
-    await log.settled(0);
+    await this.#settle(log, 0);
     log.stream.cancel();
     return {
       step: `${step.stream} ${texts.join(', ')}`,
       results,
       responses: log.responses,
     };
+  }
+
+  /** Waits for at least `countMin` responses, and then until no more arrive. */
+  async #settle(log: StreamLog, countMin: number): Promise<void> {
+    const expected = Math.max(countMin, this.#expectedCounts[this.settledCounts.length] ?? 0);
+    await until(
+      () => `${expected} responses, not only ${JSON.stringify(log.responses)}`,
+      () => log.isEnded || log.count >= expected,
+    );
+    for (let count = -1; !log.isEnded && count !== log.count; ) {
+      // Silence proves nothing while either process is stalled; the round trips show that both ran.
+      await this.#roundTrip();
+      count = log.count;
+      await sleep(QUIET_MS);
+      await this.#roundTrip();
+    }
+    this.settledCounts.push(log.count);
+  }
+
+  async #roundTrip(): Promise<void> {
+    const path = pathOf('KV/Range');
+    await callBytes(
+      this.#client,
+      path,
+      encodeRequest(path, { key: 'x', serializable: true, countOnly: true }),
+    );
   }
 
   #answer(path: string, bytes: Buffer, rewrite: Rewrite | undefined): Answer {
@@ -137,15 +178,14 @@ function failure({ code, details }: Pick<ServiceError, 'code' | 'details'>): Res
 class StreamLog {
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
   readonly #received: Result[] = [];
-  #lastMs = Date.now();
   #isEnded = false;
 
   constructor(stream: ClientDuplexStream<Buffer, Buffer>, answer: (bytes: Buffer) => Result) {
     this.stream = stream;
-    stream.on('data', (bytes: Buffer) => this.#note(answer(bytes)));
+    stream.on('data', (bytes: Buffer) => this.#received.push(answer(bytes)));
     stream.on('error', () => undefined);
     stream.on('status', (status: StatusObject) => {
-      if (!this.#isEnded) this.#note(failure(status));
+      if (!this.#isEnded) this.#received.push(failure(status));
       this.#isEnded = true;
     });
   }
@@ -154,23 +194,12 @@ class StreamLog {
     return ordered(this.#received);
   }
 
-  async settled(count: number): Promise<void> {
-    const startMs = Date.now();
-    this.#lastMs = startMs;
-    for (;;) {
-      const nowMs = Date.now();
-      const isEnough = this.#received.length >= count && nowMs - this.#lastMs >= QUIET_MS;
-      if (isEnough || this.#isEnded) return;
-      if (nowMs - startMs > SETTLE_MS_MAX) {
-        throw new TypeError(`waits for ${count} responses: ${JSON.stringify(this.#received)}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+  get count(): number {
+    return this.#received.length;
   }
 
-  #note(result: Result): void {
-    this.#lastMs = Date.now();
-    this.#received.push(result);
+  get isEnded(): boolean {
+    return this.#isEnded;
   }
 }
 

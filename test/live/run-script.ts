@@ -1,6 +1,8 @@
 /** Runs a script of etcdctl steps against one endpoint and returns what was printed, step by step. */
 import { spawn } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 import type { CommandStep, LiveStep, Step } from './etcdctl-script.ts';
 
 export interface StepOutput {
@@ -8,16 +10,15 @@ export interface StepOutput {
   readonly output: string;
 }
 
-/** Time that a new etcdctl has to open its watch, on a busy machine too. */
-const WATCH_SETTLE_MS = 700;
-const WATCH_LINES_TIMEOUT_MS = 5000;
-
 export class ScriptRun {
   readonly #etcdctl: string;
   readonly #endpoint: string;
+  readonly #memberEndpoint: string;
   readonly #captured = new Map<string, string>();
 
-  constructor(etcdctl: string, endpoint: string) {
+  /** `memberEndpoint` differs from `endpoint` if that is a proxy. */
+  constructor(etcdctl: string, endpoint: string, memberEndpoint: string = endpoint) {
+    this.#memberEndpoint = memberEndpoint;
     this.#etcdctl = etcdctl;
     this.#endpoint = endpoint;
   }
@@ -33,7 +34,6 @@ export class ScriptRun {
   async #command(step: CommandStep): Promise<StepOutput> {
     const result = await run(this.#etcdctl, this.#args(step.args), {
       input: this.#filled(step.input ?? ''),
-      env: { ETCDCTL_API: '3' },
     });
     const text = `${result.stdout}${result.stderr}exit ${result.code}`;
     if (step.capture !== undefined) {
@@ -43,28 +43,41 @@ export class ScriptRun {
     return this.#output(step.args, text, step.normalise);
   }
 
-  /** Starts the watch, makes the commands, and stops it when it has printed enough or time is up. */
+  /** Starts the watch, makes the commands, and stops it when it has printed enough. */
   async #live(step: LiveStep): Promise<StepOutput> {
-    const child = spawn(this.#etcdctl, this.#args(step.live), {
-      env: { ...process.env, ETCDCTL_API: '3' },
-    });
+    const idleWatchers = await this.#watchers();
+    const child = spawn(this.#etcdctl, this.#args(step.live));
     let text = '';
     const collect = (chunk: Buffer): void => {
       text += chunk.toString();
     };
     child.stdout.on('data', collect);
     child.stderr.on('data', collect);
-    const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+    const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
     if (step.input !== undefined) child.stdin.write(step.input);
-    await pause(WATCH_SETTLE_MS);
-    for (const command of step.during) await this.#command(command);
-    const until = Date.now() + WATCH_LINES_TIMEOUT_MS;
-    while (text.split('\n').length - 1 < step.lines && Date.now() < until) await pause(20);
-    // A little longer, so that a line too many is seen as well.
-    await pause(100);
-    child.kill('SIGKILL');
-    await ended;
+    try {
+      if (step.during.length > 0) {
+        const watchers = idleWatchers + (step.watchers ?? 1);
+        await until('the watch is created', async () => (await this.#watchers()) >= watchers);
+      }
+      for (const command of step.during) await this.#command(command);
+      await until(
+        () => `${step.lines} lines of ${step.live.join(' ')}:\n${text}`,
+        () => text.split('\n').length > step.lines,
+      );
+      // A little longer, so that a line too many is seen as well.
+      await sleep(100);
+    } finally {
+      child.kill('SIGKILL');
+      await ended;
+    }
+    await until('the watch is closed', async () => (await this.#watchers()) <= idleWatchers);
     return this.#output(step.live, text, step.normalise);
+  }
+
+  async #watchers(): Promise<number> {
+    const page = await (await fetch(`http://${this.#memberEndpoint}/metrics`)).text();
+    return Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(page)?.[1]);
   }
 
   #capture(name: string, value: string): void {
@@ -111,8 +124,4 @@ function withoutClientNoise(text: string): string {
     .replace(/etcd-endpoints:\/\/0x[0-9a-f]+/g, 'etcd-endpoints://P')
     .replace(/client-[0-9a-f]{8}-[0-9a-f-]{27}/g, 'client-U')
     .replace(/LocalAddr: '[^']*'/g, "LocalAddr: 'A'");
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

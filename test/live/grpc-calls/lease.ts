@@ -129,7 +129,7 @@ const REVOKES: GrpcStep[] = [
   revoke(INT64_MAX),
   range('l', { rangeEnd: 'm' }),
   put('l/x', 'v', { lease: 20 }),
-  grant(20, 10),
+  grant(20, 1000),
   put('l/x', 'v', { lease: 20 }),
 ];
 
@@ -161,7 +161,7 @@ const KEEP_ALIVES: GrpcStep[] = [
 ];
 
 const EXPIRY: GrpcStep[] = [
-  grant(50, 1),
+  grant(50, 3),
   put('e/2', 'v', { lease: 50 }),
   put('e/1', 'v', { lease: 50 }),
   {
