@@ -10,7 +10,8 @@ import { AuthSide } from '../support/auth/auth-side.ts';
 import { auth, passwordOf, type Step } from '../support/auth/auth-workload.ts';
 import type { UserStream } from '../support/auth/user-stream.ts';
 import type { Fields } from '../support/grpc-client.ts';
-import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const FLAGS = ['--bcrypt-cost=4', '--log-level=debug'];
 const KINDS = ['etcd', 'etcd-ts'] as const;
@@ -61,19 +62,21 @@ class Story {
   /** Goes on writing while `change` is made, and tells what the writer was told then and afterwards. */
   async during(change: Step, writers: readonly (string | undefined)[]): Promise<void> {
     let isOver = false;
-    const write = async (user: string | undefined): Promise<string> => {
+    const running = new Set<number>();
+    const write = async (user: string | undefined, writer: number): Promise<string> => {
       const told = new Set<unknown>();
-      let answered = 0;
-      while (!isOver || answered < 50) {
+      // Some puts begin after the change, however the requests interleave.
+      for (let putsAfter = 0; putsAfter < 10; ) {
+        if (isOver) putsAfter++;
         const answer = await this.#side.send(put('a'), user);
         if (typeof answer === 'string') told.add(answer);
-        answered++;
+        running.add(writer);
       }
       told.delete(STALE);
       return `${user} was told meanwhile: ${[...told].join()}`;
     };
     const writing = writers.map(write);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await until('all writers run', () => running.size === writers.length);
     await this.send(change, writers.includes('root') ? 'root' : undefined);
     isOver = true;
     this.lines.push(...(await Promise.all(writing)));
@@ -179,7 +182,8 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
       });
       const learner = new AuthSide(member, side);
       const told = new Story(learner);
-      await story.send(login('ann'));
+      // Simple tokens are not in snapshots, and since 3.6 etcd may send a new member one.
+      for (const user of ['root', 'ann']) await story.send(login(user));
       for (const user of ['root', 'ann', undefined]) {
         await told.send(get('a', { serializable: true }), user);
         await told.send(get('x', { serializable: true }), user);
@@ -190,7 +194,9 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
       await told.send(login('ann'));
       // Members of 3.5 say of what learners do not do that it is unavailable.
       story.lines.push(
-        ...told.lines.map((line) => line.replace('14 etcdserver: rpc', '9 etcdserver: rpc')),
+        ...told.lines.map((line) =>
+          etcdLine() === '3.5' ? line.replace('14 etcdserver: rpc', '9 etcdserver: rpc') : line,
+        ),
       );
       learner.close();
       await member.dispose();

@@ -7,24 +7,38 @@ import { describe, it } from 'node:test';
 import { type Alteration, alterOurs, alterReal } from '../support/altered-state.ts';
 import { call, type Fields, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import {
+  etcdLine,
+  freePort,
+  liveSkipReason,
+  MemberProcess,
+  realTool,
+  run,
+} from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
+import { until } from '../support/until.ts';
 
 type Kind = 'etcd' | 'etcd-ts';
 
-/** The names of 3.5, which 3.6 takes, too. */
-const PERIODIC = ['--experimental-corrupt-check-time=300ms'];
-const BY_COMPACTION = [
-  '--experimental-compact-hash-check-enabled=true',
-  '--experimental-compact-hash-check-time=300ms',
+/** etcd 3.5 has only the experimental flags, and 3.7 only their successors; etcd-ts takes both. */
+const IS_35 = etcdLine() === '3.5';
+const PERIODIC = [IS_35 ? '--experimental-corrupt-check-time=300ms' : '--corrupt-check-time=300ms'];
+const BY_COMPACTION = IS_35
+  ? [
+      '--experimental-compact-hash-check-enabled=true',
+      '--experimental-compact-hash-check-time=300ms',
+    ]
+  : ['--feature-gates=CompactHashCheck=true', '--compact-hash-check-time=300ms'];
+const INITIAL = [
+  IS_35 ? '--experimental-initial-corrupt-check=true' : '--feature-gates=InitialCorruptCheck=true',
+  // etcd 3.5 knows the other members only if it finds them in a snapshot.
+  '--snapshot-count=10',
 ];
-/** Real etcd knows the other members only where it finds them in a snapshot. */
-const INITIAL = ['--experimental-initial-corrupt-check=true', '--snapshot-count=10'];
 
 const TO_WRONG: Alteration = { from: 'genuine-2', to: 'altered-2' };
 const TO_RIGHT: Alteration = { from: 'altered-2', to: 'genuine-2' };
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 class TestedCluster extends LiveCluster {
   readonly kinds: readonly Kind[];
@@ -46,7 +60,7 @@ class TestedCluster extends LiveCluster {
         name: `m${at}`,
         peerPort: ports[at] ?? 0,
         initialCluster,
-        flags,
+        flags: [...flags, STABLE_LEADER],
       }),
     );
     for (const started of await Promise.allSettled(starting)) {
@@ -99,22 +113,26 @@ class TestedCluster extends LiveCluster {
 
   /** The members that a CORRUPT alarm names, as soon as there are some. */
   async alarmed(): Promise<string[]> {
-    for (let tries = 0; tries < 400; tries++) {
-      const answer = await call(this.client(this.member(0)), '/etcdserverpb.Maintenance/Alarm', {});
-      const alarms = answer['alarms'] as Fields[];
-      if (alarms.length > 0) {
-        for (const { alarm } of alarms) assert.equal(alarm, 'CORRUPT');
-        return alarms.map(({ memberID }) => String(memberID));
-      }
-      await pause(25);
-    }
-    return assert.fail(`no alarm; the leader says:\n${this.member(0).log.slice(-4000)}`);
+    const leader = this.member(0);
+    const alarms = await until(
+      () => `an alarm; the leader's log:\n${leader.log.slice(-4000)}`,
+      async () => {
+        const response = await call(this.client(leader), '/etcdserverpb.Maintenance/Alarm', {});
+        const found = response['alarms'] as Fields[];
+        return found.length > 0 && found;
+      },
+    );
+    for (const { alarm } of alarms) assert.equal(alarm, 'CORRUPT');
+    return alarms.map(({ memberID }) => String(memberID));
   }
 
   /** Nothing is written any more, through any member, and health says why. */
   async assertRefusing(): Promise<void> {
     for (const member of this.members) {
-      await this.#untilAnswering(member);
+      await until(
+        'the member has a leader',
+        async () => (await this.status(member)).leader !== '0',
+      );
       await assert.rejects(KV.put(this.client(member), bytes('k'), bytes('v')), {
         code: 15,
         details: 'etcdserver: corrupt cluster',
@@ -124,22 +142,9 @@ class TestedCluster extends LiveCluster {
       assert.match(await health.text(), /"reason":"ALARM CORRUPT"/);
     }
   }
-
-  async #untilAnswering(member: MemberProcess): Promise<void> {
-    const until = Date.now() + 20_000;
-    for (;;) {
-      try {
-        if ((await this.status(member)).leader !== '0') return;
-      } catch (error) {
-        if (Date.now() > until) throw error;
-      }
-      await pause(50);
-    }
-  }
 }
 
 const skip = liveSkipReason('etcd', 'etcdctl');
-const TIME = { timeout: 60_000 };
 
 describe('corruption', { skip }, () => {
   async function altered(
@@ -155,31 +160,30 @@ describe('corruption', { skip }, () => {
     }
   }
 
-  // Real etcd 3.5 finds what we find, and never says which member it is.
+  // A leader of etcd 3.5 raises the alarm for member 0; later versions name the diverged member.
   const periodic: readonly (readonly [Kind[], 'the follower' | 'nobody'])[] = [
     [['etcd-ts', 'etcd-ts', 'etcd-ts'], 'the follower'],
     [['etcd-ts', 'etcd', 'etcd'], 'the follower'],
-    [['etcd', 'etcd-ts', 'etcd-ts'], 'nobody'],
+    [['etcd', 'etcd-ts', 'etcd-ts'], IS_35 ? 'nobody' : 'the follower'],
   ];
   for (const [kinds, named] of periodic) {
-    it(`periodic check, ${kinds.join(', ')} -> the alarm of ${named}`, TIME, () =>
+    it(`periodic check, ${kinds.join(', ')} -> the alarm of ${named}`, () =>
       altered(kinds, PERIODIC, async (cluster) => {
         const { id } = await cluster.status(cluster.member(1));
         await cluster.alter(1);
         assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
         await cluster.assertRefusing();
-      }),
-    );
+      }));
   }
 
   const compactions: readonly (readonly [Kind[], number, 'it' | 'nobody'])[] = [
     [['etcd-ts', 'etcd-ts', 'etcd'], 2, 'it'],
     [['etcd-ts', 'etcd-ts', 'etcd'], 0, 'it'],
-    [['etcd', 'etcd-ts', 'etcd-ts'], 1, 'nobody'],
+    [['etcd', 'etcd-ts', 'etcd-ts'], 1, IS_35 ? 'nobody' : 'it'],
   ];
   for (const [kinds, wrong, named] of compactions) {
     const title = `member ${wrong} of ${kinds.join(', ')} is wrong -> the alarm of ${named}`;
-    it(`check by compactions, ${title}`, TIME, () =>
+    it(`check by compactions, ${title}`, () =>
       altered(kinds, BY_COMPACTION, async (cluster) => {
         const { id } = await cluster.status(cluster.member(wrong));
         await cluster.alter(wrong);
@@ -188,30 +192,25 @@ describe('corruption', { skip }, () => {
         await cluster.compact();
         assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
         await cluster.assertRefusing();
-      }),
-    );
+      }));
   }
 
-  it(
-    'initial check of ours and of a real member -> each refuses to start; unaltered, it starts',
-    TIME,
-    () =>
-      altered(['etcd-ts', 'etcd-ts', 'etcd'], INITIAL, async (cluster) => {
-        for (const at of [1, 2]) {
-          const member = cluster.member(at);
-          const { id } = await cluster.status(member);
-          await member.stop();
-          await member.restart();
-          assert.match(member.log, /initial corruption checking passed; no corruption/);
-          await cluster.alter(at);
-          assert.equal(await member.exited, 1);
-          const refusal = `${BigInt(id).toString(16)} found data inconsistency with peers`;
-          assert.ok(member.log.includes(refusal), member.log.slice(-3000));
-          assert.match(member.log, /found different hash values from remote peer/);
-          // So that the other one is compared with members that are well.
-          await cluster.alter(at, TO_RIGHT);
-          await member.untilServing();
-        }
-      }),
-  );
+  it('initial check of ours and of a real member -> each refuses to start; unaltered, it starts', () =>
+    altered(['etcd-ts', 'etcd-ts', 'etcd'], INITIAL, async (cluster) => {
+      for (const at of [1, 2]) {
+        const member = cluster.member(at);
+        const { id } = await cluster.status(member);
+        await member.stop();
+        await member.restart();
+        assert.match(member.log, /initial corruption checking passed; no corruption/);
+        await cluster.alter(at);
+        assert.equal(await member.exited, 1);
+        const refusal = `${BigInt(id).toString(16)} found data inconsistency with peers`;
+        assert.ok(member.log.includes(refusal), member.log.slice(-3000));
+        assert.match(member.log, /found different hash values from remote peer/);
+        // So that the other one is compared with members that are well.
+        await cluster.alter(at, TO_RIGHT);
+        await member.untilServing();
+      }
+    }));
 });

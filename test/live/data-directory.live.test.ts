@@ -8,9 +8,11 @@ import { LiveCluster } from '../support/live-cluster.ts';
 import {
   ETCD_TS,
   etcdctls,
+  etcdLine,
   liveSkipReason,
   type MemberOptions,
   MemberProcess,
+  realTool,
   run,
 } from '../support/processes.ts';
 
@@ -195,7 +197,11 @@ describe('files that a start does not need', { skip }, () => {
   it('etcdctl backup on a member with --enable-v2 -> fails; a stop removes the guard', async (t) => {
     const member = await started(t, { flags: ['--enable-v2'] });
     assert.match(member.log, /etcdctl backup does not copy v2 keys/);
-    for (const [at, etcdctl] of etcdctls().entries()) {
+    // etcdctl 3.6 removed the v2 commands, and with them `backup`.
+    const withBackup = etcdctls().filter(
+      (path) => etcdLine() === '3.5' || path !== realTool('etcdctl'),
+    );
+    for (const [at, etcdctl] of withBackup.entries()) {
       const words = [`--data-dir=${member.dataDir}`, `--backup-dir=${member.folder}/backup${at}`];
       const { code, stderr } = await run('env', ['ETCDCTL_API=2', etcdctl, 'backup', ...words]);
       assert.notEqual(code, 0, stderr);

@@ -1,14 +1,14 @@
 /** Members that find one another through another etcd cluster, ours or a real one. */
 import assert from 'node:assert/strict';
-import { after, describe, it } from 'node:test';
+import { afterEach, describe, it } from 'node:test';
 import {
   ETCD_TS,
+  etcdLine,
   freePort,
   liveSkipReason,
   MemberProcess,
   realTool,
   run,
-  temporaryFolder,
 } from '../support/processes.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
@@ -24,14 +24,12 @@ const etcdctl = async (endpoint: string, ...args: string[]): Promise<string> => 
 
 describe('discovery', { skip }, () => {
   const members: MemberProcess[] = [];
-  after(async () => {
-    for (const member of members) await member.dispose();
+  afterEach(async () => {
+    for (const member of members.splice(0)) await member.dispose();
   });
 
   for (const kind of ['etcd', 'etcd-ts'] as const) {
-    it(`two members by a service of ${kind}; a third one is too many`, {
-      timeout: 90_000,
-    }, async () => {
+    it(`two members by a service of ${kind}; a third one is too many`, async () => {
       const service = await MemberProcess.start({ kind, name: 'service' });
       members.push(service);
       await etcdctl(service.endpoint, 'put', '/_etcd/registry/t/_config/size', '2');
@@ -50,7 +48,7 @@ describe('discovery', { skip }, () => {
       const late = await run(process.execPath, [
         ETCD_TS,
         '--name=c',
-        `--data-dir=${temporaryFolder()}/data`,
+        `--data-dir=${service.folder}/late`,
         `--listen-client-urls=http://127.0.0.1:0`,
         `--advertise-client-urls=http://127.0.0.1:1`,
         `--listen-peer-urls=${peer}`,
@@ -62,8 +60,12 @@ describe('discovery', { skip }, () => {
     });
   }
 
-  it('a real member and one of ours by a v2 service', { timeout: 90_000 }, async () => {
-    const service = await MemberProcess.start({ kind: 'etcd', flags: ['--enable-v2'] });
+  // etcd 3.6 removed the v2 API, and 3.7 the v2 discovery client; etcd-ts stands in for them.
+  const serviceKind = etcdLine() === '3.5' ? 'etcd' : 'etcd-ts';
+  const peerKind = etcdLine() === '3.7' ? 'etcd-ts' : 'etcd';
+
+  it(`members of ${peerKind} and etcd-ts by a v2 service of ${serviceKind}`, async () => {
+    const service = await MemberProcess.start({ kind: serviceKind, flags: ['--enable-v2'] });
     members.push(service);
     const url = `http://${service.endpoint}/v2/keys/clusters/t`;
     await fetch(`${url}/_config/size`, {
@@ -71,16 +73,14 @@ describe('discovery', { skip }, () => {
       body: new URLSearchParams({ value: '2' }),
     });
     const flags = [`--discovery=${url}`];
-    const [real, ours] = await Promise.all(
-      (['etcd', 'etcd-ts'] as const).map((kind) =>
-        MemberProcess.start({ kind, name: kind, flags, initialCluster: '' }),
-      ),
-    );
-    assert.ok(real !== undefined && ours !== undefined);
-    members.push(real, ours);
-    await etcdctl(real.endpoint, 'put', 'x', 'y');
+    const [peer, ours] = await Promise.all([
+      MemberProcess.start({ kind: peerKind, name: 'peer', flags, initialCluster: '' }),
+      MemberProcess.start({ kind: 'etcd-ts', name: 'ours', flags, initialCluster: '' }),
+    ]);
+    members.push(peer, ours);
+    await etcdctl(peer.endpoint, 'put', 'x', 'y');
     assert.equal(await etcdctl(ours.endpoint, 'get', 'x'), 'x\ny\n');
     const list = await etcdctl(ours.endpoint, 'member', 'list');
-    assert.match(list, /, etcd, [^]*, etcd-ts, |, etcd-ts, [^]*, etcd, /);
+    assert.match(list, /, peer, [^]*, ours, |, ours, [^]*, peer, /);
   });
 });

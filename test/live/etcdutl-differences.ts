@@ -1,11 +1,13 @@
 /**
- * Where `etcdutl-ts`, which has the 3.7 line's command lines, answers otherwise than the etcdutl of
- * 3.5, and where it answers otherwise than any etcdutl. Any other difference fails.
+ * Where `etcdutl-ts`, which has the command lines of etcdutl 3.7, differs from the etcdutl of an
+ * older release line, and where it differs from every etcdutl. Any other difference fails.
  *
- * Rewritten before comparing: our name, and of each log line its time and the place in the source; of
- * etcdutl alone the lines in which bbolt tells of opening its file; in help texts `--timeout`, which is
- * new in 3.7.
+ * Rewritten before comparing: the program name; the time and source location of log lines; the
+ * lines in which bbolt reports opening its file; and `--timeout` in help texts, which is new in 3.7.
  */
+
+import { isDeepStrictEqual } from 'node:util';
+import { etcdLine } from '../support/processes.ts';
 
 /** A command as it ended: code, standard output and standard error. */
 export interface Outcome {
@@ -22,11 +24,11 @@ interface KnownDifference {
   readonly ours: RegExp;
 }
 
-const SINCE_36: readonly KnownDifference[] = [
+const DIFFERENT_IN_35: readonly KnownDifference[] = [
   {
-    why: 'who it is',
+    why: 'the version',
     line: /version/,
-    etcd: /^0\netcdutl version: 3\.5\.30\nAPI version: 3\.5\n$/,
+    etcd: /^0\netcdutl version: 3\.5\.\d+\nAPI version: 3\.5\n$/,
     ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
   },
   {
@@ -79,6 +81,15 @@ const SINCE_36: readonly KnownDifference[] = [
   },
 ];
 
+const DIFFERENT_IN_36: readonly KnownDifference[] = [
+  {
+    why: 'the version',
+    line: /version/,
+    etcd: /^0\netcdutl version: 3\.6\.\d+\nAPI version: 3\.6\n$/,
+    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
+  },
+];
+
 const OURS: readonly KnownDifference[] = [
   {
     why: 'a member that is stopped can be saved, too',
@@ -114,10 +125,21 @@ const OURS: readonly KnownDifference[] = [
 
 /** Whether the two differ just as a table says they must. */
 export function isKnownDifference(line: string, etcd: Outcome, ours: Outcome): boolean {
-  return [...SINCE_36, ...OURS].some(
+  if (isDeepStrictEqual(etcd, withoutAddedCommands(ours))) return true;
+  const ofLine = { '3.5': DIFFERENT_IN_35, '3.6': DIFFERENT_IN_36 }[etcdLine()] ?? [];
+  return [...ofLine, ...OURS].some(
     (known) =>
       known.line.test(line) && known.etcd.test(textOf(etcd)) && known.ours.test(textOf(ours)),
   );
+}
+
+/** Removes the commands that only `etcdutl-ts` has from the top-level help. */
+function withoutAddedCommands({ code, stdout, stderr }: Outcome): Outcome {
+  const without = (text: string): string =>
+    text.includes('Usage:\n  etcdutl [command]\n')
+      ? text.replace(/^ {2}(backup|check|member|restore|undo) .*\n/gm, '')
+      : text;
+  return { code, stdout: without(stdout), stderr: without(stderr) };
 }
 
 function textOf({ code, stdout, stderr }: Outcome): string {
@@ -136,6 +158,6 @@ function rewritten(text: string): string {
     .replaceAll('etcdutl-ts', 'etcdutl')
     .replace(/^ +--timeout duration .*\n/m, '')
     .replace(LOG_LINE, '$1\t')
-    .replace(/^info\tOpening (db file|bbolt db) .*\n/gm, '')
+    .replace(/^info\t(\S+\t)?Opening (db file|bbolt db) .*\n/gm, '')
     .replace(/"took": "[^"]*"/g, '"took": "…"');
 }

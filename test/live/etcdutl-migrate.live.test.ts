@@ -7,10 +7,12 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { call, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
 import {
+  etcdLine,
   freePort,
   liveSkipReason,
   type MemberOptions,
@@ -19,6 +21,7 @@ import {
   realTool,
   run,
 } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const SEED = Number(process.env['SEED'] ?? 7);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
@@ -139,17 +142,16 @@ async function fill(member: MemberProcess, random: SeededRandom): Promise<void> 
 /** Starts a member and waits until it answers: while an alarm is raised it does not count as healthy. */
 async function startedAlarmed(options: MemberOptions): Promise<MemberProcess> {
   const member = await MemberProcess.launch(options);
-  for (let tries = 0; tries < 150; tries++) {
-    const client = grpcClient(member.endpoint);
-    const isThere = await revisionOf(client).then(
-      () => true,
-      () => false,
+  const client = grpcClient(member.endpoint);
+  try {
+    await until(
+      () => `the member responds:\n${member.log}`,
+      () => revisionOf(client).catch(() => 0),
     );
+  } finally {
     client.close();
-    if (isThere) return member;
-    await new Promise((resolve) => setTimeout(resolve, 200));
   }
-  throw new TypeError(`the member does not answer:\n${member.log}`);
+  return member;
 }
 
 async function raiseAlarm(member: MemberProcess): Promise<void> {
@@ -164,9 +166,7 @@ async function raiseAlarm(member: MemberProcess): Promise<void> {
 describe('etcdutl-ts migrate, backup, check and snapshot save', {
   skip: liveSkipReason('etcd', 'etcdutl'),
 }, () => {
-  it(`there and back ${ROUNDS} times, killed under writes -> the same member with the same data`, {
-    timeout: 60_000 * ROUNDS,
-  }, async (t) => {
+  it(`there and back ${ROUNDS} times, killed under writes -> the same member with the same data`, async (t) => {
     const random = new SeededRandom(SEED);
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     let member = await MemberProcess.start({ kind: 'etcd-ts', ...ports });
@@ -176,7 +176,7 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
         await fill(member, random);
         const before = await factsOf(member, 'all');
         void writeUntilDead(grpcClient(member.endpoint));
-        await new Promise((resolve) => setTimeout(resolve, 50 + random.below(200)));
+        await sleep(50 + random.below(200));
         await member.kill();
         await succeeds('check', '--data-dir', dataDir);
 
@@ -207,9 +207,7 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
     }
   });
 
-  it('what is saved and backed up -> real etcd restores and starts it', {
-    timeout: 60_000,
-  }, async () => {
+  it('what is saved and backed up -> real etcd restores and starts it', async () => {
     const random = new SeededRandom(SEED + 1);
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     const started: MemberProcess[] = [member];
@@ -230,7 +228,7 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
       started.push(first);
       assert.deepEqual((await factsOf(first, revisions)).hashes, before.hashes);
 
-      // A cluster at 3.6 is beyond this etcd: a copy is brought to 3.5 first.
+      // `backup` is a command of 3.5, so a copy is migrated to that version first.
       const copied = join(folder, 'copied', 'data');
       cpSync(dataDir, copied, { recursive: true });
       await succeeds('migrate', '--data-dir', copied, '--target-version', '3.5');
@@ -245,9 +243,10 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
       assert.deepEqual(after.leases, before.leases);
       await second.kill();
 
-      // A backup that etcdutl has made: ours starts on it.
+      // etcdutl 3.6 removed `backup`; etcd-ts then starts on a backup of its own.
       const theirs = join(folder, 'theirs');
-      await real('backup', '--data-dir', copied, '--backup-dir', join(theirs, 'data'));
+      const backUp = etcdLine() === '3.5' ? real : succeeds;
+      await backUp('backup', '--data-dir', copied, '--backup-dir', join(theirs, 'data'));
       const third = await MemberProcess.start({ kind: 'etcd-ts', folder: theirs, flags });
       started.push(third);
       assert.deepEqual((await factsOf(third, revisions)).hashes, before.hashes);

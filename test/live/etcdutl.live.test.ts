@@ -16,14 +16,18 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { crc32c } from '../../src/base/crc32c.ts';
 import { BboltCheck } from '../../src/bbolt/index.ts';
-import { Snapshot, SnapshotFile } from '../../src/pb/index.ts';
+import { ConfChange, Snapshot, SnapshotFile } from '../../src/pb/index.ts';
+import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
+import { readWal, validSnapshots } from '../../src/wal/index.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { contentOf } from '../support/bbolt/bbolt-files.ts';
 import { withFile } from '../support/bbolt/disk-files.ts';
 import { call, type Fields, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import {
+  etcdLine,
   freePort,
   liveSkipReason,
   MemberProcess,
@@ -121,12 +125,28 @@ function directory(path: string): Fields {
     metadata,
     members: raftAttributes(JSON.parse(Buffer.from(store ?? []).toString()) as V2Document),
     content: withFile(join(snap, 'db'), contentOf),
-    // The log must not differ in a single byte.
-    wal: readdirSync(wal).map((segment) => [
+    wal: walRecords(wal),
+    segments: readdirSync(wal).map((segment) => [
       segment,
-      crc32c(new Uint8Array(readFileSync(join(wal, segment)))),
       statSync(join(wal, segment)).size,
+      // etcd 3.7 omits two zero fields that older versions and etcd-ts write: `ConfChange.id` and
+      // `ConfState.auto_leave`. Otherwise the WAL must not differ in a single byte.
+      etcdLine() === '3.7' || crc32c(new Uint8Array(readFileSync(join(wal, segment)))),
     ]),
+  };
+}
+
+/** The decoded WAL of a restored directory, whose entries all add members. */
+function walRecords(path: string): Fields {
+  const files = new NodeFileSystem();
+  const { entries, ...rest } = readWal({ files, directory: path, start: { index: 0, term: 0 } });
+  return {
+    ...rest,
+    entries: entries.map((entry) => ({
+      ...entry,
+      data: ConfChange.decode(entry.data ?? assert.fail()),
+    })),
+    snapshots: validSnapshots(files, path),
   };
 }
 
@@ -264,6 +284,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('the same outcome of every command line', async () => {
+    const differences: unknown[] = [];
     for (const line of LINES) {
       const etcd = comparable(await inFolder(folder, REAL, line));
       rmSync(path('new'), { recursive: true, force: true });
@@ -272,8 +293,10 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
         readdirSync(folder).every((name) => !/^new$|\.etcd$/.test(name)),
         line,
       );
-      if (!isKnownDifference(line, etcd, ours)) assert.deepEqual(ours, etcd, line);
+      if (!isDeepStrictEqual(ours, etcd) && !isKnownDifference(line, etcd, ours))
+        differences.push({ line, etcd, ours });
     }
+    assert.equal(differences.length, 0, JSON.stringify(differences, null, 2));
   });
 
   it('status: revision, hash, size as etcdutl tells; the keys that are there', async () => {
@@ -281,9 +304,14 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
       JSON.parse(await must(folder, tool, `snapshot status ${name} -w json`)) as Fields;
     for (const name of ['whole.db', 'plain.db']) {
       const [etcd, ours] = [await status(REAL, name), await status(OURS, name)];
-      const { totalKey } = ours;
-      assert.deepEqual(ours, { ...etcd, totalKey, version: '' });
-      assert.ok(Number(totalKey) < Number(etcd['totalKey']));
+      if (etcdLine() === '3.5') {
+        // etcdutl 3.5 reports no version, and counts all rows instead of the live keys.
+        const { totalKey } = ours;
+        assert.deepEqual(ours, { ...etcd, totalKey, version: '' });
+        assert.ok(Number(totalKey) < Number(etcd['totalKey']));
+      } else {
+        assert.deepEqual(ours, etcd);
+      }
     }
   });
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { type CallError, call, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
-import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 12);
@@ -110,7 +110,11 @@ describe('HashKV against real etcd', { skip: liveSkipReason('etcd') }, () => {
       const same = async (step: Step): Promise<Fields | string> => {
         const [expected, got] = await Promise.all([answer(real, step), answer(ours, step)]);
         // The 3.5 line does not tell the revision that it hashed.
-        if (typeof expected === 'object' && expected['hashRevision'] === '0') {
+        if (
+          etcdLine() === '3.5' &&
+          typeof expected === 'object' &&
+          expected['hashRevision'] === '0'
+        ) {
           expected['hashRevision'] = typeof got === 'object' ? got['hashRevision'] : undefined;
         }
         assert.deepEqual(got, expected, JSON.stringify(step));
