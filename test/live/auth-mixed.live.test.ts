@@ -13,6 +13,7 @@ import { TokenKeys } from '../support/auth/token-keys.ts';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_120);
 const STEPS = Number(process.env['STEPS'] ?? 600);
@@ -68,8 +69,11 @@ class Run {
   }
 
   /** Through one of the members; the answer, or undefined when it was refused. */
-  async #send({ path, request }: Step, user?: string): Promise<Fields | undefined> {
-    const member = this.#random.pick(this.#cluster.members);
+  async #send(
+    { path, request }: Step,
+    user?: string,
+    member = this.#random.pick(this.#cluster.members),
+  ): Promise<Fields | undefined> {
     const metadata = new Metadata();
     const token = user === undefined ? undefined : this.#tokens.get(user);
     if (token !== undefined) metadata.set('token', token);
@@ -118,17 +122,18 @@ class Run {
     await this.#login('root');
     const key = 'leased';
     await this.#send(
-      { path: '/etcdserverpb.Lease/LeaseGrant', request: { ID: '99', TTL: 2 } },
+      { path: '/etcdserverpb.Lease/LeaseGrant', request: { ID: '99', TTL: 3 } },
       'root',
     );
-    await this.#send({ path: '/etcdserverpb.KV/Put', request: { key, lease: '99' } }, 'root');
-    for (let tries = 0; tries < 100; tries++) {
-      const request = { key, countOnly: true };
-      const answer = await this.#send({ path: '/etcdserverpb.KV/Range', request }, 'root');
-      if (answer?.['count'] === '0') return;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-    assert.fail('the lease never ended');
+    const put = { path: '/etcdserverpb.KV/Put', request: { key, lease: '99' } };
+    assert.ok((await this.#send(put, 'root')) !== undefined);
+    const count = { path: '/etcdserverpb.KV/Range', request: { key, countOnly: true } };
+    // Picked once, or the number of polls would change the rest of the seeded history.
+    const member = this.#random.pick(this.#cluster.members);
+    await until(
+      'the lease expires',
+      async () => (await this.#send(count, 'root', member))?.['count'] === '0',
+    );
   }
 
   async disable(): Promise<void> {
@@ -139,15 +144,14 @@ class Run {
 
   /** Resolves when a member serves callers without a name: each applies the change in its own time. */
   async #served(member: MemberProcess): Promise<void> {
-    for (let tries = 0; ; tries++) {
-      try {
-        await call(this.#cluster.client(member), '/etcdserverpb.Maintenance/HashKV', {});
-        return;
-      } catch (error) {
-        if (tries === 100) throw error;
-        await new Promise((resolve) => setTimeout(resolve, 10));
-      }
-    }
+    await until('the member applies AuthDisable', () =>
+      call(this.#cluster.client(member), '/etcdserverpb.Maintenance/HashKV', {}).catch(
+        (error: CallError) => {
+          if (error.details.includes('user name is empty')) return undefined;
+          throw error;
+        },
+      ),
+    );
   }
 }
 
@@ -162,9 +166,7 @@ const TOKEN_KINDS = {
 
 describe('auth in a mixed cluster', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   for (const [kind, option] of Object.entries(TOKEN_KINDS)) {
-    it(`${kind} tokens: whatever goes through any member -> the same rows everywhere (SEED=${SEED})`, {
-      timeout: 180_000,
-    }, async (t) => {
+    it(`${kind} tokens: whatever goes through any member -> the same rows everywhere (SEED=${SEED})`, async (t) => {
       const cluster = await mixedCluster(`--auth-token=${option()}`);
       try {
         const answers = await played(cluster);

@@ -4,6 +4,8 @@ import { describe, it } from 'node:test';
 import { call, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
+import { until } from '../support/until.ts';
 
 const FLAGS = ['--auto-compaction-mode=periodic', '--auto-compaction-retention=1s'];
 const KEY = Buffer.from('key');
@@ -17,16 +19,9 @@ interface Line {
 function compactionLines({ log }: MemberProcess): Line[] {
   return log
     .split('\n')
+    .slice(0, -1)
     .filter((text) => text.startsWith('{') && / auto (periodic|revision) /.test(text))
     .map((text) => JSON.parse(text) as Line);
-}
-
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; tries < 600; tries++) {
-    if (await holds()) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  assert.fail(`never: ${what}`);
 }
 
 const isCompacted = async (client: GrpcClient, revision: number): Promise<boolean> => {
@@ -66,11 +61,12 @@ async function logOf(kind: 'etcd' | 'etcd-ts'): Promise<unknown[]> {
 
 describe('auto-compaction', { skip: liveSkipReason('etcd') }, () => {
   it('a second to keep -> compacts, and logs it, as real etcd', async () => {
-    assert.deepEqual(await logOf('etcd-ts'), await logOf('etcd'));
+    const [ours, etcd] = await Promise.all([logOf('etcd-ts'), logOf('etcd')]);
+    assert.deepEqual(ours, etcd);
   });
 
   it('three members -> the leader compacts for all, also a new one', async () => {
-    const cluster = await LiveCluster.start(3, { flags: FLAGS });
+    const cluster = await LiveCluster.start(3, { flags: [...FLAGS, STABLE_LEADER] });
     try {
       const leader = await cluster.leader();
       const others = cluster.members.filter((member) => member !== leader);
@@ -83,7 +79,7 @@ describe('auto-compaction', { skip: liveSkipReason('etcd') }, () => {
           const client = cluster.client(member);
           await until('compacted everywhere', () => isCompacted(client, revision - 1));
         }
-        assert.ok(compactionLines(by).length >= 2);
+        await until('the leader logs the compaction', () => compactionLines(by).length >= 2);
         const followers = members.filter((member) => member !== by);
         assert.deepEqual(followers.flatMap(compactionLines), []);
       };

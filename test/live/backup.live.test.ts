@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { after, before, describe, it, type TestContext } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess, temporaryFolder } from '../support/processes.ts';
 import { S3Server, s3SkipReason } from '../support/s3-server.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 
@@ -41,20 +42,23 @@ class History {
   }
 }
 
-async function restoredMember(
-  t: TestContext,
-  kind: 'etcd' | 'etcd-ts',
+/** Restores a backup, and returns what a member serves from the result. */
+async function restoredContent(
   flags: string[],
-): Promise<GrpcClient> {
+): Promise<{ revision: number; keys: Map<string, string> }> {
   const folder = temporaryFolder();
   assert.match(
     await utl('restore', ...flags, `--data-dir=${join(folder, 'data')}`, `--work-dir=${folder}`),
     /^0 /,
   );
-  const member = await MemberProcess.start({ kind, folder });
+  const member = await MemberProcess.start({ kind: 'etcd-ts', folder });
   const client = grpcClient(member.endpoint);
-  t.after(() => member.dispose().then(() => client.close()));
-  return client;
+  try {
+    return { revision: await KV.revision(client), keys: await content(client) };
+  } finally {
+    client.close();
+    await member.dispose();
+  }
 }
 
 describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }, () => {
@@ -71,6 +75,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
       t,
       3,
       url,
+      STABLE_LEADER,
       '--backup-interval=3s',
       '--backup-log-interval=200ms',
     );
@@ -80,7 +85,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     await history.write(cluster.client(first), 200);
     s3.signal('SIGSTOP');
     await history.write(cluster.client(first), 200);
-    await comes(/^etcd_ts_backup_unsaved_seconds [2-9]/m, () => page(first, '/metrics'));
+    await comes(/^etcd_ts_backup_unsaved_seconds ([2-9]|\d\d)/m, () => page(first, '/metrics'));
     await first.kill();
     s3.signal('SIGCONT');
     const second = await cluster.leader(cluster.members.filter((member) => member !== first));
@@ -106,11 +111,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
       const { revision, atMs, keys } = history.moments[at] ?? assert.fail();
       const to =
         round < 2 ? `--to-time=${new Date(atMs).toISOString()}` : `--to-revision=${revision}`;
-      const client = await restoredMember(t, 'etcd-ts', [url, to]);
-      assert.deepEqual(
-        { to, revision: await KV.revision(client), keys: await content(client) },
-        { to, revision, keys },
-      );
+      assert.deepEqual({ to, ...(await restoredContent([url, to])) }, { to, revision, keys });
     }
   });
 
@@ -118,19 +119,20 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     const url = `--backup-url=s3://backups/two?endpoint=${s3.endpoint}`;
     const cluster = await clusterWith(t, 1, url, '--backup-interval=1s', '--backup-retention=1s');
     const member = await cluster.leader();
-    for (let at = 0; at < 40; at++)
+    // A part has 16 MiB.
+    for (let at = 0; at < 20; at++)
       await KV.put(cluster.client(member), Buffer.from(`k${at}`), randomBytes(1e6));
-    await comes(/(?:-r41-[^\n]*size.*){3}removed files/s, () => member.log);
+    await comes(/(?:-r21-[^\n]*size.*){3}removed files/s, () => member.log);
     await ctl(member, 'put', 'just before', 'the stop');
     const [hash] = (await cluster.equalHash()).split(' ');
     await member.stop();
     assert.match(
       await utl('restore', url, '--trial', `--work-dir=${member.folder}`),
-      new RegExp(`^0 .* revision 42 .* 41 keys and the hash ${hash}`),
+      new RegExp(`^0 .* revision 22 .* 21 keys and the hash ${hash}`),
     );
     assert.match(
       await utl('restore', url, '--trial', '--to-revision=5'),
-      /^1 Error: the backup does not have that moment.*from revision 41/s,
+      /^1 Error: the backup does not have that moment.*from revision 21/s,
     );
   });
 
@@ -143,11 +145,13 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
       '--backup-retention=0',
     );
     const member = await cluster.leader();
+    // More than the two parts of 16 MiB that are uploaded at a time, so that reading stalls too.
     for (let at = 0; at < 60; at++)
       await KV.put(cluster.client(member), Buffer.from(`k${at}`), Buffer.alloc(1e6));
     await comes(/-r61-/, () => member.log);
     s3.signal('SIGSTOP');
     t.after(() => s3.signal('SIGCONT'));
+    // Longer than the backup interval, so that a snapshot has begun.
     await sleep(2000);
     assert.equal(await member.stop(), -15);
     assert.match(member.log, /closed etcd server/);

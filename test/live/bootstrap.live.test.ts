@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, describe, it } from 'node:test';
+import { afterEach, describe, it } from 'node:test';
 import {
   ETCD_TS,
   freePort,
@@ -12,6 +12,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 
@@ -35,8 +36,8 @@ async function refusal(kind: 'etcd' | 'etcd-ts', flags: readonly string[]): Prom
 
 describe('bootstrap of etcd and etcd-ts', { skip }, () => {
   const members: MemberProcess[] = [];
-  after(async () => {
-    for (const member of members) await member.dispose();
+  afterEach(async () => {
+    for (const member of members.splice(0)) await member.dispose();
   });
 
   /** A real cluster of one, that a member of these URLs is to join. */
@@ -66,7 +67,7 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
     ];
   };
 
-  it('joins a real etcd -> with the ids that this has given', { timeout: 60_000 }, async () => {
+  it('joins a real etcd -> with the ids that this has given', async () => {
     const { etcd, peer } = await realCluster(true);
     const list = await run(realTool('etcdctl') ?? 'etcdctl', [
       `--endpoints=${etcd.endpoint}`,
@@ -76,16 +77,25 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
       'fields',
     ]);
     const ids = /"ClusterID" : (\d+)[^]*"ID" : (\d+)\n"Name" : ""/.exec(list.stdout) ?? [];
-    const flags = await joining(etcd, peer, `b=${peer}`);
-    const folder = temporaryFolder();
-    const ours = await joined(folder, flags);
+    const member = await MemberProcess.launch({
+      kind: 'etcd-ts',
+      name: 'b',
+      peerPort: Number(new URL(peer).port),
+      initialCluster: `real=${etcd.peerUrl},b=${peer}`,
+      flags: ['--initial-cluster-state=existing'],
+    });
+    members.push(member);
+    const line = await until(
+      () => `"opened storage" in:\n${member.log}`,
+      () => /^.*"opened storage".*\n/m.exec(member.log)?.[0],
+    );
+    const ours = JSON.parse(line) as Record<string, unknown>;
     const hex = (text: string | undefined): string => BigInt(text ?? 0).toString(16);
     assert.equal(ours['cluster-id'], hex(ids[1]));
     assert.equal(ours['local-member-id'], hex(ids[2]));
-    rmSync(folder, { recursive: true, force: true });
   });
 
-  it('a cluster of other members -> refused in the same words', { timeout: 60_000 }, async () => {
+  it('a cluster of other members -> refused in the same words', async () => {
     const { etcd, peer } = await realCluster(false);
     const clusters = [`b=${peer},c=http://127.0.0.1:1`, 'b=http://127.0.0.1:1'];
     for (const cluster of clusters) {
@@ -95,7 +105,7 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
     }
   });
 
-  it('nobody to be asked -> refused in the same words', { timeout: 60_000 }, async () => {
+  it('nobody to be asked -> refused in the same words', async () => {
     const flags = [
       '--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:1',
       '--initial-cluster-state=existing',
@@ -112,13 +122,4 @@ function inOrder(text: string): string {
   return text.replace(/(?<=Members:\[)&\{.*\}\}(?=\] RemovedMemberIDs)/, (members) =>
     members.split(/ ?&/).sort().join(' &'),
   );
-}
-
-/** The fields of the line with which our member says what it has opened. */
-async function joined(folder: string, flags: readonly string[]): Promise<Record<string, unknown>> {
-  const args = [ETCD_TS, `--data-dir=${join(folder, 'data')}`, ...flags];
-  const { stderr } = await run(process.execPath, args, { timeoutMs: 5000 });
-  const line = stderr.split('\n').find((text) => text.includes('"opened storage"'));
-  assert.ok(line !== undefined, stderr);
-  return JSON.parse(line) as Record<string, unknown>;
 }

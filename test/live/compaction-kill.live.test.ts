@@ -4,15 +4,24 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
-import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import {
+  freePort,
+  liveSkipReason,
+  type MemberOptions,
+  MemberProcess,
+} from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
-const ROWS = Number(process.env['ROWS'] ?? 60_000);
+const ROWS = Number(process.env['ROWS'] ?? 30_000);
 const KEYS = 2000;
 const TXN_KEYS = 100;
 const KILLS = 3;
-/** With a pause of 50 ms behind 1000 rows, 60 000 take 3 s. */
-const FLAGS = ['--compaction-sleep-interval=50ms'];
+/** With a pause after every 1000 rows, the compaction takes far longer than all kills together. */
+const SLOW = ['--compaction-sleep-interval=500ms'];
+const REMOVED_ROWS = 'etcd_debugging_mvcc_db_compaction_keys_total';
+const BATCHES = 'etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_count';
 
 /** Puts to all keys in turn, and now and then the deletion of some. */
 async function feed(client: GrpcClient): Promise<void> {
@@ -37,25 +46,26 @@ async function hashOf(client: GrpcClient): Promise<unknown> {
   return { hash, compactRevision, revision: (header as Fields)['revision'] };
 }
 
-/** Rows that compactions have removed since the start of the process. */
-async function removedRows(member: MemberProcess): Promise<number> {
+async function metric(member: MemberProcess, name: string): Promise<number> {
   const page = await (await fetch(`http://${member.endpoint}/metrics`)).text();
-  const found = /^etcd_debugging_mvcc_db_compaction_keys_total (\d+)/m.exec(page);
-  return Number(found?.[1]);
+  return Number(new RegExp(`^${name} (\\d+)`, 'm').exec(page)?.[1]);
 }
 
-/** Feeds a member, compacts it, and returns its hash when that is done. */
-async function compacted(
-  kind: 'etcd' | 'etcd-ts',
-  meanwhile: (member: MemberProcess) => Promise<void>,
+/**
+ * Feeds a member, compacts it, and returns its hash when that is done. `interrupt` runs during the
+ * compaction, and resolves to the process that finishes it.
+ */
+async function compactAndHash(
+  options: MemberOptions,
+  interrupt?: (member: MemberProcess) => Promise<MemberProcess>,
 ): Promise<unknown> {
-  const member = await MemberProcess.start({ kind, flags: kind === 'etcd' ? [] : FLAGS });
+  let member = await MemberProcess.start(options);
   const client = grpcClient(member.endpoint);
   try {
     await feed(client);
     const revision = 1 + ROWS / TXN_KEYS;
     await call(client, '/etcdserverpb.KV/Compact', { revision: revision - 3 });
-    await meanwhile(member);
+    member = (await interrupt?.(member)) ?? member;
     await call(client, '/etcdserverpb.KV/Compact', { revision: revision - 2, physical: true });
     return await hashOf(client);
   } finally {
@@ -65,21 +75,22 @@ async function compacted(
 }
 
 describe('compaction: killed', { skip: liveSkipReason('etcd') }, () => {
-  it('SIGKILL in the middle, three times -> goes on each time, the hash is real etcd’s', async () => {
-    const ours = await compacted('etcd-ts', async (member) => {
+  it('SIGKILL in the middle, three times -> resumes each time, and the hash is etcd’s', async (t) => {
+    const ports = { clientPort: await freePort(), peerPort: await freePort() };
+    const ours = await compactAndHash({ kind: 'etcd-ts', ...ports, flags: SLOW }, async (slow) => {
       for (let kill = 0; kill < KILLS; kill++) {
-        await new Promise((resolve) => setTimeout(resolve, 700));
-        await member.kill();
-        await member.restart();
+        if (kill > 0) await slow.restart();
+        await until('the compaction runs', async () => (await metric(slow, BATCHES)) >= 2);
+        // Lets the backend commit some of the removals.
+        await sleep(700);
+        await slow.kill();
       }
-      const left = (ROWS - KEYS) * 0.95;
-      for (let tries = 0; (await removedRows(member)) === 0; tries++) {
-        assert.ok(tries < 1200, 'the compaction does not go on after a restart');
-        await new Promise((resolve) => setTimeout(resolve, 50));
-      }
-      const removed = await removedRows(member);
-      assert.ok(removed > 0 && removed < left, `${removed} rows were left to remove`);
+      const fast = await MemberProcess.start({ kind: 'etcd-ts', ...ports, folder: slow.folder });
+      t.after(() => fast.kill());
+      const removed = await until('the compaction finishes', () => metric(fast, REMOVED_ROWS));
+      assert.ok(removed < (ROWS - KEYS) * 0.95, `${removed} rows were left to remove`);
+      return fast;
     });
-    assert.deepEqual(ours, await compacted('etcd', () => Promise.resolve()));
+    assert.deepEqual(ours, await compactAndHash({ kind: 'etcd' }));
   });
 });

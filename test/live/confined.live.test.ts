@@ -209,6 +209,8 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
     const disks = [newDisk(t), newDisk(t), newDisk(t)];
     const cluster = await start(t, disks, [
       ...SHORT_LOG,
+      // Heartbeats queue behind the largest value, which must not cause an election.
+      '--election-timeout=5000',
       `--max-request-bytes=${LARGEST_BYTES + 1024}`,
     ]);
     const leader = await cluster.leader();

@@ -1,6 +1,7 @@
 /** What a cluster with a CORRUPT alarm refuses and what it goes on doing: as real etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type CallError,
   call,
@@ -11,6 +12,8 @@ import {
 } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess, realTool, run } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
+import { until } from '../support/until.ts';
 
 type Step = readonly [path: string, request: Fields];
 
@@ -70,18 +73,19 @@ class Walk {
     const through = [leader, ...this.#cluster.members.filter((member) => member !== leader)];
     const { term } = await this.#cluster.status(leader);
     await this.#step(leader, ['Lease/LeaseGrant', { ID: '7', TTL: 1000 }]);
-    await this.#step(leader, ['Lease/LeaseGrant', { ID: '8', TTL: 1 }]);
+    await this.#step(leader, ['Lease/LeaseGrant', { ID: '8', TTL: 5 }]);
     await this.#step(leader, ['KV/Put', { key: 'leased', value: 'v', lease: '8' }]);
     await this.#step(leader, ['Maintenance/Alarm', { action: 'ACTIVATE', ...ALARM }]);
+    // The lease expires, and the leader tries in vain to revoke it.
+    const expiry = sleep(7000);
     await this.#round('with the alarm', through.slice(0, 2));
-    // Leases run out meanwhile, and cannot be revoked.
-    await new Promise((resolve) => setTimeout(resolve, 4000));
+    await expiry;
     this.said.push(`leased: ${await this.#leased(leader)}`);
     const after = await this.#cluster.status(leader);
     this.said.push(`still leads: ${after.leader === after.id && after.term === term}`);
     await this.#step(leader, ['Maintenance/Alarm', { action: 'ACTIVATE', ...ALARM }]);
     await this.#step(leader, ['Maintenance/Alarm', { action: 'DEACTIVATE', ...ALARM }]);
-    while ((await this.#leased(leader)) !== '0') await new Promise((done) => setTimeout(done, 100));
+    await until('the lease is revoked', async () => (await this.#leased(leader)) === '0');
     await this.#round('without', through.slice(0, 2));
     await this.#cluster.equalHash();
     return this.said;
@@ -140,7 +144,7 @@ async function endpointHealth({ endpoint }: MemberProcess): Promise<string> {
 }
 
 async function walked(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
-  const cluster = await LiveCluster.start(3, { kind });
+  const cluster = await LiveCluster.start(3, { kind, flags: [STABLE_LEADER] });
   try {
     return await new Walk(cluster).all();
   } finally {
@@ -149,10 +153,8 @@ async function walked(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
 }
 
 describe('a CORRUPT alarm', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
-  it('every call through leader and follower, and health: as real etcd', {
-    timeout: 90_000,
-  }, async (t) => {
-    const [real, ours] = [await walked('etcd'), await walked('etcd-ts')];
+  it('every call through leader and follower, and health: as real etcd', async (t) => {
+    const [real, ours] = await Promise.all([walked('etcd'), walked('etcd-ts')]);
     assert.deepEqual(ours, real);
     assert.ok(ours.some((line) => line.endsWith('15 etcdserver: corrupt cluster')));
     t.diagnostic(`${ours.length} lines compared`);

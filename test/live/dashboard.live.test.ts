@@ -8,6 +8,8 @@ import { call, encode, KV, openStream } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { type Family, parsePrometheus } from '../support/metrics/prometheus-text.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
+import { until } from '../support/until.ts';
 
 type Page = Map<string, Family>;
 type Query = readonly [name: string, labels?: Readonly<Record<string, string>>];
@@ -66,27 +68,29 @@ async function scrape({ endpoint }: MemberProcess): Promise<Page> {
   return parsePrometheus(await (await fetch(`http://${endpoint}/metrics`)).text());
 }
 
-/** Scrapes until nothing is missing; fails with what is after 30 s. */
-async function until(member: MemberProcess, missing: (page: Page) => unknown[]): Promise<Page> {
-  for (const endMs = Date.now() + 30_000; ; ) {
-    const page = await scrape(member);
-    const rest = missing(page);
-    if (rest.length === 0) return page;
-    if (Date.now() > endMs) assert.deepEqual(rest, [], 'it never came true');
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+/** Scrapes until `missing` returns no query. */
+function untilNoneMissing(member: MemberProcess, missing: (page: Page) => Query[]): Promise<Page> {
+  let rest: Query[] = [];
+  return until(
+    () => JSON.stringify(rest),
+    async () => {
+      const page = await scrape(member);
+      rest = missing(page);
+      return rest.length === 0 && page;
+    },
+  );
 }
 
 /** Until all of `queries` are more than they were. */
 function grown(member: MemberProcess, was: Page, queries: readonly Query[]): Promise<Page> {
-  return until(member, (page) =>
+  return untilNoneMissing(member, (page) =>
     queries.filter((query) => (sum(page, query) ?? 0) <= (sum(was, query) ?? 0)),
   );
 }
 
 /** Until the sum is `value`. */
 function becomes(member: MemberProcess, query: Query, value: number): Promise<Page> {
-  return until(member, (page) => (sum(page, query) === value ? [] : [query]));
+  return untilNoneMissing(member, (page) => (sum(page, query) === value ? [] : [query]));
 }
 
 describe("what etcd's alerts and dashboards query", { skip: liveSkipReason() }, () => {
@@ -95,7 +99,7 @@ describe("what etcd's alerts and dashboards query", { skip: liveSkipReason() }, 
   let others: MemberProcess[];
 
   before(async () => {
-    cluster = await LiveCluster.start(3, { flags: ['--metrics=extensive'] });
+    cluster = await LiveCluster.start(3, { flags: ['--metrics=extensive', STABLE_LEADER] });
     leader = await cluster.leader();
     others = cluster.members.filter((member) => member !== leader);
   });

@@ -83,8 +83,11 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
       assert.match(lastWords(member), NO_SPACE);
       disk.resize(LARGE_MIB);
       await member.restart();
-      await assertHas(client, acknowledged);
-      await KV.put(client, Buffer.from('after'), Buffer.from('x'));
+      // The first client may still be in its reconnect backoff, in which calls fail at once.
+      const reconnected = grpcClient(member.endpoint);
+      t.after(() => reconnected.close());
+      await assertHas(reconnected, acknowledged);
+      await KV.put(reconnected, Buffer.from('after'), Buffer.from('x'));
     } finally {
       client.close();
       await member.kill();

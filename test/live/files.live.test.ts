@@ -6,13 +6,12 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { grpcClient, KV } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const VALUE_BYTES = 1024 * 1024;
 /** Enough for four segments of the log. */
 const VALUES = 210;
-/** Both look for files to remove every 30 s. */
-const PURGED_WITHIN_MS = 45_000;
 
 function files(member: MemberProcess, folder: string, ending: string): string[] {
   const names = readdirSync(join(member.dataDir, 'member', folder));
@@ -26,19 +25,26 @@ async function purged(kind: 'etcd' | 'etcd-ts'): Promise<void> {
   const segments = (): string[] => files(member, 'wal', '.wal');
   const snapshots = (): string[] => files(member, 'snap', '.snap');
   try {
+    // Both purge every 30 s, which on a busy machine happens during the puts too.
+    const [allSegments, allSnapshots] = [new Set<string>(), new Set<string>()];
+    const listFiles = (): string[][] => {
+      const [wal, snap] = [segments(), snapshots()];
+      for (const name of wal) allSegments.add(name);
+      for (const name of snap) allSnapshots.add(name);
+      return [wal, snap];
+    };
     const values = Array.from({ length: VALUES }, () => randomBytes(16));
     for (const value of values) {
       await KV.put(client, value.subarray(0, 1), Buffer.concat([value, Buffer.alloc(VALUE_BYTES)]));
+      listFiles();
     }
-    assert.ok(segments().length > 3, `${kind}: ${segments().join()}`);
-    assert.ok(snapshots().length > 5, `${kind}: ${snapshots().join()}`);
-    const newest = [segments().at(-1), snapshots().at(-1)];
-    const until = Date.now() + PURGED_WITHIN_MS;
-    while ((segments().length > 2 || snapshots().length > 3) && Date.now() < until) {
-      await new Promise((resolve) => setTimeout(resolve, 500));
-    }
-    assert.deepEqual([segments().length, snapshots().length], [2, 3], kind);
-    assert.deepEqual([segments().at(-1), snapshots().at(-1)], newest);
+    const kept = await until(`${kind} purges its files`, () => {
+      const [wal = [], snap = []] = listFiles();
+      return wal.length <= 2 && snap.length <= 3 && [wal, snap];
+    });
+    assert.ok(allSegments.size > 3, `${kind}: ${[...allSegments].join()}`);
+    assert.ok(allSnapshots.size > 5, `${kind}: ${[...allSnapshots].join()}`);
+    assert.deepEqual(kept, [[...allSegments].slice(-2), [...allSnapshots].slice(-3)]);
     const revision = await KV.revision(client);
     await member.kill();
     await member.restart();

@@ -8,6 +8,7 @@ import { call } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { askHttp } from '../support/server/served-http.ts';
+import { until } from '../support/until.ts';
 
 type Kind = 'etcd-ts' | 'etcd';
 
@@ -28,8 +29,6 @@ const PATHS = [
   '/readyz?exclude=data_corruption&exclude=linearizable_read&exclude=nobody&verbose',
   ...READYZ.map((name) => `/readyz/${name}`),
 ];
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const FEW_TICKS = ['--heartbeat-interval=20', '--election-timeout=200'];
 
@@ -93,7 +92,7 @@ async function leftOf(kind: Kind): Promise<Record<string, Seen>> {
     const [left, lost] = cluster.members;
     assert.ok(left !== undefined && lost !== undefined);
     await lost.kill();
-    while ((await cluster.status(left)).leader !== '0') await pause(20);
+    await until('there is no leader', async () => (await cluster.status(left)).leader === '0');
     return await answersOf(left.endpoint);
   } finally {
     await cluster.dispose();
@@ -112,13 +111,10 @@ async function earlyOf(kind: Kind): Promise<Record<string, Seen>> {
     flags: [...FEW_TICKS, `--listen-metrics-urls=http://${metrics}`],
   });
   try {
-    for (let status: number | undefined; status === undefined; ) {
-      status = await askHttp(metrics, '/health').then(
-        (answer) => answer.status,
-        () => undefined,
-      );
+    await until('the metrics port responds', () => {
       assert.ok(member.isRunning, member.log);
-    }
+      return askHttp(metrics, '/health').catch(() => undefined);
+    });
     return await answersOf(metrics);
   } finally {
     await member.dispose();
