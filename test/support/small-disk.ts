@@ -40,8 +40,18 @@ export class SmallDisk {
 
   /** Resizes the disk so that no more than `bytes` are free. */
   leaveFree(bytes: number): void {
-    const { blocks, bfree, bsize } = statfsSync(this.#path);
-    this.#remount(`size=${(blocks - bfree + Math.floor(bytes / bsize)) * bsize}`);
+    const { bsize } = statfsSync(this.#path);
+    // A running member may write between the measurement and the remount, which then fails or
+    // leaves the wrong amount free.
+    for (;;) {
+      const used = this.#usedBlocks();
+      try {
+        this.#remount(`size=${(used + Math.floor(bytes / bsize)) * bsize}`);
+        if (this.#usedBlocks() === used) return;
+      } catch (error) {
+        if (this.#usedBlocks() === used) throw error;
+      }
+    }
   }
 
   resize(mebibytes: number): void {
@@ -60,6 +70,11 @@ export class SmallDisk {
   dispose(): void {
     execFileSync('umount', ['--lazy', this.#path], { stdio: 'pipe' });
     rmdirSync(this.#path);
+  }
+
+  #usedBlocks(): number {
+    const { blocks, bfree } = statfsSync(this.#path);
+    return blocks - bfree;
   }
 
   #remount(option: string): void {
