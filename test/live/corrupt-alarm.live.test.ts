@@ -54,8 +54,9 @@ const STEPS: readonly Step[] = [
 /** What can be compared of an answer. */
 function shown(path: string, answer: Fields): string {
   if (path === 'Maintenance/Alarm') return JSON.stringify(answer['alarms']);
-  // Before 3.7 each error ended with a space.
-  if (path === 'Maintenance/Status') return String(answer['errors']).trimEnd();
+  // Before 3.7 each error ended with a space; some builds of 3.7 put two between its fields.
+  if (path === 'Maintenance/Status')
+    return String(answer['errors']).trimEnd().replaceAll('  ', ' ');
   if (path.startsWith('KV/')) return `ok ${String((answer['header'] as Fields)['revision'])}`;
   return 'ok';
 }

@@ -88,6 +88,12 @@ const DIFFERENT_IN_36: readonly KnownDifference[] = [
     etcd: /^0\netcdutl version: 3\.6\.\d+\nAPI version: 3\.6\n$/,
     ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
   },
+  {
+    why: '3.6 draws tables with ASCII characters',
+    line: /^snapshot status \S+ -w table$/,
+    etcd: /^0\n\+-.*VERSION/s,
+    ours: /^0\n┌─.*VERSION/s,
+  },
 ];
 
 const OURS: readonly KnownDifference[] = [
