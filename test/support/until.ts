@@ -20,6 +20,7 @@ export async function until<T>(
   for (let pollMs = 10; ; pollMs = Math.min(pollMs * 1.3, POLL_MS_MAX)) {
     const isLast = performance.now() >= deadlineMs;
     const value = await condition();
+    // oxlint-disable-next-line typescript/strict-boolean-expressions -- any truthy value ends the wait
     if (value) return value as NonNullable<Exclude<T, false>>;
     if (isLast) assert.fail(`timed out waiting for: ${typeof what === 'string' ? what : what()}`);
     await sleep(pollMs);
