@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { followGuide, looksLike, stepsOf } from '../support/guide.ts';
-import { liveSkipReason, ROOT } from '../support/processes.ts';
+import { followGuide, type GuideOptions, looksLike, stepsOf } from '../support/guide.ts';
+import { etcdLine, liveSkipReason, ROOT } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 
 const FOLDER = join(ROOT, 'docs', 'guide');
 
@@ -30,9 +31,17 @@ describe('what guides show', () => {
 const lacking = liveSkipReason('etcd', 'etcdctl');
 const skip = lacking === false ? networkSkipReason() : lacking;
 
+const OPTIONS: Readonly<Record<string, GuideOptions>> = {
+  // The members end up as the installed etcd, for which the guide shows 3.5.
+  'migrate.md': { edit: (markdown) => markdown.replaceAll(':2379, 3.5…', `:2379, ${etcdLine()}…`) },
+  'v2.md': { etcdctl: V2_ETCDCTL },
+};
+
 // Most of a guide is waiting: for elections, leases, and time-outs.
 describe('guides', { skip, concurrency: 3 }, () => {
   for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.md'))) {
-    it(name, () => followGuide(join(FOLDER, name)));
+    it(name, { skip: name === 'v2.md' && V2_ETCDCTL_SKIP }, () =>
+      followGuide(join(FOLDER, name), OPTIONS[name]),
+    );
   }
 });

@@ -1,11 +1,12 @@
-/** etcd's first API in a cluster whose members all take writes, and die. */
+/** The v2 API in a cluster whose members all take writes, and die. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { etcdLine, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 interface Answer {
   readonly action: string;
@@ -46,12 +47,7 @@ async function stream({ endpoint }: MemberProcess) {
   return watch;
 }
 
-async function until(what: string, condition: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 1500 && !condition(); tries++) await sleep(20);
-  assert.ok(condition(), what);
-}
-
-describe("etcd's first API in a cluster", () => {
+describe('the v2 API in a cluster', () => {
   it(
     'V2-I1 the leader is killed under writes -> none is lost, no index left out, each event told once',
     LIMIT,
@@ -126,7 +122,9 @@ describe("etcd's first API in a cluster", () => {
   );
 });
 
-describe("keys of a real etcd's own store", { skip: liveSkipReason('etcd') }, () => {
+const NO_V2_API = etcdLine() !== '3.5' && 'etcd 3.6 removed the v2 API';
+
+describe("keys of a real etcd's own store", { skip: liveSkipReason('etcd') || NO_V2_API }, () => {
   it(
     'V2-I4 in its snapshot and in its log -> taken over with indexes and times to live',
     LIMIT,

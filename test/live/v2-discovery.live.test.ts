@@ -1,14 +1,19 @@
-/** Members that find one another by the first API of one of ours, and what becomes of others. */
+/** Members that find one another by the v2 API of one of ours, and what becomes of others. */
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import { liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 
 const KINDS = ['etcd', 'etcd-ts'] as const;
 type Kind = (typeof KINDS)[number];
+
+const NO_DISCOVERY = etcdLine() === '3.7' && 'etcd 3.7 removed v2 discovery';
+/** Of the members that etcd-ts forms a cluster with. */
+const PEER_KIND: Kind = NO_DISCOVERY === false ? 'etcd' : 'etcd-ts';
 
 describe('discovery by --enable-v2', { skip }, () => {
   const processes: MemberProcess[] = [];
@@ -17,11 +22,9 @@ describe('discovery by --enable-v2', { skip }, () => {
 
   before(async () => {
     service = await MemberProcess.start({ kind: 'etcd-ts', flags: ['--enable-v2'] });
-    processes.push(service);
   });
-  after(async () => {
-    for (const each of processes) await each.dispose();
-  });
+  afterEach(() => Promise.all(processes.splice(0).map((each) => each.dispose())));
+  after(() => service.dispose());
 
   /** URL of a new token, for a cluster of that size. */
   const tokenFor = async (size: string | undefined): Promise<string> => {
@@ -57,9 +60,9 @@ describe('discovery by --enable-v2', { skip }, () => {
     const discovery = `--discovery=${url}`;
     const members = await Promise.all([
       // Else it adds no member before all have been connected for 5 s.
-      launch('etcd', 'a', discovery, '--strict-reconfig-check=false'),
+      launch(PEER_KIND, 'a', discovery, '--strict-reconfig-check=false'),
       launch('etcd-ts', 'b', discovery),
-      launch('etcd', 'c', discovery),
+      launch(PEER_KIND, 'c', discovery),
     ]);
     const [first] = members;
     await Promise.all(members.map((member) => member.untilServing()));
@@ -110,7 +113,9 @@ describe('discovery by --enable-v2', { skip }, () => {
   });
 
   for (const kind of KINDS) {
-    it(`${kind}: full`, async () => {
+    const options = { skip: kind === 'etcd' && NO_DISCOVERY };
+
+    it(`${kind}: full`, options, async () => {
       const discovery = `--discovery=${await tokenFor('1')}`;
       const only = await launch(kind, 'a', discovery);
       await only.untilServing();
@@ -118,20 +123,20 @@ describe('discovery by --enable-v2', { skip }, () => {
       assert.equal(await refusal(late), 'discovery: cluster is full');
     });
 
-    it(`${kind}: a member that has lost its data -> duplicate id`, async () => {
+    it(`${kind}: a member that has lost its data -> duplicate id`, options, async () => {
       const url = await tokenFor('2');
       const member = await launch(kind, 'a', `--discovery=${url}`);
-      for (let tries = 0; !(await (await fetch(url)).text()).includes('a=http'); tries++) {
-        assert.ok(tries < 600, member.log);
-        await new Promise((resolve) => setTimeout(resolve, 50));
-      }
+      await until(
+        () => `the member registers:\n${member.log}`,
+        async () => (await (await fetch(url)).text()).includes('a=http'),
+      );
       await member.kill();
       rmSync(member.dataDir, { recursive: true, force: true });
       member.spawn();
       assert.equal(await refusal(member), 'discovery: found duplicate id');
     });
 
-    it(`${kind}: two of one name`, async () => {
+    it(`${kind}: two of one name`, options, async () => {
       const discovery = `--discovery=${await tokenFor('2')}`;
       const twins = [await launch(kind, 'a', discovery), await launch(kind, 'a', discovery)];
       for (const twin of twins) {
@@ -139,7 +144,7 @@ describe('discovery by --enable-v2', { skip }, () => {
       }
     });
 
-    it(`${kind}: no size, or one that is no number`, async () => {
+    it(`${kind}: no size, or one that is no number`, options, async () => {
       const none = await launch(kind, 'a', `--discovery=${await tokenFor(undefined)}`);
       const expected =
         kind === 'etcd'

@@ -6,11 +6,13 @@ import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, MemberProcess, realTool } from '../support/processes.ts';
+import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 import { Aliases, type Step, transcript } from '../support/v2/transcript.ts';
 
 const FLAGS = ['--enable-v2'];
-const PATIENCE_MS = 30_000;
+const COMMAND_TIMEOUT_MS = 60_000;
 /** Clusters that are younger refuse changes of their members. */
 const SETTLING_MS = 6000;
 
@@ -31,22 +33,15 @@ async function watchersOf({ endpoint }: MemberProcess): Promise<number> {
   return ((await answer.json()) as { watchers: number }).watchers;
 }
 
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  const end = Date.now() + PATIENCE_MS;
-  while (!(await condition())) {
-    assert.ok(Date.now() < end, 'it takes too long');
-    await sleep(20);
-  }
-}
-
 /** Runs a command by the shell, as it is written down. */
 async function runStep(step: Step, side: Side): Promise<Printed> {
   const { member, aliases } = side;
   // The member may not have heard yet that the client of the last watch has gone.
-  if (step.meanwhile.length > 0) await until(async () => (await watchersOf(member)) === 0);
+  if (step.meanwhile.length > 0)
+    await until('no watcher is left', async () => (await watchersOf(member)) === 0);
   const env = {
     ...process.env,
-    PATH: `${dirname(realTool('etcdctl') ?? '')}:${process.env['PATH']}`,
+    PATH: `${dirname(V2_ETCDCTL ?? '')}:${process.env['PATH']}`,
     ETCDCTL_API: '2',
     ETCDCTL_ENDPOINTS: `http://${member.endpoint}`,
   };
@@ -56,17 +51,17 @@ async function runStep(step: Step, side: Side): Promise<Printed> {
   const printed = { stdout: '', stderr: '' };
   child.stdout.on('data', (text: Buffer) => (printed.stdout += String(text)));
   child.stderr.on('data', (text: Buffer) => (printed.stderr += String(text)));
-  const closed = once(child, 'close', { signal: AbortSignal.timeout(2 * PATIENCE_MS) });
+  const closed = once(child, 'close', { signal: AbortSignal.timeout(COMMAND_TIMEOUT_MS) });
   child.stdin.end(step.stdin);
   if (step.meanwhile.length > 0) {
-    await until(async () => (await watchersOf(member)) > 0);
+    await until('etcdctl watches', async () => (await watchersOf(member)) > 0);
     for (const command of step.meanwhile) {
       const write = { command, meanwhile: [], isInterrupted: false, stdin: '' };
       await runStep({ ...write, stdout: '', stderr: '', exit: 0 }, side);
     }
   }
   if (step.isInterrupted) {
-    await until(() => printed.stdout.length >= step.stdout.length);
+    await until('all output', () => printed.stdout.length >= step.stdout.length);
     child.kill('SIGINT');
   }
   const [exit] = (await closed) as [number | null];
@@ -147,7 +142,9 @@ async function besideSole(steps: readonly Step[], flags: readonly string[]): Pro
   }
 }
 
-describe('etcdctl with ETCDCTL_API=2', { skip: liveSkipReason('etcdctl') }, () => {
+describe('etcdctl with ETCDCTL_API=2', {
+  skip: liveSkipReason('etcdctl') || V2_ETCDCTL_SKIP,
+}, () => {
   it('keys, directories, watches, users and rights: as beside a real member', async () => {
     const headings = [
       'Keys',

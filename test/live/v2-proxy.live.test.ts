@@ -1,12 +1,14 @@
-/** A proxy for the first API before clusters, real ones and ours. */
+/** A proxy for the v2 API before clusters, real ones and ours. */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { untilLogged } from '../support/member-log.ts';
+import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 
-describe('proxy for the first API', { skip }, () => {
+describe('proxy for the v2 API', { skip }, () => {
   const processes: MemberProcess[] = [];
   const clusters: LiveCluster[] = [];
   after(async () => {
@@ -23,7 +25,10 @@ describe('proxy for the first API', { skip }, () => {
     members.map(({ peerUrl }, at) => `m${at}=${peerUrl}`).join(',');
 
   for (const kind of ['etcd', 'etcd-ts'] as const) {
-    it(`three members of ${kind}, one of which is killed: writes and waits go on`, async () => {
+    it(`three members of ${kind}, one of which is killed: writes and waits go on`, {
+      skip:
+        kind === 'etcd' && etcdLine() !== '3.5' ? 'etcd 3.6 removed the v2 API' : V2_ETCDCTL_SKIP,
+    }, async () => {
       const cluster = await LiveCluster.start(3, { kind, flags: ['--enable-v2'] });
       clusters.push(cluster);
       // As docker passes on an environment file.
@@ -44,13 +49,11 @@ describe('proxy for the first API', { skip }, () => {
       const killed = cluster.members.find(({ endpoint }) => first === `http://${endpoint}`);
       assert.ok(killed !== undefined);
       await killed.kill();
+      const left = cluster.members.filter((member) => member !== killed);
+      await cluster.leader(left);
       // The proxy needs a turn to see its idle connection end: it repeats no write that it has sent.
       await endpoints();
-      let answer = await put(proxy.endpoint, 'a', '1');
-      // On a busy machine an election may take longer than a write may wait.
-      for (let tries = 0; answer.status === 500 && tries < 10; tries++) {
-        answer = await put(proxy.endpoint, 'a', '1');
-      }
+      const answer = await put(proxy.endpoint, 'a', '1');
       assert.equal(answer.status, 200, await answer.text());
       assert.equal((await endpoints())[0], second);
 
@@ -60,14 +63,13 @@ describe('proxy for the first API', { skip }, () => {
       assert.match(await wait.text(), /"value":"2"/);
 
       const { code, stdout } = await run(
-        realTool('etcdctl') ?? 'etcdctl',
+        V2_ETCDCTL ?? 'etcdctl',
         ['--endpoints', `http://${proxy.endpoint}`, 'get', 'a'],
         { env: { ETCDCTL_API: '2' } },
       );
       assert.deepEqual([code, stdout], [0, '2\n']);
 
       // All members lost, and back again.
-      const left = cluster.members.filter((member) => member !== killed);
       for (const member of left) await member.kill();
       assert.equal((await fetch(`http://${proxy.endpoint}/v2/keys/a`)).status, 502);
       assert.equal((await fetch(`http://${proxy.endpoint}/v2/keys/a`)).status, 503);
@@ -77,7 +79,7 @@ describe('proxy for the first API', { skip }, () => {
   it('what gRPC clients ask is refused at once', async () => {
     const proxy = await MemberProcess.launch({ kind: 'etcd-ts', flags: ['--proxy=on'] });
     processes.push(proxy);
-    while (!proxy.log.includes('ready to proxy')) await new Promise((r) => setTimeout(r, 25));
+    await untilLogged(proxy, 'ready to proxy');
     const { stderr } = await run(realTool('etcdctl') ?? 'etcdctl', [
       `--endpoints=${proxy.endpoint}`,
       'get',

@@ -47,7 +47,7 @@ async function membersOf({ endpoint }: MemberProcess): Promise<{
   return { cluster: answer.headers.get('x-etcd-cluster-id') ?? '', members, leader };
 }
 
-describe("etcd's first API, beside answers of real members", () => {
+describe("the v2 API, compared with etcd's recorded responses", () => {
   it('282 requests to one member', { timeout: 240_000 }, async () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts', flags: FLAGS });
     try {

@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { basename, join } from 'node:path';
 import { ETCD_TS, ROOT, realTool, run, temporaryFolder } from './processes.ts';
 
-const TIMEOUT_S = 120;
+const TIMEOUT_S = 240;
 
 export interface Step {
   readonly commands: string;
@@ -69,9 +69,20 @@ read_on() { # as somebody does, when what a block has started serves
 
 const NAMESPACES = ['--net', '--pid', '--mount', '--fork', '--kill-child', '--mount-proc'];
 
+export interface GuideOptions {
+  /** The etcdctl to use instead of the newest one. */
+  readonly etcdctl?: string | undefined;
+  /** Adapts the guide's text to this machine. */
+  readonly edit?: (markdown: string) => string;
+}
+
 /** Fails with the first block that fails, or prints something else than the guide says. */
-export async function followGuide(path: string): Promise<void> {
-  const steps = stepsOf(readFileSync(path, 'utf8'));
+export async function followGuide(
+  path: string,
+  { etcdctl, edit }: GuideOptions = {},
+): Promise<void> {
+  const markdown = readFileSync(path, 'utf8');
+  const steps = stepsOf(edit?.(markdown) ?? markdown);
   assert.ok(steps.length > 0, 'a guide has commands');
   const folder = temporaryFolder();
   const outputs = join(folder, 'outputs');
@@ -81,6 +92,7 @@ export async function followGuide(path: string): Promise<void> {
     for (const each of [outputs, work, bin]) mkdirSync(each);
     symlinkSync(ETCD_TS, join(bin, 'etcd-ts'));
     symlinkSync(ETCD_TS.replace('etcd-ts', 'etcdutl-ts'), join(bin, 'etcdutl-ts'));
+    if (etcdctl !== undefined) symlinkSync(etcdctl, join(bin, 'etcdctl'));
     const script = steps.map(
       ({ commands }, at) => `exec >${outputs}/${at} 2>&1\n${commands}read_on\n`,
     );
