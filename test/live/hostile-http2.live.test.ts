@@ -27,16 +27,27 @@ import {
 } from '../support/http2/frames.ts';
 import { RawClient } from '../support/http2/raw-client.ts';
 import { grpcFrame } from '../support/http2-client.ts';
-import { MemberProcess } from '../support/processes.ts';
+import { CONNECTION_THREADS, MemberProcess } from '../support/processes.ts';
 
-/** One put of the bystander; generous, as the machine may be busy with other things. */
+/** CPU time that the member may spend on others during one put of the bystander. */
 const STALL_MS_MAX = 1000;
+/**
+ * The relay does not queue bidi streams per connection, so with threads a put can wait until a whole
+ * burst of them is open. That takes about 1 s for 20,000.
+ */
+const STREAM_BURST_STALL_MS_MAX = CONNECTION_THREADS > 0 ? 3000 : STALL_MS_MAX;
 /** The member's memory where nothing large is held: some 40 MiB when idle, and V8's waste. */
 const MEMORY_MIB_MAX = 256;
 const MIB = 1024 * 1024;
-/** What one connection may make the member hold; and all, with the flush that is under way on each. */
+/** What one connection may make the member hold. */
 const MIBS_HELD_MAX = HELD_BYTES_MAX / MIB;
-const MIBS_HELD_IN_ALL_MAX = HELD_BYTES_TOTAL_MAX / MIB + 512;
+/**
+ * What all connections may, plus the member itself and garbage. Each connection thread has a heap
+ * of its own, in which V8 lets 64 MiB of buffers accumulate before it starts a collection.
+ */
+const MIBS_HELD_IN_ALL_MAX = HELD_BYTES_TOTAL_MAX / MIB + 512 + 64 * CONNECTION_THREADS;
+/** Of the response with all large keys: what does not fit into the initial flow-control window. */
+const UNSENT_BYTES = 4 * MIB - 65_535;
 /** Answers that nobody wants any more, until V8 has collected them. */
 const MIBS_READ_MAX = 1024;
 /** Frames, or requests, that are sent at once. */
@@ -103,14 +114,14 @@ async function attacker(...first: readonly Uint8Array[]): Promise<RawClient> {
 async function unharmed(
   t: TestContext,
   harm: () => Promise<void>,
-  memoryMibMax: number = MEMORY_MIB_MAX,
+  { memoryMibMax = MEMORY_MIB_MAX, stallMsMax = STALL_MS_MAX } = {},
 ): Promise<void> {
   const beforeMib = memoryMib(member);
   const { calls, slowestMs, highestMib } = await observe(member, harm);
   const afterMib = memoryMib(member);
   t.diagnostic(`${calls} puts, slowest ${Math.round(slowestMs)} ms`);
   t.diagnostic(`memory ${beforeMib} MiB before, ${highestMib} at most, ${afterMib} after`);
-  assert.ok(slowestMs <= STALL_MS_MAX, `a put took ${slowestMs} ms`);
+  assert.ok(slowestMs <= stallMsMax, `a put took ${slowestMs} ms`);
   assert.ok(highestMib <= memoryMibMax, `${highestMib} MiB is more than ${memoryMibMax}`);
 }
 
@@ -119,7 +130,9 @@ describe('hostile peers', () => {
     member = await MemberProcess.start({ kind: 'etcd-ts' });
     const client = grpcClient(member.endpoint);
     const value = Buffer.alloc(16_384, 'v');
-    for (let at = 0; at < 256; at++) await KV.put(client, Buffer.from(`large${at}`), value);
+    await Promise.all(
+      Array.from({ length: 256 }, (_, at) => KV.put(client, Buffer.from(`large${at}`), value)),
+    );
     client.close();
   });
   after(async () => {
@@ -311,7 +324,7 @@ describe('hostile peers', () => {
           await client.untilFrame(/PING ack/);
           client.destroy();
         },
-        MIBS_READ_MAX,
+        { memoryMibMax: MIBS_READ_MAX },
       ));
 
     it('4000 puts, each taken back at once -> others are served', (t) =>
@@ -348,17 +361,21 @@ describe('hostile peers', () => {
     beforeEach(restart);
 
     it('20 000 streams that never end -> held', (t) =>
-      unharmed(t, async () => {
-        const client = await attacker();
-        for (let at = 0; at < 20_000; at += BURST) {
-          await client.write(
-            many(BURST, (place) => headers(2 * (at + place) + 1, grpc(WATCH), 'open')),
-          );
-        }
-        await client.write(ping());
-        await client.untilFrame(/PING ack/);
-        client.destroy();
-      }));
+      unharmed(
+        t,
+        async () => {
+          const client = await attacker();
+          for (let at = 0; at < 20_000; at += BURST) {
+            await client.write(
+              many(BURST, (place) => headers(2 * (at + place) + 1, grpc(WATCH), 'open')),
+            );
+          }
+          await client.write(ping());
+          await client.untilFrame(/PING ack/);
+          client.destroy();
+        },
+        { stallMsMax: STREAM_BURST_STALL_MS_MAX },
+      ));
 
     it('300 requests just under the limit, none complete -> HELD_BYTES_MAX of them are held', (t) =>
       unharmed(
@@ -377,7 +394,7 @@ describe('hostile peers', () => {
           assert.match(refused, /RST_STREAM \d+ (ENHANCE_YOUR_CALM|REFUSED_STREAM)/);
           client.destroy();
         },
-        2 * MIBS_HELD_MAX,
+        { memoryMibMax: 2 * MIBS_HELD_MAX },
       ));
 
     it('500 connections that read nothing of 4 MiB -> HELD_BYTES_TOTAL_MAX is held', (t) =>
@@ -387,16 +404,25 @@ describe('hostile peers', () => {
           const clients: RawClient[] = [];
           const range = rangeBytes('large');
           for (let at = 0; at < 500; at++) {
-            const client = await attacker();
-            client.pause();
+            // It never opens its flow-control window, so the member must keep the response.
+            const client = await attacker(request(1, RANGE, range));
             clients.push(client);
-            await client.write(request(1, RANGE, range));
+            // One at a time. The budget counts a response once it has reached its connection thread,
+            // so a backlog on its way there would add memory, as much as the scheduler happens to allow.
+            await client.untilFrame(/^(DATA|RST_STREAM) 1 /);
           }
-          const last = await attacker(request(1, RANGE, range));
-          await last.untilFrame(/RST_STREAM 1 ENHANCE_YOUR_CALM/);
-          for (const client of [...clients, last]) client.destroy();
+          const held = clients.filter(
+            ({ frames }) => !frames.includes('RST_STREAM 1 ENHANCE_YOUR_CALM'),
+          );
+          // The response that reaches the limit is still accepted.
+          const heldMax = Math.ceil(HELD_BYTES_TOTAL_MAX / UNSENT_BYTES);
+          assert.ok(
+            held.length <= heldMax && held.length > 0.95 * heldMax,
+            `${held.length} are held`,
+          );
+          for (const client of clients) client.destroy();
         },
-        MIBS_HELD_IN_ALL_MAX,
+        { memoryMibMax: MIBS_HELD_IN_ALL_MAX },
       ));
   });
 });

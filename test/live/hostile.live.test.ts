@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { ClientHttp2Session } from 'node:http2';
 import { connect } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
@@ -23,14 +23,13 @@ import {
 } from '../support/grpc-client.ts';
 import { beginCall, grpcFrame, http2Session, statusOf } from '../support/http2-client.ts';
 import { MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const MIB = 1024 * 1024;
 const WATCHES = 10_000;
 /** What the watchers of a stream that is not read would get, all together. */
 const FLOOD_MIB = 1024;
 const FLOOD_WATCHERS = Number(process.env['FLOOD_WATCHERS'] ?? 8);
-/** Nothing on a stream for so long, with events to come: it is stuck. */
-const STANDSTILL_MS = 30_000;
 const CONNECTIONS = 2000;
 const CONNECTIONS_AT_ONCE = 100;
 /**
@@ -55,7 +54,18 @@ function ownMib(): number {
   return Math.round(Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1024);
 }
 
-const openFiles = (): number => readdirSync(`/proc/${member.pid}/fd`).length;
+/** Other files do not count: LevelDB opens and closes its tables at any time. */
+function openSockets(): number {
+  const directory = `/proc/${member.pid}/fd`;
+  return readdirSync(directory).filter((fd) => {
+    try {
+      return readlinkSync(`${directory}/${fd}`).startsWith('socket:');
+    } catch {
+      // Closed since the directory was read.
+      return false;
+    }
+  }).length;
+}
 
 /** Samples the member's memory while `work` goes on; the highest value must be within bounds. */
 async function withinMemory(t: TestContext, work: () => Promise<void>): Promise<void> {
@@ -160,11 +170,11 @@ describe('hostile clients', () => {
       for (const at of all) {
         send({ createRequest: { key: 'many', rangeEnd: at % 2 === 0 ? '' : 'manz' } });
       }
-      await until(() => created === WATCHES);
+      await until('all watches are created', () => created === WATCHES);
       await KV.put(client, Buffer.from('many'), Buffer.from('1'));
-      await until(() => told.size === WATCHES);
+      await until('all watches have an event', () => told.size === WATCHES);
       for (const at of all) send({ cancelRequest: { watchId: at } });
-      await until(() => canceled === WATCHES);
+      await until('all watches are canceled', () => canceled === WATCHES);
       stream.cancel();
       await assertServes();
     }));
@@ -194,19 +204,17 @@ describe('hostile clients', () => {
         await assertServes();
 
         const seen = Array.from({ length: FLOOD_WATCHERS }, (): number[] => []);
-        let answeredMs = Date.now();
         stream.on('data', (bytes: Buffer) => {
-          answeredMs = Date.now();
           const { watchId, events } = decode('etcdserverpb.WatchResponse', bytes);
           for (const event of events as Fields[]) {
             seen[Number(watchId)]?.push(Number((event['kv'] as Fields)['modRevision']));
           }
         });
         stream.resume();
-        // How long a GiB takes is up to the machine; that it never stands still is up to us.
+        // The timeout is for a lack of progress: how long a GiB takes depends on the machine.
         while (seen.some((each) => each.length < puts)) {
-          assert.ok(Date.now() < answeredMs + STANDSTILL_MS, 'events go on coming');
-          await new Promise((resolve) => setTimeout(resolve, 20));
+          const count = seen.flat().length;
+          await until(`more than ${count} events`, () => seen.flat().length > count);
         }
         for (const each of seen) assert.deepEqual(each, revisions, 'all events, in order, once');
         stream.cancel();
@@ -214,20 +222,20 @@ describe('hostile clients', () => {
       }),
   );
 
-  it(`${CONNECTIONS} connections dropped in the middle -> no files left open, and it serves`, (t) =>
+  it(`${CONNECTIONS} connections dropped in the middle -> no socket left open, and it serves`, (t) =>
     withinMemory(t, async () => {
-      const before = openFiles();
+      const before = openSockets();
       for (let done = 0; done < CONNECTIONS; done += CONNECTIONS_AT_ONCE) {
         const drops = Array.from({ length: CONNECTIONS_AT_ONCE }, (_, at) => dropped(done + at));
         await Promise.all(drops);
       }
-      await until(() => openFiles() <= before);
+      await until('the connections are closed', () => openSockets() <= before);
       await assertServes();
     }));
 
   it('500 calls that never end their request -> others are served', (t) =>
     withinMemory(t, async () => {
-      const before = openFiles();
+      const before = openSockets();
       const sessions: ClientHttp2Session[] = [];
       for (let at = 0; at < 50; at++) {
         const session = http2Session(member.endpoint);
@@ -239,7 +247,7 @@ describe('hostile clients', () => {
       }
       await assertServes();
       for (const session of sessions) session.destroy();
-      await until(() => openFiles() <= before);
+      await until('the connections are closed', () => openSockets() <= before);
       await assertServes();
     }));
 });
@@ -268,13 +276,4 @@ async function dropped(at: number): Promise<void> {
     stream.write(grpcFrame(put).subarray(0, 3 + (at % 10)));
   }
   session.destroy();
-}
-
-/** Waits for what must come; fails when it has not for long. */
-async function until(condition: () => boolean): Promise<void> {
-  const endMs = Date.now() + 60_000;
-  while (!condition()) {
-    assert.ok(Date.now() < endMs, 'what is waited for did not come');
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }

@@ -1,7 +1,9 @@
 /** KV.RangeStream of a real member, to clients that take their time. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { memoryMib, observe } from '../support/bystander.ts';
 import {
@@ -26,7 +28,7 @@ const SLOW_CLIENTS = 40;
 const MIB_EACH_MAX = 3;
 /** What V8 has not collected yet, and what the writes of the others take. */
 const MIB_MORE_MAX = 100;
-/** One put of the bystander; generous, as the machine may be busy with other things. */
+/** CPU time that the member may spend on others during one put of the bystander. */
 const STALL_MS_MAX = 1000;
 const ALL = { key: 'k', rangeEnd: 'l' };
 /** Before each gRPC message: a flag, and the length. */
@@ -64,8 +66,6 @@ async function read(stream: ClientHttp2Stream): Promise<Fields> {
   return { ...last, kvs, status: trailers['grpc-status'], message: trailers['grpc-message'] };
 }
 
-const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 describe('range streams', () => {
   before(async () => {
     member = await MemberProcess.start({ kind: 'etcd-ts' });
@@ -88,7 +88,9 @@ describe('range streams', () => {
     let streams: ClientHttp2Stream[] = [];
     const { calls, slowestMs, highestMib } = await observe(member, async () => {
       streams = Array.from({ length: SLOW_CLIENTS }, () => open({ ...ALL, serializable: true }));
-      await pass(2000);
+      await Promise.all(streams.map((stream) => once(stream, 'readable')));
+      // Time for a member that ignores backpressure to buffer more.
+      await sleep(2000);
     });
     t.diagnostic(`${calls} puts, slowest ${Math.round(slowestMs)} ms`);
     t.diagnostic(`memory ${beforeMib} MiB before, ${highestMib} at most`);
@@ -108,7 +110,7 @@ describe('range streams', () => {
 
   it('compacted before it is read -> OutOfRange; asked again -> whole', async () => {
     const stream = open(ALL);
-    await pass(200);
+    await once(stream, 'readable');
     const revision = await KV.put(client, Buffer.from('z'), Buffer.from('v'));
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
     const { kvs, header, ...ending } = await read(stream);

@@ -48,11 +48,6 @@ export class RawClient {
     });
   }
 
-  /** Reads nothing any more. */
-  pause(): void {
-    this.#socket.pause();
-  }
-
   get isOver(): boolean {
     return this.#isClosed || this.goAway !== undefined;
   }
