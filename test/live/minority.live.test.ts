@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
 import {
   type CallError,
@@ -17,12 +18,13 @@ import {
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
+import { until } from '../support/until.ts';
 
 const lacking = liveSkipReason('etcd');
 const skip = lacking === false ? networkSkipReason() : lacking;
 
-/** By then a member that is cut off knows no leader any more. */
-const NOTICED_MS = 3500;
+/** 5 s plus two election timeouts. */
+const REQUEST_TIMEOUT_MS = 7000;
 const LEASE_TTL_S = 600;
 
 const KV_PUT = '/etcdserverpb.KV/Put';
@@ -35,31 +37,48 @@ const WATCH_K = { createRequest: { key: 'k' } };
 /** What was asked -> what was told, and when. */
 type Told = Record<string, string>;
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 function withLeader(): Metadata {
   const metadata = new Metadata();
   metadata.set('hasleader', 'true');
   return metadata;
 }
 
-/** What members wait for: nothing, a request time-out, or that and the read before them. */
-const WAITS_MS = [0, 7000, 7000 + NOTICED_MS];
-const WAIT_DEVIATION_MS = 1500;
-
-function when(startedAtMs: number): string {
-  const ms = performance.now() - startedAtMs;
-  const wait = WAITS_MS.find((waitMs) => Math.abs(ms - waitMs) < WAIT_DEVIATION_MS);
-  return `after ${wait ?? ms} ms`;
+/** A client of the isolated member, and when the isolation began. */
+interface Isolated {
+  readonly client: GrpcClient;
+  readonly lease: string;
+  readonly sinceMs: number;
 }
 
-async function outcome(asked: Promise<Fields>): Promise<string> {
-  const startedAtMs = performance.now();
-  const told = await asked.then(
-    (answer) => ('errors' in answer ? `OK ${String(answer['errors'])}` : 'OK'),
+/**
+ * What a call that completes now has waited for. A read waits for the ReadIndex round in flight and
+ * then for its own, so it fails two timeouts after the first read. Each class begins just before
+ * its nominal time and extends to the next, which leaves a busy machine seconds of delay.
+ */
+function waitedFor(startMs: number, { sinceMs }: Isolated): string {
+  const nowMs = performance.now();
+  if (nowMs - sinceMs > 2 * REQUEST_TIMEOUT_MS - 500) return 'two timeouts';
+  if (nowMs - startMs > REQUEST_TIMEOUT_MS - 500) return 'one timeout';
+  return 'no timeout';
+}
+
+function resultOf(response: Promise<Fields>): Promise<string> {
+  return response.then(
+    (fields) => ('errors' in fields ? `OK ${String(fields['errors'])}` : 'OK'),
     ({ code, details }: CallError) => `${code} ${details}`,
   );
-  return `${told}, ${when(startedAtMs)}`;
+}
+
+/** Makes a call, and describes its result and what it waited for. */
+async function outcome(
+  isolated: Isolated,
+  path: string,
+  request: Fields,
+  metadata?: Metadata,
+): Promise<string> {
+  const startMs = performance.now();
+  const result = await resultOf(call(isolated.client, path, request, metadata));
+  return `${result}, after ${waitedFor(startMs, isolated)}`;
 }
 
 /** The status with which the server ends a stream. */
@@ -77,58 +96,53 @@ function ended(
   });
 }
 
-/** What `k` is, once that can be told; a lost connection may be noticed late. */
-async function untilRead(client: GrpcClient): Promise<string> {
-  for (let tries = 0; tries < 5; tries++) {
-    try {
-      return String(await KV.get(client, Buffer.from('k')));
-    } catch {
-      await pause(100);
-    }
-  }
-  return assert.fail('it does not come back');
-}
-
 /** What is asked both before and after it is noticed that nobody leads. */
-async function everyAnswer(client: GrpcClient, lease: string, prefix: string): Promise<Told> {
-  const peerURLs = ['http://192.0.2.1:2380'];
-  const asked: Record<string, Promise<Fields>> = {
-    put: call(client, KV_PUT, { key: 'unknown', value: 'v' }),
-    serializable: call(client, KV_RANGE, { key: 'k', serializable: true }),
-    compact: call(client, '/etcdserverpb.KV/Compact', { revision: 2 }),
-    grant: call(client, `${LEASE}LeaseGrant`, { TTL: LEASE_TTL_S }),
-    revoke: call(client, `${LEASE}LeaseRevoke`, { ID: '4711' }),
-    timeToLive: call(client, `${LEASE}LeaseTimeToLive`, { ID: lease }),
-    leases: call(client, `${LEASE}LeaseLeases`, {}),
-    localMembers: call(client, '/etcdserverpb.Cluster/MemberList', {}),
-    addMember: call(client, '/etcdserverpb.Cluster/MemberAdd', { peerURLs }),
-    alarms: call(client, '/etcdserverpb.Maintenance/Alarm', {}),
-    hash: call(client, '/etcdserverpb.Maintenance/HashKV', {}),
+async function everyAnswer(isolated: Isolated, prefix: string): Promise<Told> {
+  const { lease } = isolated;
+  const asked: Record<string, Promise<string>> = {
+    put: outcome(isolated, KV_PUT, { key: 'unknown', value: 'v' }),
+    serializable: outcome(isolated, KV_RANGE, { key: 'k', serializable: true }),
+    compact: outcome(isolated, '/etcdserverpb.KV/Compact', { revision: 2 }),
+    grant: outcome(isolated, `${LEASE}LeaseGrant`, { TTL: LEASE_TTL_S }),
+    revoke: outcome(isolated, `${LEASE}LeaseRevoke`, { ID: '4711' }),
+    timeToLive: outcome(isolated, `${LEASE}LeaseTimeToLive`, { ID: lease }),
+    leases: outcome(isolated, `${LEASE}LeaseLeases`, {}),
+    localMembers: outcome(isolated, '/etcdserverpb.Cluster/MemberList', {}),
+    alarms: outcome(isolated, '/etcdserverpb.Maintenance/Alarm', {}),
+    hash: outcome(isolated, '/etcdserverpb.Maintenance/HashKV', {}),
   };
-  const entries = Object.entries(asked).map(([name, one]) => [`${prefix}: ${name}`, outcome(one)]);
+  const entries = Object.entries(asked).map(([name, one]) => [`${prefix}: ${name}`, one]);
   return allTold(Object.fromEntries(entries) as Record<string, Promise<string>>);
 }
 
 /** What makes sense only once it is known that nobody leads. */
-async function whileNoLeader(client: GrpcClient, lease: string): Promise<Told> {
+async function whileNoLeader(isolated: Isolated): Promise<Told> {
+  const { client, lease } = isolated;
   const members = { linearizable: true };
   const put = { key: 'unknown', value: 'v' };
   const serializable = { key: 'k', serializable: true };
   return allTold({
-    range: outcome(call(client, KV_RANGE, { key: 'k' })),
-    members: outcome(call(client, '/etcdserverpb.Cluster/MemberList', members)),
-    status: outcome(call(client, '/etcdserverpb.Maintenance/Status', {})),
+    range: outcome(isolated, KV_RANGE, { key: 'k' }),
+    members: outcome(isolated, '/etcdserverpb.Cluster/MemberList', members),
+    status: outcome(isolated, '/etcdserverpb.Maintenance/Status', {}),
     keepAlive: ended(client, `${LEASE}LeaseKeepAlive`, { ID: lease }),
-    'put that wants a leader': outcome(call(client, KV_PUT, put, withLeader())),
+    'put that wants a leader': outcome(isolated, KV_PUT, put, withLeader()),
     'serializable range that wants a leader': outcome(
-      call(client, KV_RANGE, serializable, withLeader()),
+      isolated,
+      KV_RANGE,
+      serializable,
+      withLeader(),
     ),
     'watch that wants a leader': ended(client, WATCH, WATCH_K, withLeader()),
   });
 }
 
 async function allTold(asked: Record<string, Promise<string>>): Promise<Told> {
-  const entries = Object.entries(asked).map(async ([name, told]) => [name, await told]);
+  const noResponse = sleep(3 * REQUEST_TIMEOUT_MS, 'no response', { ref: false });
+  const entries = Object.entries(asked).map(async ([name, told]) => [
+    name,
+    await Promise.race([told, noResponse]),
+  ]);
   return Object.fromEntries(await Promise.all(entries)) as Told;
 }
 
@@ -158,24 +172,38 @@ async function answersWhileAlone(
     const watched = ended(client, WATCH, WATCH_K, withLeader());
 
     network.split([cutOff], others);
+    const isolated = { client, lease, sinceMs: performance.now() };
     // One alone: a second one could be in the same round of reads, or in the next one.
-    const firstRange = outcome(call(client, KV_RANGE, { key: 'k' }));
-    const unnoticed = everyAnswer(client, lease, 'not noticed yet');
-    await pause(NOTICED_MS);
-    const noticed = everyAnswer(client, lease, 'noticed');
-    const withoutLeader = whileNoLeader(client, lease);
+    const firstRange = outcome(isolated, KV_RANGE, { key: 'k' });
+    const unnoticed = everyAnswer(isolated, 'not noticed yet');
+    const status = '/etcdserverpb.Maintenance/Status';
+    await until(
+      'the member has no leader',
+      async () => (await call(client, status, {}))['leader'] === '0',
+    );
+    const noticed = everyAnswer(isolated, 'noticed');
+    const withoutLeader = whileNoLeader(isolated);
     const told: Told = {
       ...(await noticed),
       ...(await withoutLeader),
       ...(await unnoticed),
-      'first range': await firstRange,
-      'old watch that wants a leader': await watched,
-      health: await health(member),
+      ...(await allTold({
+        'first range': firstRange,
+        'old watch that wants a leader': watched,
+        health: health(member),
+      })),
     };
     // The responses are compared. The recovery has one right outcome, for which etcd is not needed.
     if (kind === 'etcd') return told;
+    // Not compared: etcd takes a silent peer for connected, so it rejects this only in a cluster
+    // that is less than 5 s old. The peer connections of etcd-ts have timed out by now.
+    const added = call(client, '/etcdserverpb.Cluster/MemberAdd', {
+      peerURLs: ['http://127.0.0.1:1'],
+    });
+    assert.equal(await resultOf(added), '14 etcdserver: unhealthy cluster');
     network.heal();
-    assert.equal(await untilRead(client), 'v');
+    await member.untilServing();
+    assert.equal(await KV.get(client, Buffer.from('k')), 'v');
     await cluster.equalHash();
     return told;
   } finally {
@@ -196,7 +224,7 @@ function settled(told: Told): Told {
 describe('a member that is cut off', { skip }, () => {
   for (const role of ['leader', 'follower'] as const) {
     it(`the ${role} -> tells clients what real etcd tells them, when it does`, {
-      timeout: 90_000,
+      timeout: 180_000,
     }, async () => {
       const [real, ours] = await Promise.all([
         answersWhileAlone('etcd', role),

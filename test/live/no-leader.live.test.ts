@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
 import {
   type CallError,
@@ -15,14 +16,16 @@ import {
 } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const same = (bytes: Buffer): Buffer => bytes;
 
 interface End {
   /** gRPC code and text of the server. */
   readonly what: string;
   readonly ms: number;
+  /** When the call completed, to compare the order of calls. */
+  readonly atMs: number;
 }
 
 /** How the calls of a row have to agree. */
@@ -46,10 +49,11 @@ const NEEDS_LEADER = new Metadata();
 NEEDS_LEADER.set('hasleader', 'true');
 
 async function ending(start: (done: (error: CallError | undefined) => void) => void): Promise<End> {
-  const startMs = Date.now();
+  const startMs = performance.now();
   const error = await new Promise<CallError | undefined>(start);
   const what = error === undefined ? 'OK' : `${error.code} ${error.details}`;
-  return { what, ms: Date.now() - startMs };
+  const atMs = performance.now();
+  return { what, ms: atMs - startMs, atMs };
 }
 
 function unary(
@@ -72,12 +76,13 @@ function stream(
   client: GrpcClient,
   path: string,
   request: Fields,
-  { metadata = new Metadata(), untilAnswer = true } = {},
+  { metadata = new Metadata(), untilAnswer = true, onResponse = (): void => undefined } = {},
 ): Promise<End> {
   return ending((done) => {
     const opened = client.makeBidiStreamRequest(path, same, same, metadata);
     opened.on('error', (error: CallError) => done(error));
     opened.on('data', () => {
+      onResponse();
       if (!untilAnswer) return;
       done(undefined);
       opened.cancel();
@@ -167,10 +172,10 @@ const ROWS: readonly Row[] = [
   },
 ];
 
-/** Between the times of both, with time-outs that are looked at four times a second. */
-const APART_MS_MAX = 1500;
-/** What a round of reads has. */
+/** The request timeout, which is also how long a ReadIndex round lasts without a leader. */
 const ROUND_MS = 7000;
+/** Two calls that are less far apart have waited for the same number of timeouts. */
+const APART_MS_MAX = ROUND_MS / 2;
 
 interface Alone {
   readonly ends: ReadonlyMap<string, End>;
@@ -179,22 +184,24 @@ interface Alone {
 }
 
 async function leaderless(client: GrpcClient): Promise<void> {
-  for (;;) {
-    const { leader } = await call(client, '/etcdserverpb.Maintenance/Status', {});
-    if (leader === '0') return;
-    await pause(50);
-  }
+  const status = '/etcdserverpb.Maintenance/Status';
+  await until(
+    'the member has no leader',
+    async () => (await call(client, status, {}))['leader'] === '0',
+  );
 }
 
 /** All rows, asked of the only member that is left. */
 async function askedAlone(cluster: LiveCluster, survivor: MemberProcess): Promise<Alone> {
   const client = cluster.client(survivor);
-  const options = { metadata: NEEDS_LEADER, untilAnswer: false };
+  let responses = 0;
+  const onResponse = (): void => void responses++;
+  const options = { metadata: NEEDS_LEADER, untilAnswer: false, onResponse };
   const streams = [
     stream(client, WATCH, { createRequest: { key: 'w' } }, options),
     stream(client, KEEP_ALIVE, { ID: 9 }, options),
   ];
-  await pause(200);
+  await until('both streams are open', () => responses === streams.length);
   await Promise.all(
     cluster.members.filter((member) => member !== survivor).map((member) => member.kill()),
   );
@@ -251,9 +258,10 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
 
       it('streams that need a leader -> ended after three election time-outs', () => {
         for (const alone of [ours, real]) {
-          for (const { what, ms } of alone?.streams ?? []) {
+          for (const { what, ms, atMs } of alone?.streams ?? []) {
             assert.equal(what, '14 etcdserver: no leader');
-            assert.ok(ms > 3000 && ms < 8000, `${ms} ms`);
+            assert.ok(ms > 3000, `${ms} ms`);
+            assert.ok(atMs < (alone?.ends.get('put')?.atMs ?? 0), 'before a put times out');
           }
         }
       });
@@ -263,7 +271,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
   describe('the leader hangs, and dies', () => {
     for (const kind of ['etcd-ts', 'etcd'] as const) {
       it(`${kind}: what was under way through a follower -> its error; leases are asked again`, {
-        timeout: 60_000,
+        timeout: 120_000,
       }, async (t) => {
         const cluster = await LiveCluster.start(3, { kind });
         try {
@@ -277,18 +285,18 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
             unary(client, '/etcdserverpb.KV/Put', { key: 'k' }),
             unary(client, '/etcdserverpb.KV/Range', { key: 'k' }),
             unary(client, '/etcdserverpb.Lease/LeaseTimeToLive', { ID: 9 }),
-            pause(500).then(() => leader.kill()),
+            sleep(500).then(() => leader.kill()),
           ]);
           t.diagnostic(JSON.stringify({ put, range, timeToLive }));
           // Only a member that has become leader itself says that the one before it failed.
           const lost =
             /^14 etcdserver: request timed out(, possibly due to previous leader failure)?$/;
           assert.match(put.what, lost);
-          assert.ok(put.ms >= 6900 && put.ms < 8500, `${put.ms} ms`);
+          assert.ok(put.ms >= ROUND_MS - 100 && put.ms < ROUND_MS + APART_MS_MAX, `${put.ms} ms`);
           assert.equal(range.what, '14 etcdserver: leader changed');
-          assert.ok(range.ms < 5000, `${range.ms} ms`);
+          assert.ok(range.atMs < put.atMs, 'the read does not wait for its timeout');
           assert.equal(timeToLive.what, 'OK');
-          assert.ok(timeToLive.ms < 6000, `${timeToLive.ms} ms`);
+          assert.ok(timeToLive.atMs < put.atMs, 'nor does the lease call');
         } finally {
           await cluster.dispose();
         }

@@ -1,22 +1,21 @@
 /**
  * Three members on three machines whose connections break: the majority goes on, nobody who was away
- * disturbs it, nothing that was acknowledged is lost, and in the end all hold the same.
+ * disturbs it, nothing that was acknowledged is lost, and in the end all hold the same. How
+ * quickly is checked in `partition.clock.test.ts`.
  */
 import assert from 'node:assert/strict';
-import { afterEach, beforeEach, describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import type { MemberProcess } from '../support/processes.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
 import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
+import { until } from '../support/until.ts';
 
-const WARM_UP_MS = 500;
-/** More than enough for an election, and for members to notice that they are alone. */
+/** At least this long: enough for a needless election, and for peer connections to time out. */
 const CUT_MS = 5000;
-/** Shorter than an election could be. */
-const UNNOTICED_MS = 900;
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const PUT_INTERVAL_MS = 40;
 
 interface Roles {
   readonly leader: number;
@@ -26,11 +25,11 @@ interface Roles {
 describe('partitions', { skip: networkSkipReason() }, () => {
   let network: SwitchedNetwork;
   let cluster: LiveCluster;
-  beforeEach(async () => {
+  before(async () => {
     network = new SwitchedNetwork(3);
     cluster = await LiveCluster.start(3, { places: network.places });
   });
-  afterEach(async () => {
+  after(async () => {
     await cluster.dispose();
     network.dispose();
   });
@@ -43,109 +42,102 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     return { leader, followers: [one, other] };
   }
 
-  async function status(at: number): Promise<{ term: number; knowsLeader: boolean }> {
-    const { term, leader } = await cluster.status(member(at));
-    return { term, knowsLeader: leader !== '0' };
+  const termOf = async (at: number): Promise<number> => (await cluster.status(member(at))).term;
+
+  async function untilLeaderless(at: number): Promise<void> {
+    await until(
+      `m${at} has no leader`,
+      async () => (await cluster.status(member(at))).leader === '0',
+    );
   }
 
-  /** Breaks connections under writes for a while; `check` looks at it before they are healed. */
+  /** Leaves the cluster as the next test needs it: every member is connected to every other. */
+  async function heal(): Promise<void> {
+    network.heal();
+    for (const one of cluster.members) {
+      await until(`${one.endpoint} has two active peers`, async () => {
+        const page = await (await fetch(`http://${one.endpoint}/metrics`)).text();
+        return page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length === 2;
+      });
+      await one.untilServing();
+    }
+  }
+
+  let partitions = 0;
+
+  /** Breaks connections under writes for a while; `check` runs before they are healed. */
   async function during(
     breaking: () => void,
     check: (writers: SteadyWriters, brokenAtMs: number) => Promise<void>,
   ): Promise<void> {
     const clients = cluster.members.map((one) => cluster.client(one));
-    const writers = new SteadyWriters(clients, 'steady/');
-    await pause(WARM_UP_MS);
-    breaking();
-    const brokenAtMs = performance.now();
-    await pause(CUT_MS);
+    const writers = new SteadyWriters(clients, `steady${partitions++}/`, PUT_INTERVAL_MS);
     try {
-      await check(writers, brokenAtMs);
+      await writers.untilResumed(performance.now());
+      try {
+        breaking();
+        const brokenAtMs = performance.now();
+        await sleep(CUT_MS);
+        await check(writers, brokenAtMs);
+      } finally {
+        await heal();
+      }
+      await writers.untilResumed(performance.now());
     } finally {
-      network.heal();
+      await writers.stop();
     }
-    await cluster.leader();
-    await pause(WARM_UP_MS);
-    await writers.stop();
     await cluster.equalHash();
     for (const client of clients) await writers.checkNoneLost(client);
   }
 
-  it('the leader alone -> the two others elect one of them, and writes go on', {
-    timeout: 60_000,
-  }, async (t) => {
+  /** `breaking` takes the leader from the first follower, which must not disturb the others. */
+  async function assertNoElection(breaking: (roles: Roles) => void): Promise<void> {
     const { leader, followers } = await roles();
-    const { term } = await status(leader);
+    const term = await termOf(leader);
+    await during(
+      () => breaking({ leader, followers }),
+      async (writers) => {
+        await untilLeaderless(followers[0]);
+        await writers.untilResumed(performance.now());
+        assert.equal(await termOf(followers[0]), term, 'a failed pre-vote starts no term');
+      },
+    );
+    assert.equal(await termOf(leader), term);
+    assert.equal(await cluster.leader(), member(leader));
+  }
+
+  it('the leader alone -> the two others elect one of them, and writes go on', async (t) => {
+    const { leader, followers } = await roles();
     await during(
       () => network.split([leader], followers),
       async (writers, brokenAtMs) => {
         const resumedMs = await writers.untilResumed(brokenAtMs);
         t.diagnostic(`writes were back after ${resumedMs} ms`);
-        const next = await cluster.leader(followers.map(member));
-        assert.ok(resumedMs < (await cluster.failoverMsMax(term, next)), `${resumedMs} ms`);
-        assert.ok(!(await status(leader)).knowsLeader, 'it has stepped down');
+        assert.notEqual(await cluster.leader(followers.map(member)), member(leader));
+        await untilLeaderless(leader);
       },
     );
   });
 
-  it('a follower alone -> no election, neither meanwhile nor when it is back', {
-    timeout: 60_000,
-  }, async (t) => {
-    const { leader, followers } = await roles();
-    const { term } = await status(leader);
-    await during(
-      () => network.split([followers[0]], [leader, followers[1]]),
-      async (writers) => {
-        t.diagnostic(`longest gap between answers: ${Math.round(writers.longestGapMs)} ms`);
-        assert.ok(writers.longestGapMs < UNNOTICED_MS);
-        const alone = { term, knowsLeader: false };
-        assert.deepEqual(await status(followers[0]), alone, 'it asks, but campaigns for nothing');
-      },
-    );
-    assert.equal((await status(leader)).term, term);
-    assert.equal(await cluster.leader(), member(leader));
-  });
+  it('a follower alone -> no election, neither meanwhile nor when it is back', () =>
+    assertNoElection(({ leader, followers }) =>
+      network.split([followers[0]], [leader, followers[1]]),
+    ));
 
-  it('leader and one follower do not reach each other -> the third keeps the leader', {
-    timeout: 60_000,
-  }, async () => {
-    const { leader, followers } = await roles();
-    const { term } = await status(leader);
-    await during(
-      () => network.split([leader], [followers[0]]),
-      async (writers) => {
-        assert.ok(writers.longestGapMs < UNNOTICED_MS);
-        assert.deepEqual(await status(followers[0]), { term, knowsLeader: false });
-      },
-    );
-    assert.equal((await status(leader)).term, term);
-    assert.equal(await cluster.leader(), member(leader));
-  });
+  it('leader and one follower do not reach each other -> the third keeps the leader', () =>
+    assertNoElection(({ leader, followers }) => network.split([leader], [followers[0]])));
 
-  it('what a follower sends is lost, what it is sent arrives -> the others go on', {
-    timeout: 60_000,
-  }, async () => {
-    const { leader, followers } = await roles();
-    const { term } = await status(leader);
-    await during(
-      () => {
-        network.cut(followers[0], leader);
-        network.cut(followers[0], followers[1]);
-      },
-      async (writers) => {
-        assert.ok(writers.longestGapMs < UNNOTICED_MS);
-        assert.deepEqual(await status(followers[0]), { term, knowsLeader: false });
-      },
-    );
-    assert.equal((await status(leader)).term, term);
-    assert.equal(await cluster.leader(), member(leader));
-  });
+  it('what a follower sends is lost, what it is sent arrives -> the others go on', () =>
+    assertNoElection(({ leader, followers }) => {
+      network.cut(followers[0], leader);
+      network.cut(followers[0], followers[1]);
+    }));
 
   for (const [what, leaderSends] of [
     ['what the leader sends is lost, what it is sent arrives', true],
     ['what the leader sends arrives, what it is sent is lost', false],
   ] as const) {
-    it(`${what} -> another one leads`, { timeout: 60_000 }, async (t) => {
+    it(`${what} -> another one leads`, async (t) => {
       const { leader, followers } = await roles();
       await during(
         () => {
@@ -163,9 +155,7 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     });
   }
 
-  it('nobody reaches anybody -> nothing is acknowledged until they do', {
-    timeout: 60_000,
-  }, async () => {
+  it('nobody reaches anybody -> nothing is acknowledged until they do', async () => {
     const { leader, followers } = await roles();
     await during(
       () => {
