@@ -6,13 +6,15 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterOurs } from '../support/altered-state.ts';
-import { KV } from '../support/grpc-client.ts';
+import { call, KV } from '../support/grpc-client.ts';
 import type { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
+import { until } from '../support/until.ts';
 
 type Three = [MemberProcess, MemberProcess, MemberProcess];
+const PUT_INTERVAL_MS = 25;
 const REPAIR = '--auto-repair-interval=1h';
 
 /** Runs `mishap` under puts through all members but `spared`. */
@@ -25,7 +27,9 @@ async function underLoad(
   const clients = cluster.members
     .filter((member) => member !== spared)
     .map((member) => cluster.client(member));
-  const writers = new SteadyWriters(clients, 'load/');
+  const writers = new SteadyWriters(clients, 'load/', PUT_INTERVAL_MS);
+  await writers.untilResumed(performance.now());
+  // Several backend commits, so that keys of the load are in the middle of the files.
   await sleep(1000);
   await mishap();
   await writers.untilResumed(performance.now());
@@ -33,6 +37,13 @@ async function underLoad(
   await cluster.equalHash();
   for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
   t.diagnostic(writers.figures);
+}
+
+async function untilCompacted(member: MemberProcess, revision: number): Promise<void> {
+  await until(`compaction to revision ${revision}`, async () => {
+    const metrics = await page(member, '/metrics');
+    return Number(/^etcd_debugging_mvcc_compact_revision (\d+)$/m.exec(metrics)?.[1]) >= revision;
+  });
 }
 
 async function flip(member: MemberProcess, to = 'as-rotten!'): Promise<void> {
@@ -47,7 +58,8 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       3,
       '--quota-backend-bytes=16000000',
       '--auto-reclaim-space',
-      '--auto-reclaim-retention=2s',
+      // The quota must fill within this time, or the history is compacted before the alarm.
+      '--auto-reclaim-retention=6s',
     );
     const [one] = cluster.members as Three;
     const fill = (key: (at: number) => string) =>
@@ -59,11 +71,20 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       await fill(() => '/report');
       await comes(/cleared NOSPACE/, () => cluster.members.map(({ log }) => log).join());
     });
-    const lease = (await ctl(one, 'lease', 'grant', '600')).split(' ')[1] ?? '';
-    for (let rounds = 0; rounds < 5 && (await ctl(one, 'alarm', 'list')) === ''; rounds++) {
-      await fill((at) => `/dumps/${rounds}-${at}`);
-      await sleep(4000);
+    // Discard the rest of the history, so that live keys alone raise the next alarm.
+    await comes(/^200/, () => page(one, '/readyz'));
+    const client = cluster.client(one);
+    const revision = await KV.put(client, Buffer.from('/report'), Buffer.from('v'));
+    await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
+    for (const member of cluster.members) {
+      await untilCompacted(member, revision);
+      await call(cluster.client(member), '/etcdserverpb.Maintenance/Defragment', {});
     }
+    const lease = (await ctl(one, 'lease', 'grant', '600')).split(' ')[1] ?? '';
+    await fill((at) => `/dumps/${at}`);
+    // The member compacts all that it can, and has two more runs in which it could clear the alarm.
+    await untilCompacted(one, await KV.revision(client));
+    await sleep(1000);
     assert.match(
       await page(one, '/readyz'),
       /^503 .*\[-\]space failed: NOSPACE: .* largest prefixes: \/dumps\/ 1\d MB/s,
@@ -121,7 +142,8 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared CORRUPT/);
     absent.spawn();
     await comes(/repaired the state/, () => victim.log);
-    await comes(/^OK/, () => ctl(victim, 'put', 'again', 'v'));
+    await comes(/^200/, () => page(victim, '/readyz'));
+    assert.equal(await ctl(victim, 'put', 'again', 'v'), 'OK\n');
     for (const member of cluster.members)
       assert.equal(await ctl(member, 'get', 'k'), 'k\nas-written\n');
   });
@@ -163,7 +185,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
   it("the leader's syncs take 300 ms -> it hands over, once", async (t) => {
     const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms');
     const slow = await cluster.leader();
-    assert.match(slow.log, /measured the disk of the log.*writes a second/);
+    await comes(/measured the disk of the log.*writes a second/, () => slow.log);
     await underLoad(t, cluster, slow, async () => {
       const syncs = 'fsync,fdatasync';
       const tracer = spawn(

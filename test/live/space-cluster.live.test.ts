@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { etcdLine, liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const put = (key: string): Fields => ({ key, value: 'v' });
 const NESTED_PUT: Fields = {
@@ -42,15 +43,10 @@ async function outcome(
 
 /** Under an alarm nobody is healthy, so that `/health` does not tell. */
 async function untilFollowing(cluster: LiveCluster, member: MemberProcess): Promise<void> {
-  for (let tries = 0; tries < 600; tries++) {
-    const leader = await cluster.status(member).then(
-      (status) => status.leader,
-      () => '0',
-    );
-    if (leader !== '0') return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  assert.fail(`the member does not come back:\n${member.log}`);
+  await until(
+    () => `the member has a leader:\n${member.log}`,
+    async () => (await cluster.status(member)).leader !== '0',
+  );
 }
 
 /** Everything that was said, in order. */
@@ -92,7 +88,7 @@ async function walkThrough(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
       said.push(`alarms of it: ${JSON.stringify(await alarm(member, 'GET')).replaceAll(id, 'ID')}`);
     }
     await say(await cluster.leader(), 'KV/Put', put('a'));
-    if (kind === 'etcd-ts') {
+    if (kind === 'etcd-ts' || etcdLine() !== '3.5') {
       // 3.5 forgets puts in nested transactions; 3.6.14 does not.
       const nested = await outcome(cluster, other, ['KV/Txn', NESTED_PUT]);
       assert.equal(nested, 'KV/Txn: 8 etcdserver: mvcc: database space exceeded');

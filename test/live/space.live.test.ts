@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { call, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const QUOTA = 16 * 1024 * 1024;
 const VALUE_BYTES = 512 * 1024;
@@ -22,9 +23,31 @@ async function etcdctl(member: MemberProcess, ...args: string[]): Promise<string
   return [`exit ${code}`, stdout.trim(), ...lines].join('\n').replace(/took .*/, 'took T');
 }
 
-async function sizes(client: GrpcClient): Promise<{ total: number; inUse: number }> {
+interface Sizes {
+  readonly total: number;
+  readonly inUse: number;
+}
+
+async function sizes(client: GrpcClient): Promise<Sizes> {
   const status = await call(client, '/etcdserverpb.Maintenance/Status', {});
   return { total: Number(status['dbSize']), inUse: Number(status['dbSizeInUse']) };
+}
+
+/** Both servers update the sizes some time after the write that changes them. */
+async function untilSizes(
+  client: GrpcClient,
+  what: string,
+  holds: (found: Sizes) => boolean,
+): Promise<Sizes> {
+  let found = { total: 0, inUse: 0 };
+  await until(
+    () => `${what}: ${JSON.stringify(found)}`,
+    async () => {
+      found = await sizes(client);
+      return holds(found);
+    },
+  );
+  return found;
 }
 
 /** Puts random values on one key until there is no room. */
@@ -69,15 +92,14 @@ async function walkThrough(
     // Still full: the next large put raises it again.
     assert.equal(await fill(client), 0);
     await ctl('alarm', 'list');
-    // The size is looked at every few seconds.
-    await new Promise((resolve) => setTimeout(resolve, 5500));
-    const full = await sizes(client);
+    const full = await untilSizes(client, `${kind} is full`, ({ inUse }) => inUse > 0.9 * QUOTA);
     const revision = await KV.revision(client);
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
-    // Real etcd writes it with its next batch.
-    await new Promise((resolve) => setTimeout(resolve, 300));
-    const compacted = await sizes(client);
-    assert.ok(compacted.inUse < full.total / 4, `${kind} in use: ${compacted.inUse}`);
+    const compacted = await untilSizes(
+      client,
+      `${kind} has compacted`,
+      ({ inUse }) => inUse < full.total / 4,
+    );
     assert.ok(compacted.total > full.total / 2, `${kind} total: ${compacted.total}`);
     await ctl('defrag');
     const defragmented = await sizes(client);
