@@ -10,8 +10,7 @@ import {
   type GrpcClient,
   grpcClient,
 } from '../support/grpc-client.ts';
-import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
-import { oracleLine } from './grpc-differences.ts';
+import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 
 const skip = liveSkipReason('etcd');
 
@@ -138,7 +137,7 @@ function inOrder(answer: Fields, ids: readonly string[]): Fields {
 
 describe('membership of etcd and etcd-ts', { skip }, () => {
   it('raw calls: same answers, codes and texts', async () => {
-    const steps = (await oracleLine()) === '3.5' ? withoutUpdates(STEPS) : STEPS;
+    const steps = etcdLine() === '3.5' ? withoutUpdates(STEPS) : STEPS;
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const real = await answersOf(steps, { kind: 'etcd', ...ports });
     const ours = await answersOf(steps, { kind: 'etcd-ts', ...ports });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CallError, callBytes, grpcClient } from '../support/grpc-client.ts';
-import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { etcdLine, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { linesOfBoth, type RawScript } from './raw-script.ts';
 
 const skip = liveSkipReason('etcd');
@@ -82,7 +82,7 @@ describe('what all calls share: etcd and etcd-ts', { skip }, () => {
         for (const [name, hex] of Object.entries(malformed)) {
           told[name] = await callBytes(client, RANGE, Buffer.from(hex, 'hex')).then(
             () => 'OK',
-            ({ code, details }: CallError) => `${code} ${details}`.replace(/proto: .*$/, 'proto:'),
+            ({ code, details }: CallError) => `${code} ${details}`.replace(/proto:\s.*$/, 'proto:'),
           );
         }
         return told;
@@ -91,6 +91,27 @@ describe('what all calls share: etcd and etcd-ts', { skip }, () => {
         await member.dispose();
       }
     };
-    assert.deepEqual(await outcomes('etcd-ts'), await outcomes('etcd'));
+    const [ours, real] = await Promise.all([outcomes('etcd-ts'), outcomes('etcd')]);
+    const prefix = '13 grpc: error unmarshalling request:';
+    const [eof, invalid] = [`${prefix} unexpected EOF`, `${prefix} proto:`];
+    // As etcd up to 3.6, which decodes with gogo/protobuf.
+    const expected = {
+      truncated: eof,
+      'truncated varint': eof,
+      'endless varint': invalid,
+      'unknown field, truncated': eof,
+      'open group': eof,
+      'field number 0': invalid,
+      'wire type 7': invalid,
+      'wrong wire type': invalid,
+    };
+    assert.deepEqual(ours, expected);
+    // A difference from 3.7: it decodes with protobuf-go, which has one text for all malformed
+    // input, and skips a field with the wrong wire type as if it were unknown.
+    const of37 = {
+      ...Object.fromEntries(Object.keys(malformed).map((name) => [name, invalid])),
+      'wrong wire type': '3 etcdserver: key is not provided',
+    };
+    assert.deepEqual(real, etcdLine() === '3.7' ? of37 : expected);
   });
 });

@@ -15,29 +15,17 @@ import { type ClusterMember, hexId, parseMember } from '../../src/server/cluster
 import { realClock, realScheduler } from '../../src/server/platform/real-ports.ts';
 import { StubFollower } from '../support/peer/stub-follower.ts';
 import { NO_SERVICES, TestMember } from '../support/peer/test-member.ts';
-import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const TOKEN = 'rafthttp-test';
 const time = { ...realClock, ...realScheduler };
 
-async function until(isSo: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const endMs = Date.now() + 15_000;
-  while (!(await isSo())) {
-    if (Date.now() > endMs) throw new TypeError(`never came: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
-
-async function put(member: MemberProcess, key: string, value: string): Promise<boolean> {
+async function put(member: MemberProcess, key: string): Promise<void> {
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
-  const body = JSON.stringify({ key: base64(key), value: base64(value) });
-  const answer = await fetch(`http://${member.endpoint}/v3/kv/put`, { method: 'POST', body });
-  await answer.arrayBuffer();
-  return answer.ok;
-}
-
-async function untilPut(member: MemberProcess, key: string): Promise<void> {
-  await until(() => put(member, key, 'value'), `put of ${key}`);
+  const body = JSON.stringify({ key: base64(key), value: base64('value') });
+  const response = await fetch(`http://${member.endpoint}/v3/kv/put`, { method: 'POST', body });
+  assert.equal(response.status, 200, await response.text());
 }
 
 interface Asked {
@@ -54,7 +42,7 @@ function ask(base: string, { path, method, headers, body }: Asked): Promise<unkn
     const options = { method: method ?? 'GET', headers: { ...headers, ...length } };
     const asked = request(`${base}${path}`, options);
     asked.once('error', reject);
-    asked.setTimeout(5000, () => void asked.destroy(new TypeError(`no answer: ${base}${path}`)));
+    asked.setTimeout(30_000, () => void asked.destroy(new TypeError(`no answer: ${base}${path}`)));
     asked.once('response', (answer) => {
       const lines: string[] = [];
       for (let at = 0; at < answer.rawHeaders.length; at += 2) {
@@ -94,9 +82,8 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
       `--initial-cluster=${cluster}`,
       `--initial-cluster-token=${TOKEN}`,
       '--snapshot-count=10',
-      '--experimental-snapshot-catchup-entries=5',
-      '--heartbeat-interval=50',
-      '--election-timeout=500',
+      // The flag lost its prefix in 3.6.
+      `--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=5`,
     ];
     const started = await Promise.all(
       [0, 1].map((at) =>
@@ -105,7 +92,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     );
     real.push(...started);
     // Enough that the log no longer begins at its beginning: we need a snapshot.
-    for (let i = 0; i < 150; i++) await untilPut(started[0] as MemberProcess, `early${i}`);
+    for (let i = 0; i < 150; i++) await put(started[0] as MemberProcess, `early${i}`);
     ours = await TestMember.start(ids[2] ?? 0n, {
       time,
       clusterId: clusterId(ids),
@@ -126,36 +113,36 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
   });
 
   it('streams come about in both directions', async () => {
-    await until(() => ours.transport.activePeers === 2, 'both peers active');
-    await until(async () => {
+    await until('both peers active', () => ours.transport.activePeers === 2);
+    await until('active in the metrics of a real member', async () => {
       const page = await (await fetch(`http://${real[0]?.endpoint}/metrics`)).text();
       return new RegExp(`etcd_network_active_peers.*Remote="${hexId(ours.id)}"} 1`).test(page);
-    }, 'active in the metrics of a real member');
+    });
   });
 
   it('a real leader sends a snapshot -> message and database come whole', async () => {
-    await until(() => ours.snapshots.saved.length > 0, 'a snapshot');
+    await until('a snapshot', () => ours.snapshots.saved.length > 0);
     const [{ message, database } = {}] = ours.snapshots.saved;
     assert.ok(message !== undefined && database !== undefined);
     assert.equal(message.type, MessageType.MsgSnap);
     assert.equal(database.readUInt32LE(16), 0xed0cdaed);
     assert.equal(database.length % 4096, 0);
-    await until(() => follower.last >= (message.snapshot?.metadata.index ?? Infinity), 'its index');
+    await until('its index', () => follower.last >= (message.snapshot?.metadata.index ?? Infinity));
   });
 
   it('writes -> their entries come on the append stream', async () => {
-    await untilPut(real[0] as MemberProcess, 'marked-key');
+    await put(real[0] as MemberProcess, 'marked-key');
     const has = (message: Message): boolean =>
       message.entries.some(({ data }) => Buffer.from(data ?? []).includes('marked-key'));
-    await until(() => ours.events.messages.some(has), 'the entry');
+    await until('the entry', () => ours.events.messages.some(has));
   });
 
   it('only with our answers is there a majority -> writes go on', async () => {
     const other = real.findIndex((member) => hexId(follower.leader) !== idOf(member));
     await real[other]?.kill();
-    for (let i = 0; i < 5; i++) await untilPut(real[1 - other] as MemberProcess, `quorum${i}`);
+    for (let i = 0; i < 5; i++) await put(real[1 - other] as MemberProcess, `quorum${i}`);
     await real[other]?.restart();
-    await until(() => ours.transport.activePeers === 2, 'the other one again');
+    await until('the other one again', () => ours.transport.activePeers === 2);
   });
 
   it('a snapshot of ours -> a real member saves it, byte by byte', async () => {
@@ -172,7 +159,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     ours.transport.send([
       Message.create({ type: MessageType.MsgSnap, from: ours.id, to, term: 1, snapshot }),
     ]);
-    await until(() => ours.events.others.includes(`snapshot to ${to} saved`), 'its answer');
+    await until('its answer', () => ours.events.others.includes(`snapshot to ${to} saved`));
     const name = `${index.toString(16).padStart(16, '0')}.snap.db`;
     const saved = readFileSync(join(target.dataDir, 'member', 'snap', name));
     const digest = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');

@@ -1,29 +1,42 @@
 /** Members that lack what the log does not hold any more: they get the leader's state instead. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { untilLogged } from '../support/member-log.ts';
+import {
+  etcdLine,
+  freePort,
+  liveSkipReason,
+  MemberProcess,
+  realTool,
+  run,
+} from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 /** Entries between two snapshots of the log, and those that are kept behind one. */
 const SNAPSHOT_COUNT = 100;
 const FLAGS = [`--snapshot-count=${SNAPSHOT_COUNT}`, '--snapshot-catchup-entries=10'];
-const FLAGS_3_5 = [
-  `--snapshot-count=${SNAPSHOT_COUNT}`,
-  '--experimental-snapshot-catchup-entries=10',
-];
+/** The second flag lost its prefix in 3.6. */
+const ETCD_FLAGS =
+  etcdLine() === '3.5'
+    ? [`--snapshot-count=${SNAPSHOT_COUNT}`, '--experimental-snapshot-catchup-entries=10']
+    : FLAGS;
 /** More than any member can get from the log. */
 const WRITES = 3 * SNAPSHOT_COUNT;
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-/** Until its log says so; rejects after 20 s. */
-async function says(member: MemberProcess, text: string): Promise<void> {
-  for (let tries = 0; tries < 4000; tries++) {
-    if (member.log.includes(text)) return;
-    await new Promise((resolve) => setTimeout(resolve, 5));
+/**
+ * Resolves as soon as the member begins to install a snapshot: a new one, or the one that it had
+ * received before it was killed. `until` polls too slowly to hit the installation.
+ */
+async function untilInstalling(member: MemberProcess, signal: AbortSignal): Promise<void> {
+  while (!/applying snapshot|installing a received/.test(member.log)) {
+    assert.ok(member.isRunning, member.log);
+    await sleep(5, undefined, { signal });
   }
-  assert.fail(`the member never said "${text}":\n${member.log}`);
 }
 
 async function writeMany(
@@ -75,7 +88,7 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
       }
     })();
     await away.restart();
-    await says(away, 'applied snapshot');
+    await untilLogged(away, 'applied snapshot');
     isBack = true;
     await writing;
     await cluster.equalHash();
@@ -83,7 +96,9 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
     await cluster.equalHash();
   });
 
-  it('killed again and again while it installs -> has all in the end', async () => {
+  it('killed again and again while it installs -> has all in the end', {
+    timeout: 180_000,
+  }, async (t) => {
     const [away = assert.fail()] = cluster.members;
     await away.kill();
     const leader = await cluster.leader(othersThan(cluster, away));
@@ -91,9 +106,8 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
     await writeMany(cluster, leader, { prefix: 'large', valueBytes: 64 * 1024 });
     for (const delayMs of [0, 10, 40, 120, 250]) {
       away.spawn();
-      // A start that finds the snapshot of the last life installs it before it takes part.
-      await Promise.race([says(away, 'applying snapshot'), says(away, 'installing a received')]);
-      await new Promise((resolve) => setTimeout(resolve, delayMs));
+      await untilInstalling(away, t.signal);
+      await sleep(delayMs);
       await away.kill();
       await writeMany(cluster, leader, { prefix: `after ${delayMs}` });
     }
@@ -110,10 +124,11 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     const initialCluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join(',');
     const starting = ports.map((peerPort, at) => {
       const kind = at === 0 ? 'etcd' : 'etcd-ts';
-      const flags = at === 0 ? FLAGS_3_5 : FLAGS;
-      return MemberProcess.start({ kind, name: `m${at}`, peerPort, initialCluster, flags });
+      const flags = at === 0 ? ETCD_FLAGS : FLAGS;
+      return MemberProcess.launch({ kind, name: `m${at}`, peerPort, initialCluster, flags });
     });
     cluster.members.push(...(await Promise.all(starting)));
+    await Promise.all(cluster.members.map((member) => member.untilServing()));
     real = cluster.members[0] ?? assert.fail();
   });
   after(async () => {
@@ -143,7 +158,7 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     await away.stop();
     await writeMany(cluster, real, { prefix: 'real leads' });
     await away.restart();
-    await says(away, 'applied snapshot');
+    await untilLogged(away, 'applied snapshot');
     await assertSame();
     await away.stop();
     await away.restart();
@@ -156,7 +171,7 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     await real.stop();
     await writeMany(cluster, ours, { prefix: 'ours leads' });
     await real.restart();
-    await says(real, 'applied snapshot');
+    await untilLogged(real, 'applied snapshot');
     await assertSame();
     await real.stop();
     await writeMany(cluster, ours, { prefix: 'and on' });
@@ -175,7 +190,7 @@ describe('newcomers to a cluster whose log begins late', {
     it(`ours joins a cluster of ${kind} -> learner by a snapshot, then voter`, async (t) => {
       const cluster = new LiveCluster();
       t.after(() => cluster.dispose());
-      const flags = kind === 'etcd' ? FLAGS_3_5 : FLAGS;
+      const flags = kind === 'etcd' ? ETCD_FLAGS : FLAGS;
       const founder = await MemberProcess.start({ kind, name: 'founder', flags });
       cluster.members.push(founder);
       await writeMany(cluster, founder, { prefix: 'before' });
@@ -196,11 +211,18 @@ describe('newcomers to a cluster whose log begins late', {
         flags: ['--initial-cluster-state=existing', ...FLAGS],
       });
       cluster.members.push(newcomer);
-      await says(newcomer, 'applied snapshot');
+      await untilLogged(newcomer, 'applied snapshot');
       const id = BigInt((await cluster.status(newcomer)).id).toString(16);
+      const untilCaughtUp = async (): Promise<void> => {
+        const { applied } = await cluster.status(founder);
+        await until(
+          'the newcomer catches up',
+          async () => (await cluster.status(newcomer)).applied >= applied,
+        );
+      };
+      await untilCaughtUp();
       await etcdctl('member', 'promote', id);
-      const { applied } = await cluster.status(founder);
-      while ((await cluster.status(newcomer)).applied < applied);
+      await untilCaughtUp();
       await KV.put(cluster.client(newcomer), bytes('as a voter'), bytes('v'));
       await cluster.equalHash();
       assert.deepEqual(await memberList(cluster, newcomer), await memberList(cluster, founder));

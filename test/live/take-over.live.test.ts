@@ -15,26 +15,27 @@ import { withFile } from '../support/bbolt/disk-files.ts';
 import { ClusterLoad } from '../support/cluster-load.ts';
 import { call, type Fields, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
+import { untilLogged } from '../support/member-log.ts';
 import { MixedLoad } from '../support/mixed-load.ts';
 import {
   etcdctls,
+  etcdLine,
   freePort,
   liveSkipReason,
   type MemberOptions,
   MemberProcess,
-  realTool,
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const ROUNDS = Number(process.env['TAKE_OVER_ROUNDS'] ?? 3);
 const SEED = Number(process.env['SEED'] ?? 1);
 const API = '/etcdserverpb.';
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const SKIP = liveSkipReason('etcd', 'etcdctl');
-const LINE = /3\.\d+/.exec((await run(realTool('etcd') ?? 'etcd', ['--version'])).stdout)?.[0];
+const LINE = etcdLine();
 
 /** Where a member has its folder and its ports, whichever server it is. */
 type Home = Pick<MemberOptions, 'folder' | 'clientPort' | 'peerPort' | 'flags'> & {
@@ -52,12 +53,8 @@ async function newHome(flags: readonly string[] = []): Promise<Home> {
   return { folder, clientPort: await freePort(), peerPort: await freePort(), flags };
 }
 
-const STARTING_MS_MAX = 30_000;
-
-async function serving(kind: MemberOptions['kind'], home: Home): Promise<MemberProcess> {
-  const member = await MemberProcess.launch({ kind, ...home });
-  await member.untilServing(STARTING_MS_MAX);
-  return member;
+function serving(kind: MemberOptions['kind'], home: Home): Promise<MemberProcess> {
+  return MemberProcess.start({ kind, ...home });
 }
 
 /** Users and roles, whose rows have to be in the database: a put behind them sees to that. */
@@ -69,9 +66,9 @@ async function addUsers({ endpoint }: MemberProcess): Promise<void> {
   await call(client, `${API}Auth/UserAdd`, { name: 'alice', password: 'secret' });
   await call(client, `${API}Auth/UserGrantRole`, { user: 'alice', role: 'reader' });
   await KV.put(client, bytes('first'), bytes('v'));
+  // Hash makes etcd commit its backend batch.
+  await call(client, `${API}Maintenance/Hash`, {});
   client.close();
-  // Longer than the interval in which etcd writes to its database.
-  await pause(300);
 }
 
 /** All that must be the same, however it was started. */
@@ -170,8 +167,7 @@ async function assertGoesOn(ours: MemberProcess, facts: Fields, writes = 0): Pro
   const revision = Number(facts['revision']) + writes;
   assert.equal(await KV.revision(client), revision);
   assert.equal(await KV.put(client, bytes('behind'), bytes('v')), revision + 1);
-  for (let tries = 0; tries < 100 && hasDatabase(ours); tries++) await pause(20);
-  assert.equal(hasDatabase(ours), false, 'the database of etcd is removed');
+  await until('the database of etcd is removed', () => !hasDatabase(ours));
   const { storageVersion } = await call(client, `${API}Maintenance/Status`, {});
   assert.equal(storageVersion, '3.7.0');
   client.close();
@@ -192,7 +188,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
       const client = grpcClient(real.endpoint);
       const load = new MixedLoad(client, random);
       const answeredMin = 50 + random.below(700);
-      for (let tries = 0; tries < 300 && load.answered < answeredMin; tries++) await pause(10);
+      await until(`${answeredMin} responses`, () => load.answered >= answeredMin);
       // This one is in the log alone.
       const options = { noPassword: true };
       await call(client, `${API}Auth/UserAdd`, { name: 'bob', options });
@@ -229,12 +225,12 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
     // With an alarm, it never says that it is healthy.
     const ours = await MemberProcess.launch({ kind: 'etcd-ts', ...home });
     t.after(() => ours.dispose());
-    const isServing = (): boolean => ours.log.includes('serving client traffic');
-    for (let tries = 0; tries < 1000 && !isServing(); tries++) await pause(25);
+    await untilLogged(ours, 'serving client traffic');
     for (const [at, etcdctl] of etcdctls().entries()) {
       const ctl = (...args: string[]): Promise<string> =>
         must(etcdctl, `--endpoints=${ours.endpoint}`, ...args);
-      if (at === 0) assert.equal(await ctl('alarm', 'list'), 'memberID:77 alarm:NOSPACE \n');
+      // etcdctl prints protobuf's text format, whose spaces differ between builds.
+      if (at === 0) assert.match(await ctl('alarm', 'list'), /^memberID:77 +alarm:NOSPACE ?\n$/);
       await ctl('alarm', 'disarm');
       assert.match(await ctl('get', 'first'), /^first\nv\n$/);
       assert.match(await ctl('put', 'second', 'w'), /^OK\n$/);
@@ -278,7 +274,8 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
     load = await ClusterLoad.start(() => cluster.members.map(({ endpoint }) => endpoint));
     for (const [at, home] of homes.entries()) {
       const former = cluster.members[at] ?? assert.fail('one for each');
-      await pause(1000);
+      const wanted = load.acknowledged + WRITES_PER_STEP;
+      await until(`${wanted} writes`, () => (load?.acknowledged ?? 0) >= wanted);
       if (at === 1) await former.stop();
       else await former.kill();
       const ours = await serving('etcd-ts', home);
@@ -291,7 +288,7 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
     assert.ok(one !== undefined);
     const { members } = await call(cluster.client(one), `${API}Cluster/MemberList`, {});
     assert.deepEqual(members, before['members']);
-    for (const member of cluster.members) assert.equal(hasDatabase(member), false);
+    await until('the databases of etcd are removed', () => !cluster.members.some(hasDatabase));
   });
 
   it('one of three that are lost, with --force-new-cluster -> alone, as etcd would be', async (t) => {
@@ -315,6 +312,8 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
 });
 
 const FLAGS = ['--snapshot-count=100'];
+/** Before each member is replaced; enough for a snapshot. */
+const WRITES_PER_STEP = 150;
 
 describe('a data directory of one of several of 3.4', {
   skip: SKIP !== false || LINE !== '3.4',
@@ -324,7 +323,11 @@ describe('a data directory of one of several of 3.4', {
     t.after(() => cluster.dispose());
     const [member] = cluster.members;
     assert.ok(member !== undefined);
-    await pause(6000);
+    await until('the cluster version is 3.4', async () => {
+      const response = await fetch(`http://${member.endpoint}/version`);
+      return (await response.text()).includes('"etcdcluster":"3.4.0"');
+    });
+    await call(cluster.client(member), `${API}Maintenance/Hash`, {});
     await Promise.all(cluster.members.map((each) => each.kill()));
     const ours = await MemberProcess.launch({
       kind: 'etcd-ts',
