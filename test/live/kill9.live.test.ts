@@ -5,8 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const KILLS = Number(process.env['KILLS'] ?? 20);
 const WRITERS = 8;
@@ -80,8 +82,15 @@ describe('kill -9 during concurrent writes', () => {
     try {
       for (let kill = 0; kill < KILLS; kill++) {
         const client = grpcClient(member.endpoint);
+        const counts = states.map(({ acknowledged }) => acknowledged.length);
         const writers = states.map((state, writer) => writeUntilDead(client, writer, state));
-        await new Promise((resolve) => setTimeout(resolve, 100 + ((kill * 97) % 400)));
+        await until('every writer makes progress', () =>
+          states.every(
+            ({ acknowledged }, writer) => acknowledged.length > (counts[writer] ?? 0) + 1,
+          ),
+        );
+        // Varies the moment of the kill.
+        await sleep(50 + ((kill * 97) % 400));
         await member.kill();
         await Promise.all(writers);
         client.close();

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { etcdctls, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 import { linesOfBoth, type RawScript } from './raw-script.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
@@ -108,30 +109,31 @@ describe('locks and elections: etcd and etcd-ts', { skip }, () => {
 });
 
 describe('etcdctl lock and elect', { skip }, () => {
-  for (const etcdctl of skip === false ? etcdctls() : []) {
+  let member: MemberProcess;
+  before(async () => {
+    member = await MemberProcess.start({ kind: 'etcd-ts' });
+  });
+  after(() => member.dispose());
+
+  for (const [at, etcdctl] of (skip === false ? etcdctls() : []).entries()) {
     const env = { ETCDCTL_API: '3' };
 
     it(`${etcdctl}: many lock at once -> one at a time`, async () => {
-      const member = await MemberProcess.start({ kind: 'etcd-ts' });
-      try {
-        const log = join(member.folder, 'log');
-        const critical = `echo in >> ${log}; sleep 0.05; echo out >> ${log}`;
-        const args = [`--endpoints=${member.endpoint}`, 'lock', 'l', '--', 'sh', '-c', critical];
-        const runs = await Promise.all(
-          Array.from({ length: 6 }, () => run(etcdctl, args, { env, timeoutMs: 60_000 })),
-        );
-        assert.deepEqual(
-          runs.map(({ code }) => code),
-          runs.map(() => 0),
-        );
-        assert.equal(readFileSync(log, 'utf8'), 'in\nout\n'.repeat(runs.length));
-      } finally {
-        await member.dispose();
-      }
+      const log = join(member.folder, `log${at}`);
+      const critical = `echo in >> ${log}; sleep 0.05; echo out >> ${log}`;
+      const args = [`--endpoints=${member.endpoint}`, 'lock', 'l', '--', 'sh', '-c', critical];
+      const runs = await Promise.all(
+        Array.from({ length: 6 }, () => run(etcdctl, args, { env, timeoutMs: 60_000 })),
+      );
+      assert.deepEqual(
+        runs.map(({ code }) => code),
+        runs.map(() => 0),
+      );
+      assert.equal(readFileSync(log, 'utf8'), 'in\nout\n'.repeat(runs.length));
     });
 
     it(`${etcdctl}: candidates and a listener -> each leader in its turn`, async () => {
-      const member = await MemberProcess.start({ kind: 'etcd-ts' });
+      const election = `e${at}`;
       const started: ElectProcess[] = [];
       const elect = (...words: string[]): ElectProcess => {
         const process = new ElectProcess(etcdctl, [`--endpoints=${member.endpoint}`, ...words]);
@@ -139,18 +141,17 @@ describe('etcdctl lock and elect', { skip }, () => {
         return process;
       };
       try {
-        const listener = elect('elect', '-l', 'e');
-        const first = elect('elect', 'e', 'one');
+        const listener = elect('elect', '-l', election);
+        const first = elect('elect', election, 'one');
         await listener.shows('one');
         // Interrupted before it knows that it has won, etcdctl would not resign.
         await first.shows('one');
-        const second = elect('elect', 'e', 'two');
+        const second = elect('elect', election, 'two');
         first.interrupt();
         await second.shows('two');
         await listener.shows('two');
       } finally {
         for (const process of started) process.kill();
-        await member.dispose();
       }
     });
   }
@@ -160,13 +161,11 @@ describe('etcdctl lock and elect', { skip }, () => {
 class ElectProcess {
   readonly #child: ReturnType<typeof spawn>;
   #output = '';
-  #onOutput: () => void = () => undefined;
 
   constructor(etcdctl: string, args: readonly string[]) {
     this.#child = spawn(etcdctl, args, { env: { ...process.env, ETCDCTL_API: '3' } });
     const collect = (chunk: Buffer): void => {
       this.#output += chunk.toString();
-      this.#onOutput();
     };
     this.#child.stdout?.on('data', collect);
     this.#child.stderr?.on('data', collect);
@@ -174,18 +173,10 @@ class ElectProcess {
 
   /** Resolves when a line like this was printed; rejects after a while. */
   async shows(line: string): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(
-        () => reject(new TypeError(`no "${line}" in: ${this.#output}`)),
-        10_000,
-      );
-      this.#onOutput = () => {
-        if (!this.#output.split('\n').includes(line)) return;
-        clearTimeout(timer);
-        resolve();
-      };
-      this.#onOutput();
-    });
+    await until(
+      () => `"${line}" in: ${this.#output}`,
+      () => this.#output.split('\n').includes(line),
+    );
   }
 
   interrupt(): void {

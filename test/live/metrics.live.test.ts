@@ -33,6 +33,7 @@ import {
   valueOf,
 } from '../support/metrics/prometheus-text.ts';
 import { CONNECTION_THREADS, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 type Page = Map<string, Family>;
 
@@ -53,20 +54,16 @@ async function withMember(
   const member = await MemberProcess.start({ kind, flags });
   const client = grpcClient(member.endpoint);
   try {
+    // The cluster version is the last proposal of a start, and may follow the first health check.
+    await until('the cluster version is set', async () => {
+      const response = await fetch(`http://${member.endpoint}/version`);
+      return !(await response.text()).includes('not_decided');
+    });
     await use(member, client);
   } finally {
     client.close();
     await member.dispose();
   }
-}
-
-/** Waits until a value is what it should become. */
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + 10_000; Date.now() < end; ) {
-    if (await condition()) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  assert.fail('it never came true');
 }
 
 /** One call of each kind that counts something; the stream is left open. */
@@ -133,10 +130,11 @@ describe('metrics: ours', () => {
   });
 
   it('what the process does shows: disk, calls, memory, files', async () => {
+    const launchS = Date.now() / 1000;
     await withMember('etcd-ts', async (member, client) => {
       const before = await scrape(member);
       for (let n = 0; n < 10; n++) await KV.put(client, bytes('k'), bytes('v'.repeat(1000)));
-      await until(async () => {
+      await until('a backend commit', async () => {
         const commits = 'etcd_disk_backend_commit_duration_seconds_count';
         return (valueOf(await scrape(member), commits) ?? 0) > (valueOf(before, commits) ?? 0);
       });
@@ -153,7 +151,7 @@ describe('metrics: ours', () => {
       assert.ok(grown('grpc_server_handling_seconds_sum', put) > 0);
       assert.ok(grown('process_cpu_seconds_total') > 0);
       const startS = valueOf(after, 'process_start_time_seconds') ?? 0;
-      assert.ok(Math.abs(Date.now() / 1000 - startS) < 60);
+      assert.ok(startS >= launchS - 2 && startS <= Date.now() / 1000 + 1, `${startS}`);
       assert.ok((valueOf(after, 'process_resident_memory_bytes') ?? 0) > 30e6);
       assert.ok((valueOf(after, 'os_fd_used') ?? 0) > 5);
       assert.ok((valueOf(after, 'nodejs_eventloop_lag_p99_seconds') ?? 0) > 0);
@@ -244,7 +242,7 @@ describe('metrics: the v2 store', () => {
       const waiting = await send('GET', 'b?wait=true');
       await send('PUT', 'c?value=1&ttl=0');
       const expires = 'etcd_debugging_store_expires_total';
-      await until(async () => valueOf(await scrape(member), expires) === 1);
+      await until('the key expires', async () => valueOf(await scrape(member), expires) === 1);
       const page = await scrape(member);
       await waiting.body?.cancel();
       for (const name of SHOWN_WITH_V2) assert.deepEqual(shapesOf(page)[name], SERVED[name], name);
@@ -276,10 +274,14 @@ describe('metrics: a cluster of three', { skip: liveSkipReason('etcd') }, () => 
       const lost = cluster.members.find((member) => member !== leader);
       await KV.put(cluster.client(leader), bytes('a'), bytes('1'));
       const trips = 'etcd_network_peer_round_trip_time_seconds';
-      await until(async () => (await scrape(leader)).has(trips));
+      await until(trips, async () => (await scrape(leader)).has(trips));
+      await until('both followers are connected', async () => {
+        const peers = (await scrape(leader)).get('etcd_network_active_peers')?.samples ?? [];
+        return peers.filter(({ value }) => value === 1).length === 2;
+      });
       await lost?.kill();
       const disconnected = 'etcd_network_disconnected_peers_total';
-      await until(async () => (await scrape(leader)).has(disconnected));
+      await until(disconnected, async () => (await scrape(leader)).has(disconnected));
       return await scrape(leader);
     } finally {
       await cluster.dispose();

@@ -8,6 +8,7 @@ import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { call, type Fields, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
+import { untilLogged } from '../support/member-log.ts';
 import { ETCD_TS, MemberProcess, run, temporaryFolder } from '../support/processes.ts';
 
 const ARCHIVES = join(import.meta.dirname, '../../../test/golden/own-directories');
@@ -121,11 +122,8 @@ for (const archive of readdirSync(ARCHIVES).filter((name) => name.endsWith('.tar
         renameSync(join(folder, how), join(folder, 'data'));
         // With the alarm of a full quota it is not healthy, but it serves.
         const member = await MemberProcess.launch({ kind: 'etcd-ts', folder, name: 'm1' });
-        while (!member.log.includes('ready to serve client requests')) {
-          assert.ok(member.isRunning, member.log);
-          await new Promise((resolve) => setTimeout(resolve, 20));
-        }
         try {
+          await untilLogged(member, 'ready to serve client requests');
           await checkServed(member, expected);
           const client = grpcClient(member.endpoint);
           const { header } = await ask(client, 'Maintenance/Status');

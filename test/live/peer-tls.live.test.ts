@@ -5,8 +5,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
+import { Metadata } from '@grpc/grpc-js';
+import { changeMembership } from '../support/change-membership.ts';
 import { call } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
+import { untilLogged } from '../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
 import { Authority, type LeafOptions, type Pair } from '../support/tls/certificates.ts';
 import {
@@ -91,21 +94,10 @@ async function startCluster(planned: readonly Planned[]): Promise<LiveCluster> {
   return cluster;
 }
 
-/** Puts, as soon as the member takes requests. */
+/** Waits for the client to reconnect, if the member was restarted. */
 async function put(cluster: LiveCluster, member: MemberProcess, key: string): Promise<void> {
   const request = { key: base64(key), value: base64('value') };
-  await until(
-    () => call(cluster.client(member), PUT, request).then(Boolean, () => false),
-    () => `a put of ${key}\n${member.log}`,
-  );
-}
-
-async function until(isSo: () => boolean | Promise<boolean>, what: () => string): Promise<void> {
-  const endMs = Date.now() + 15_000;
-  while (!(await isSo())) {
-    if (Date.now() > endMs) assert.fail(`never came: ${what()}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await call(cluster.client(member), PUT, request, new Metadata({ waitForReady: true }));
 }
 
 /** Puts while one member is missing: the other two depend on one another. */
@@ -254,14 +246,7 @@ describe('peer TLS: members that join later', { skip }, () => {
     const [first] = cluster.members as [MemberProcess];
     const peerPort = await freePort();
     const peer = `https://127.0.0.1:${peerPort}`;
-    await until(
-      () =>
-        call(cluster.client(first), '/etcdserverpb.Cluster/MemberAdd', { peerURLs: [peer] }).then(
-          Boolean,
-          () => false,
-        ),
-      () => `a place for ${name}`,
-    );
+    await changeMembership(cluster.client(first), 'MemberAdd', { peerURLs: [peer] });
     const all = [...cluster.members.map(({ peerUrl }) => peerUrl), peer];
     const member = await MemberProcess.start({
       kind,
@@ -284,23 +269,23 @@ describe('peer TLS: gRPC clients on the peer port', { skip }, () => {
     try {
       for (const etcdctl of etcdctls()) {
         const [{ peerUrl }] = cluster.members as [MemberProcess];
-        const ask = (...args: string[]) =>
+        const ask = (timeout: string, ...args: string[]) =>
           run(
             etcdctl,
             [
               `--endpoints=${peerUrl}`,
               `--cacert=${files.caFile}`,
-              '--dial-timeout=2s',
-              '--command-timeout=2s',
+              `--dial-timeout=${timeout}`,
+              `--command-timeout=${timeout}`,
               ...args,
               'member',
               'list',
             ],
             { env: { ETCDCTL_API: '3' } },
           );
-        const { stdout } = await ask(`--cert=${files.certFile}`, `--key=${files.keyFile}`);
+        const { stdout } = await ask('20s', `--cert=${files.certFile}`, `--key=${files.keyFile}`);
         assert.match(stdout, /started, m0, https:/, etcdctl);
-        assert.notEqual((await ask()).code, 0);
+        assert.notEqual((await ask('2s')).code, 0);
       }
     } finally {
       await cluster.dispose();
@@ -384,11 +369,8 @@ describe('peer TLS: a third member that must not get in', { skip }, () => {
           const good = cluster.members.slice(0, 2);
           for (const member of good) {
             await put(cluster, member, member.endpoint);
-            await until(
-              () => member.log.includes(what.text(bad)),
-              () => `${what.text(bad)}\n${member.log}`,
-            );
-            assert.match(member.log, /rejected connection on peer endpoint.*"127\.0\.0\.1:\d+"/);
+            await untilLogged(member, what.text(bad));
+            await untilLogged(member, /rejected connection on peer endpoint.*"127\.0\.0\.1:\d+"/);
           }
           await cluster.equalHash(good);
         } finally {

@@ -69,7 +69,8 @@ async function bothResults(
   return { etcd: await run('etcd'), ours: await run('etcd-ts') };
 }
 
-describe('random calls to etcd and etcd-ts', { skip }, () => {
+// The calls of one seed are sequential, and mostly wait for the disk.
+describe('random calls to etcd and etcd-ts', { skip, concurrency: 3 }, () => {
   for (const seed of seeds) {
     it(`SEED=${seed}: same answers, same state`, { timeout: 240_000 }, async (t) => {
       const line = await oracleLine();

@@ -36,7 +36,9 @@ describe('--auto-reload', { skip: liveSkipReason('etcdctl') }, () => {
       t.after(() => member.dispose());
       const change = (name: string, text: string, line: RegExp) => {
         member.log = '';
-        writeFileSync(at(name), text);
+        // Atomically, or the member could reload the truncated file.
+        writeFileSync(at('next'), text);
+        renameSync(at('next'), at(name));
         return comes(line, () => member.log);
       };
       const post = async (path: string, body: object, authorization = '') =>
@@ -81,7 +83,9 @@ describe('--auto-reload', { skip: liveSkipReason('etcdctl') }, () => {
       await comes(/invalid auth token/, () => range(old));
       const token = await logIn();
       await change('limits.yml', 'limits: [{user: root, requests-per-second: 2}]', /"limits":1/);
-      await comes(/allows 2 requests a second; retry in \d+ms/, () => range(token));
+      const burst = async () =>
+        (await Promise.all(Array.from({ length: 10 }, () => range(token)))).join();
+      await comes(/allows 2 requests a second; retry in \d+ms/, burst);
       await comes(/kvs/, () => range(token));
 
       await change(

@@ -42,6 +42,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const API = '/etcdserverpb.';
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -171,11 +172,24 @@ async function openTransactions({ endpoint }: MemberProcess): Promise<number> {
 
 const SKIP = liveSkipReason('etcd', 'etcdctl', 'etcdutl');
 
+let member: MemberProcess;
+let client: GrpcClient;
+
+before(async () => {
+  if (SKIP !== false) return;
+  member = await MemberProcess.start({ kind: 'etcd-ts' });
+  client = grpcClient(member.endpoint);
+  await fill(client);
+});
+
+after(async () => {
+  client?.close();
+  await member?.dispose();
+});
+
 describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
   const folder = temporaryFolder();
   const etcdutl = realTool('etcdutl') ?? 'etcdutl';
-  let member: MemberProcess;
-  let client: GrpcClient;
 
   const save = async (path: string, etcdctl = etcdctls()[0] ?? 'etcdctl'): Promise<void> => {
     await must(etcdctl, `--endpoints=${member.endpoint}`, 'snapshot', 'save', path);
@@ -183,15 +197,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
   const status = async (path: string): Promise<Fields> =>
     JSON.parse(await must(etcdutl, 'snapshot', 'status', path, '-w', 'json')) as Fields;
 
-  before(async () => {
-    member = await MemberProcess.start({ kind: 'etcd-ts' });
-    client = grpcClient(member.endpoint);
-    await fill(client);
-  });
-
-  after(async () => {
-    client.close();
-    await member.dispose();
+  after(() => {
     rmSync(folder, { recursive: true, force: true });
   });
 
@@ -248,20 +254,6 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
 });
 
 describe('the snapshot stream', { skip: SKIP }, () => {
-  let member: MemberProcess;
-  let client: GrpcClient;
-
-  before(async () => {
-    member = await MemberProcess.start({ kind: 'etcd-ts' });
-    client = grpcClient(member.endpoint);
-    await fill(client);
-  });
-
-  after(async () => {
-    client.close();
-    await member.dispose();
-  });
-
   it('chunks, bytes that remain, digest, no header -> as those of real etcd', async (t) => {
     const real = await MemberProcess.start({ kind: 'etcd' });
     t.after(() => real.dispose());
@@ -312,10 +304,7 @@ describe('the snapshot stream', { skip: SKIP }, () => {
     const codes = [status.DEADLINE_EXCEEDED, status.CANCELLED];
     await assert.rejects(stalled, ({ code }: ServiceError) => codes.includes(code));
     assert.ok(Date.now() >= deadline - 5, 'not before the deadline');
-    for (let tries = 0; (await openTransactions(member)) > 0; tries++) {
-      assert.ok(tries < 200, 'the state is let go');
-      await new Promise((resolve) => setTimeout(resolve, 25));
-    }
+    await until('no read transaction is open', async () => (await openTransactions(member)) === 0);
   });
 });
 

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import { notifySystemd, SENDERS } from '../../src/server/platform/systemd-notify.ts';
+import { untilLogged } from '../support/member-log.ts';
 import { MemberProcess } from '../support/processes.ts';
 
 const LISTENER = `
@@ -119,7 +120,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
         const ready = await listener.next();
         assert.ok(ready.lines.includes('READY=1'), JSON.stringify(ready));
         if (isRoot) assert.equal(ready.pid, member.pid);
-        assert.match(member.log, /ready to serve client requests[^]*notifying init daemon/);
+        await untilLogged(member, /ready to serve client requests[^]*notifying init daemon/);
         await member.stop();
         const stopping = await listener.next();
         assert.ok(stopping.lines.includes('STOPPING=1'), JSON.stringify(stopping));
@@ -134,11 +135,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     delete process.env['NOTIFY_SOCKET'];
     try {
-      const until = Date.now() + 10_000;
-      while (!/failed to notify systemd/.test(member.log) && Date.now() < until) {
-        await new Promise((resolve) => setTimeout(resolve, 20));
-      }
-      assert.match(member.log, /failed to notify systemd for readiness.*No such file/);
+      await untilLogged(member, /failed to notify systemd for readiness.*No such file/);
     } finally {
       await member.dispose();
     }

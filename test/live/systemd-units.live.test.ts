@@ -1,8 +1,10 @@
 /** Units under a real systemd: ours of `contrib/systemd`, and those of guides and old packages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ETCD_TS, freePort, ROOT } from '../support/processes.ts';
 import { SystemdMachine, systemdSkipReason } from '../support/systemd/systemd-machine.ts';
+import { until } from '../support/until.ts';
 
 const GUIDE_UNIT = `
 [Unit]
@@ -32,10 +34,12 @@ StandardError=append:/run/package.log
 `;
 
 const OURS = 'etcd-ts';
-/** A short watch; and sight of this checkout, which may lie where the unit hides everything. */
+/** Short, but with seconds to spare for a notification that a busy machine delays. */
+const WATCHDOG_S = 5;
+/** The watchdog; and sight of this checkout, which may lie where the unit hides everything. */
 const DROP_IN = `
 [Service]
-WatchdogSec=2s
+WatchdogSec=${WATCHDOG_S}s
 ProtectHome=tmpfs
 BindReadOnlyPaths=${ROOT}
 RestartSec=100ms
@@ -114,14 +118,16 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
   }
 
   async function untilRestarted(times: number): Promise<void> {
-    const until = Date.now() + 15_000;
-    while (Date.now() < until) {
-      const restarts = await machine.show(OURS, 'NRestarts');
-      if (restarts === String(times) && (await machine.show(OURS, 'SubState')) === 'running')
-        return;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-    assert.fail((await machine.run('cat', '/run/etcd-ts.log')).stdout.slice(-4000));
+    let log = '';
+    await until(
+      () => `restart ${times}:\n${log}`,
+      async () => {
+        const isRestarted = (await machine.show(OURS, 'NRestarts')) === String(times);
+        if (isRestarted && (await machine.show(OURS, 'SubState')) === 'running') return true;
+        log = (await machine.run('tail', '-c', '4000', '/run/etcd-ts.log')).stdout;
+        return false;
+      },
+    );
   }
 
   it('a unit of a guide, as root -> started when it serves, stopped without a failure', async () => {
@@ -133,7 +139,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     assert.equal(await machine.show('etcd', 'Result'), 'success');
   });
 
-  it('one of etcd 3.3, with its environment file -> started, and serves the first API', async () => {
+  it('one of etcd 3.3, with its environment file -> started, and serves the v2 API', async () => {
     await machine.run('install', '-d', '-o', 'etcd', '/run/package');
     const started = await machine.run('systemctl', 'start', 'etcd-package');
     const { stdout: log } = await machine.run('cat', '/run/package.log');
@@ -155,7 +161,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
   });
 
   it('the watchdog leaves a member alone that serves, and restarts one that hangs', async () => {
-    await new Promise((resolve) => setTimeout(resolve, 3000));
+    await sleep(1000 * (WATCHDOG_S + 1));
     assert.equal(await machine.show(OURS, 'NRestarts'), '0');
     await machine.run('systemctl', 'kill', '--kill-whom=main', '--signal=STOP', OURS);
     await untilRestarted(1);

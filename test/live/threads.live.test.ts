@@ -14,11 +14,16 @@ import { FreshReads } from '../support/fresh-reads.ts';
 import { call, encodeRequest, grpcClient, KV, openStream } from '../support/grpc-client.ts';
 import { beginCall, grpcFrame, http2Session } from '../support/http2-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
+import { untilLogged } from '../support/member-log.ts';
 import { MemberProcess, temporaryFolder } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 const PUT = '/etcdserverpb.KV/Put';
 const THREE = ['--connection-threads=3'];
+
+// These tests choose the number of threads, and a flag together with its variable is an error.
+delete process.env['ETCD_CONNECTION_THREADS'];
 
 const SIX_CPUS = `
   const fs = require('node:fs');
@@ -93,12 +98,7 @@ async function startWith(t: TestContext, script: string, flags: string[]): Promi
   const folder = temporaryFolder();
   const path = join(folder, 'first.cjs');
   writeFileSync(path, script);
-  const command = [
-    'env',
-    '-u',
-    'ETCD_CONNECTION_THREADS',
-    `NODE_OPTIONS=--require=${path}`,
-  ] as const;
+  const command = ['env', `NODE_OPTIONS=--require=${path}`] as const;
   const member = await MemberProcess.start({
     kind: 'etcd-ts',
     folder,
@@ -226,12 +226,15 @@ describe('connection threads', () => {
       assert.deepEqual(new Set(await Promise.all(statuses)), new Set(['0']));
       const shares = await samples(member, 'etcd_ts_thread_connections');
       assert.ok(shares.filter((share) => share > 0).length <= running, shares.join());
+      const warnings = (): string[] =>
+        member.log
+          .split('\n')
+          .filter((line) => line.includes('failed to start a connection thread'));
+      const failures = cause === undefined ? 0 : 4 - running;
+      await until(`${failures} warnings`, () => warnings().length >= failures);
       assert.equal(await member.stop(), -constants.signals.SIGTERM);
-      const warnings = member.log
-        .split('\n')
-        .filter((line) => line.includes('failed to start a connection thread'));
-      assert.equal(warnings.length, cause === undefined ? 0 : 4 - running);
-      for (const line of warnings) assert.match(line, cause as RegExp);
+      assert.equal(warnings().length, failures);
+      for (const line of warnings()) assert.match(line, cause as RegExp);
       assert.equal(existsSync(join(member.folder, 'ran')), false);
     });
   }
@@ -248,7 +251,9 @@ describe('connection threads', () => {
     );
     writeFileSync(join(member.folder, 'die'), '');
     assert.equal(await member.exited, 1);
-    await sleep(100);
-    assert.match(member.log, /"the member failed","error":"a connection thread failed: on purpose/);
+    await untilLogged(
+      member,
+      /"the member failed","error":"a connection thread failed: on purpose/,
+    );
   });
 });

@@ -5,13 +5,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { before, describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import {
   type ConnectionOptions,
   connect,
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
+import { untilLogged } from '../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
 import { Authority, type Pair } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
@@ -54,6 +55,12 @@ before(async () => {
   const pairs = await Promise.all(Object.values(made));
   clients = Object.fromEntries(names.map((name, at) => [name, pairs[at] as Pair]));
 });
+
+interface PutOptions {
+  readonly endpoint?: string;
+  readonly ca?: string;
+  readonly etcdctl?: string;
+}
 
 /** A member with a secure port besides the plain one, and the files that it uses. */
 class SecureMember {
@@ -105,11 +112,17 @@ class SecureMember {
     return `https://127.0.0.1:${this.port}`;
   }
 
+  async assertServes(client: string | undefined, options: PutOptions = {}): Promise<void> {
+    assert.ok(await this.#puts(client, options, '20s'), `${client} ${JSON.stringify(options)}`);
+  }
+
+  /** etcdctl retries a rejected connection until its timeout, so that is short. */
+  async assertRejects(client: string | undefined, options: PutOptions = {}): Promise<void> {
+    assert.ok(!(await this.#puts(client, options, '2s')), `${client} ${JSON.stringify(options)}`);
+  }
+
   /** Whether a put by etcdctl succeeds. */
-  async puts(
-    client: string | undefined,
-    options: { endpoint?: string; ca?: string; etcdctl?: string } = {},
-  ): Promise<boolean> {
+  async #puts(client: string | undefined, options: PutOptions, timeout: string): Promise<boolean> {
     const { code, stdout } = await run(
       options.etcdctl ?? etcdctls()[0] ?? 'etcdctl',
       [
@@ -117,8 +130,8 @@ class SecureMember {
         `--cacert=${options.ca ?? this.files.caFile}`,
         ...(client === undefined ? [] : [`--cert=${this.files.path(`${client}.pem`)}`]),
         ...(client === undefined ? [] : [`--key=${this.files.path(`${client}.key`)}`]),
-        '--dial-timeout=2s',
-        '--command-timeout=2s',
+        `--dial-timeout=${timeout}`,
+        `--command-timeout=${timeout}`,
         'put',
         'key',
         'value',
@@ -195,8 +208,76 @@ async function closed(socket: Socket): Promise<string> {
 }
 
 for (const kind of KINDS) {
+  describe(`mutual TLS: ${kind}`, { skip }, () => {
+    let secure: SecureMember;
+    before(async () => {
+      secure = await SecureMember.start(kind, mutualFlags);
+    });
+    after(() => secure.dispose());
+
+    it('client certificates: who is served, and what the log says of the others', async () => {
+      await secure.assertServes('good');
+      const rejected = ['revoked', 'expired', 'early', 'unknown', 'serving', 'elsewhere'];
+      await Promise.all([
+        ...rejected.map((name) => secure.assertRejects(name)),
+        secure.assertRejects(undefined),
+        secure.assertRejects('good', { ca: secure.files.path('other.pem') }),
+      ]);
+      const serial = clients['revoked']?.serial ?? '';
+      for (const text of [
+        `transport: certificate serial ${serial} revoked`,
+        'x509: certificate has expired or is not yet valid: current time',
+        'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+        'x509: certificate specifies an incompatible key usage',
+        'client certificate authentication failed',
+        "tls: client didn't provide a certificate",
+        'remote error: tls: bad certificate',
+      ]) {
+        await untilLogged(secure.member, text);
+      }
+      assert.match(
+        secure.member.log,
+        /"rejected connection on client endpoint","remote-addr":"127/,
+      );
+    });
+
+    it('every etcdctl, over IPv4, IPv6 and a unix socket', async () => {
+      for (const etcdctl of etcdctls()) {
+        await secure.assertServes('good', { etcdctl });
+      }
+      const endpoint = `https://[::1]:${secure.port}`;
+      await secure.assertServes('good', { endpoint });
+      const socket = secure.dial({ path: secure.socketPath, servername: 'localhost' });
+      assert.match(await handshake(socket), /^TLSv1\.3/);
+    });
+
+    it('plain text on the secure port and TLS on the plain one -> closed, both go on', async () => {
+      const plain = secure.member.endpoint;
+      await Promise.all([
+        secure.assertRejects('good', { endpoint: `https://${plain}` }),
+        secure.assertRejects(undefined, { endpoint: `http://127.0.0.1:${secure.port}` }),
+      ]);
+      const socket = connectPlain(secure.port, '127.0.0.1');
+      socket.write('GET /version HTTP/1.1\r\nhost: a\r\n\r\n');
+      assert.equal(await closed(socket), '');
+      await untilLogged(secure.member, /tls: first record does not look like a TLS handshake/);
+      await secure.assertServes('good');
+      await secure.assertServes(undefined, { endpoint: `http://${plain}` });
+    });
+
+    it('HTTP/1 over TLS, with ALPN and without', async () => {
+      for (const alpn of [{ ALPNProtocols: ['http/1.1'] }, {}]) {
+        const socket = secure.dial(alpn);
+        const answer = once(socket, 'data') as Promise<[Buffer]>;
+        socket.write('GET /version HTTP/1.1\r\nhost: a\r\n\r\n');
+        assert.match((await answer)[0].toString(), /^HTTP\/1\.1 200/);
+        socket.destroy();
+      }
+    });
+  });
+
   describe(`TLS: ${kind}`, { skip }, () => {
-    it('no CA file -> clients of the authorities that the system trusts', async () => {
+    it('no CA file -> clients of the authorities that the system trusts', async (t) => {
       const files = new TlsFiles();
       files.writePair(server);
       files.write(files.caFile, authority.certificate);
@@ -217,6 +298,8 @@ for (const kind of KINDS) {
         },
         flags: [urls, ...fileFlags(files), '--client-cert-auth'],
       });
+      t.after(() => member.dispose());
+      t.after(() => files.remove());
       const answer = async (name: string): Promise<string> => {
         const { certificate: cert, key } = clients[name] as Pair;
         const to = { host: '127.0.0.1', port, ca: authority.certificate, cert, key };
@@ -226,71 +309,6 @@ for (const kind of KINDS) {
       };
       assert.match(await answer('good'), /"health":"true"/);
       assert.equal(await answer('unknown'), 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA');
-      await member.dispose();
-      files.remove();
-    });
-
-    it('client certificates: who is served, and what the log says of the others', async () => {
-      await withMember(kind, mutualFlags, async (secure) => {
-        const names = Object.keys(clients);
-        const served = await Promise.all(names.map((name) => secure.puts(name)));
-        assert.deepEqual(Object.fromEntries(names.map((name, at) => [name, served[at]])), {
-          good: true,
-          revoked: false,
-          expired: false,
-          early: false,
-          unknown: false,
-          serving: false,
-          elsewhere: false,
-        });
-        assert.equal(await secure.puts(undefined), false, 'no certificate');
-        assert.equal(await secure.puts('good', { ca: secure.files.path('other.pem') }), false);
-        const serial = clients['revoked']?.serial ?? '';
-        for (const text of [
-          `transport: certificate serial ${serial} revoked`,
-          'x509: certificate has expired or is not yet valid: current time',
-          'tls: failed to verify certificate: x509: certificate signed by unknown authority',
-          'x509: certificate specifies an incompatible key usage',
-          'client certificate authentication failed',
-          "tls: client didn't provide a certificate",
-          'remote error: tls: bad certificate',
-        ]) {
-          assert.ok(secure.member.log.includes(text), `${text}\n${secure.member.log}`);
-        }
-        assert.match(
-          secure.member.log,
-          /"rejected connection on client endpoint","remote-addr":"127/,
-        );
-      });
-    });
-
-    it('every etcdctl, over IPv4, IPv6 and a unix socket', async () => {
-      await withMember(kind, mutualFlags, async (secure) => {
-        for (const etcdctl of etcdctls()) {
-          assert.equal(await secure.puts('good', { etcdctl }), true, etcdctl);
-        }
-        const endpoint = `https://[::1]:${secure.port}`;
-        assert.equal(await secure.puts('good', { endpoint }), true, endpoint);
-        const socket = secure.dial({ path: secure.socketPath, servername: 'localhost' });
-        assert.match(await handshake(socket), /^TLSv1\.3/);
-      });
-    });
-
-    it('plain text on the secure port and TLS on the plain one -> closed, both go on', async () => {
-      await withMember(kind, mutualFlags, async (secure) => {
-        const plain = secure.member.endpoint;
-        assert.equal(await secure.puts('good', { endpoint: `https://${plain}` }), false);
-        assert.equal(
-          await secure.puts(undefined, { endpoint: `http://127.0.0.1:${secure.port}` }),
-          false,
-        );
-        const socket = connectPlain(secure.port, '127.0.0.1');
-        socket.write('GET /version HTTP/1.1\r\nhost: a\r\n\r\n');
-        assert.equal(await closed(socket), '');
-        assert.match(secure.member.log, /tls: first record does not look like a TLS handshake/);
-        assert.equal(await secure.puts('good'), true);
-        assert.equal(await secure.puts(undefined, { endpoint: `http://${plain}` }), true);
-      });
     });
 
     it('versions, cipher suites and protocols', async () => {
@@ -326,18 +344,6 @@ for (const kind of KINDS) {
       });
     });
 
-    it('HTTP/1 over TLS, with ALPN and without', async () => {
-      await withMember(kind, mutualFlags, async (secure) => {
-        for (const alpn of [{ ALPNProtocols: ['http/1.1'] }, {}]) {
-          const socket = secure.dial(alpn);
-          const answer = once(socket, 'data') as Promise<[Buffer]>;
-          socket.write('GET /version HTTP/1.1\r\nhost: a\r\n\r\n');
-          assert.match((await answer)[0].toString(), /^HTTP\/1\.1 200/);
-          socket.destroy();
-        }
-      });
-    });
-
     it('a renewed certificate and a longer list: for new connections, without a restart', async () => {
       await withMember(kind, mutualFlags, async (secure) => {
         const nameOf = (socket: TLSSocket): string =>
@@ -354,7 +360,7 @@ for (const kind of KINDS) {
         for (const socket of [old, fresh]) socket.destroy();
         const serial = clients['good']?.serial ?? '';
         secure.files.write(secure.files.crlFile, (await authority.revoke(serial)).der);
-        assert.equal(await secure.puts('good'), false);
+        await secure.assertRejects('good');
       });
     });
 
@@ -365,7 +371,7 @@ for (const kind of KINDS) {
         async (secure) => {
           const ca = join(secure.member.dataDir, 'fixtures', 'client', 'cert.pem');
           assert.ok(existsSync(ca));
-          assert.equal(await secure.puts(undefined, { ca }), true);
+          await secure.assertServes(undefined, { ca });
           const fingerprint = async (): Promise<string> => {
             const socket = secure.dial({ ca: readFileSync(ca) });
             await once(socket, 'secureConnect');
@@ -408,7 +414,7 @@ for (const kind of KINDS) {
       }
     });
 
-    it('URLs for HTTP only: gRPC on the others only', async () => {
+    it('URLs for HTTP only: gRPC on the others only', async (t) => {
       const files = new TlsFiles();
       files.writePair(server);
       files.write(files.caFile, authority.certificate);
@@ -422,20 +428,20 @@ for (const kind of KINDS) {
           ...fileFlags(files),
         ],
       });
-      const put = (endpoint: string): Promise<{ code: number }> =>
+      t.after(() => member.dispose());
+      t.after(() => files.remove());
+      const put = (endpoint: string, timeout: string): Promise<{ code: number }> =>
         run(etcdctls()[0] ?? 'etcdctl', [
           `--endpoints=${endpoint}`,
           `--cacert=${files.caFile}`,
-          '--dial-timeout=2s',
-          '--command-timeout=2s',
+          `--dial-timeout=${timeout}`,
+          `--command-timeout=${timeout}`,
           'put',
           'a',
           'b',
         ]);
-      assert.equal((await put(`https://127.0.0.1:${port}`)).code, 0);
-      assert.notEqual((await put(`http://127.0.0.1:${httpPort}`)).code, 0);
-      await member.dispose();
-      files.remove();
+      assert.equal((await put(`https://127.0.0.1:${port}`, '20s')).code, 0);
+      assert.notEqual((await put(`http://127.0.0.1:${httpPort}`, '2s')).code, 0);
     });
   });
 }
