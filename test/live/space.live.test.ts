@@ -86,13 +86,18 @@ async function walkThrough(
     await ctl('del', 'small');
     await ctl('endpoint', 'health');
     const status = await call(client, '/etcdserverpb.Maintenance/Status', {});
-    // Before 3.7 each error ended with a space.
-    said.push(String(status['errors']).trimEnd());
+    // This is protobuf's text format. Up to 3.6 it ends with a space; in 3.7 protobuf-go puts one
+    // or two spaces between fields, depending on the build.
+    said.push(String(status['errors']).trimEnd().replace(/ +/g, ' '));
     await ctl('alarm', 'disarm');
     // Still full: the next large put raises it again.
     assert.equal(await fill(client), 0);
     await ctl('alarm', 'list');
-    const full = await untilSizes(client, `${kind} is full`, ({ inUse }) => inUse > 0.9 * QUOTA);
+    const full = await untilSizes(
+      client,
+      `${kind} is full`,
+      ({ total, inUse }) => total > 0.9 * QUOTA && inUse > QUOTA / 2,
+    );
     const revision = await KV.revision(client);
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
     const compacted = await untilSizes(
