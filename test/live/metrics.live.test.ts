@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { untilVersionIsSet } from '../support/cluster-version.ts';
 import {
   call,
   encode,
@@ -55,10 +56,7 @@ async function withMember(
   const client = grpcClient(member.endpoint);
   try {
     // The cluster version is the last proposal of a start, and may follow the first health check.
-    await until('the cluster version is set', async () => {
-      const response = await fetch(`http://${member.endpoint}/version`);
-      return !(await response.text()).includes('not_decided');
-    });
+    await untilVersionIsSet(member);
     await use(member, client);
   } finally {
     client.close();

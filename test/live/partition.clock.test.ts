@@ -59,8 +59,7 @@ describe('interruption of writes by a partition', { skip: networkSkipReason() },
     await writers.untilResumed(performance.now());
     isolate(leader);
     const resumedMs = await writers.untilResumed(performance.now());
-    // Not awaited: the puts that were forwarded to the old leader would wait for their timeout.
-    void writers.stop();
+    writers.abandon();
     t.diagnostic(`writes resumed after ${resumedMs} ms`);
     const next = await cluster.leader(followers);
     assert.ok(resumedMs < (await cluster.failoverMsMax(term, next)), `${resumedMs} ms`);

@@ -31,12 +31,19 @@ function lives(seed: number, line: OracleLine): GrpcStep[][] {
   ];
 }
 
+interface Outcome {
+  readonly results: StepResult[];
+  /** Of each life; see `GrpcScriptRun`. */
+  readonly settledCounts: number[][];
+}
+
 async function resultsOf(
   member: MemberProcess,
   script: readonly GrpcStep[][],
   is35: boolean,
-): Promise<StepResult[]> {
-  const results: StepResult[] = [];
+  etcd?: Outcome,
+): Promise<Outcome> {
+  const outcome: Outcome = { results: [], settledCounts: [] };
   for (const [life, steps] of script.entries()) {
     if (life > 0) {
       await member.kill();
@@ -44,12 +51,15 @@ async function resultsOf(
     }
     const client = grpcClient(member.endpoint);
     try {
-      results.push(...(await new GrpcScriptRun(client, { is35 }).all(steps)));
+      const expectedCounts = etcd?.settledCounts[life] ?? [];
+      const run = new GrpcScriptRun(client, { is35, expectedCounts });
+      outcome.results.push(...(await run.all(steps)));
+      outcome.settledCounts.push(run.settledCounts);
     } finally {
       client.close();
     }
   }
-  return results;
+  return outcome;
 }
 
 async function bothResults(
@@ -58,15 +68,16 @@ async function bothResults(
 ): Promise<{ etcd: StepResult[]; ours: StepResult[] }> {
   // The same ports for both, so that member and cluster ids are the same.
   const ports = { clientPort: await freePort(), peerPort: await freePort() };
-  const run = async (kind: 'etcd' | 'etcd-ts'): Promise<StepResult[]> => {
+  const run = async (kind: 'etcd' | 'etcd-ts', etcd?: Outcome): Promise<Outcome> => {
     const member = await MemberProcess.start({ kind, ...ports });
     try {
-      return await resultsOf(member, lives(seed, line), kind === 'etcd' && line === '3.5');
+      return await resultsOf(member, lives(seed, line), kind === 'etcd' && line === '3.5', etcd);
     } finally {
       await member.dispose();
     }
   };
-  return { etcd: await run('etcd'), ours: await run('etcd-ts') };
+  const etcd = await run('etcd');
+  return { etcd: etcd.results, ours: (await run('etcd-ts', etcd)).results };
 }
 
 // The calls of one seed are sequential, and mostly wait for the disk.

@@ -14,7 +14,6 @@ import { SteadyWriters } from '../support/steady-writers.ts';
 import { until } from '../support/until.ts';
 
 type Three = [MemberProcess, MemberProcess, MemberProcess];
-const PUT_INTERVAL_MS = 25;
 const REPAIR = '--auto-repair-interval=1h';
 
 /** Runs `mishap` under puts through all members but `spared`. */
@@ -27,7 +26,7 @@ async function underLoad(
   const clients = cluster.members
     .filter((member) => member !== spared)
     .map((member) => cluster.client(member));
-  const writers = new SteadyWriters(clients, 'load/', PUT_INTERVAL_MS);
+  const writers = new SteadyWriters(clients, 'load/');
   await writers.untilResumed(performance.now());
   // Several backend commits, so that keys of the load are in the middle of the files.
   await sleep(1000);

@@ -124,7 +124,9 @@ describe('the v2 API in a cluster', () => {
 
 const NO_V2_API = etcdLine() !== '3.5' && 'etcd 3.6 removed the v2 API';
 
-describe("keys of a real etcd's own store", { skip: liveSkipReason('etcd') || NO_V2_API }, () => {
+describe("keys of a real etcd's own store", {
+  skip: [liveSkipReason('etcd'), NO_V2_API].find(Boolean) ?? false,
+}, () => {
   it(
     'V2-I4 in its snapshot and in its log -> taken over with indexes and times to live',
     LIMIT,

@@ -143,7 +143,7 @@ async function besideSole(steps: readonly Step[], flags: readonly string[]): Pro
 }
 
 describe('etcdctl with ETCDCTL_API=2', {
-  skip: liveSkipReason('etcdctl') || V2_ETCDCTL_SKIP,
+  skip: [liveSkipReason('etcdctl'), V2_ETCDCTL_SKIP].find(Boolean) ?? false,
 }, () => {
   it('keys, directories, watches, users and rights: as beside a real member', async () => {
     const headings = [
