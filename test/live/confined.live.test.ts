@@ -22,6 +22,7 @@ import {
 } from '../support/processes.ts';
 import { comes, ctl, utl } from '../support/self-healing.ts';
 import { SmallDisk, smallDiskSkipReason } from '../support/small-disk.ts';
+import { until } from '../support/until.ts';
 
 const MIB = 2 ** 20;
 const NOBODY = 65_534;
@@ -191,7 +192,11 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
     // This process has no reserve.
     const newest = await KV.put(client, Buffer.from('k1'), Buffer.from('x'));
     await flush(client);
-    disk.leaveFree(100_000);
+    // A backup that is in progress fails, and frees the space of its unfinished file.
+    await until('the disk stays full', () => {
+      disk.leaveFree(100_000);
+      return leftovers(disk).length === 0 && disk.freeBytes <= 100_000;
+    });
     assert.match(await ctl(member, 'compact', String(newest), '--physical'), NO_SPACE);
     assert.match(await ctl(member, 'defrag'), NO_SPACE);
     await comes(/paused compaction[^]*failed to defragment/, () => member.log);
