@@ -221,12 +221,12 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
       await member.kill();
 
       const file = join(folder, 'saved.db');
-      // etcd 3.6 rejects the storage version 3.7; etcd 3.5 does not check it.
-      if (etcdLine() === '3.6')
-        await succeeds('migrate', '--data-dir', dataDir, '--target-version', '3.6');
       await succeeds('snapshot', 'save', file, '--data-dir', dataDir);
       const restored = join(folder, 'restored');
       await real('snapshot', 'restore', file, '--data-dir', join(restored, 'data'));
+      // etcd 3.6 rejects the storage version 3.7; etcd 3.5 does not check it.
+      if (etcdLine() === '3.6')
+        await succeeds('migrate', '--data-dir', join(restored, 'data'), '--target-version', '3.6');
       const first = await MemberProcess.start({ kind: 'etcd', folder: restored });
       started.push(first);
       assert.deepEqual((await factsOf(first, revisions)).hashes, before.hashes);
