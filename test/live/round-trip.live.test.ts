@@ -30,6 +30,7 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { writeContent } from '../support/random-content.ts';
+import { snapshotForEtcd } from '../support/snapshot-for-etcd.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_120);
 const SIZE = {
@@ -125,7 +126,8 @@ async function restored(
   const peerPort = await freePort();
   const peer = `http://127.0.0.1:${peerPort}`;
   const addresses = [`--initial-cluster=default=${peer}`, `--initial-advertise-peer-urls=${peer}`];
-  await tool('snapshot', 'restore', file, `--data-dir=${join(folder, 'data')}`, ...addresses);
+  const source = kind === 'etcd' ? await snapshotForEtcd(file) : [file];
+  await tool('snapshot', 'restore', ...source, `--data-dir=${join(folder, 'data')}`, ...addresses);
   const member = await MemberProcess.start({ kind, folder, peerPort });
   const client = grpcClient(member.endpoint);
   const { members } = await call(client, `${API}Cluster/MemberList`, {});

@@ -42,6 +42,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { snapshotForEtcd } from '../support/snapshot-for-etcd.ts';
 import { until } from '../support/until.ts';
 
 const API = '/etcdserverpb.';
@@ -224,7 +225,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
       etcdutl,
       'snapshot',
       'restore',
-      path,
+      ...(await snapshotForEtcd(path)),
       `--data-dir=${join(restored, 'data')}`,
       ...flags,
     );
