@@ -8,7 +8,6 @@ import { CodedError } from '../../../src/base/coded-error.ts';
 import { FileError, type FileErrorCode } from '../../../src/base/ports/file-system.ts';
 import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Entry, Message } from '../../../src/pb/index.ts';
-import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
 import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/server/backup/archive/stored-entries.ts';
 import type { Config } from '../../../src/server/config/config.ts';
@@ -24,6 +23,7 @@ import { askVersionsOf } from '../../../src/server/member/tasks/version-monitor.
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
 import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
+import { RepairError } from '../../../src/server/self-healing/repair-error.ts';
 import { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
 import { checkStart } from '../../../src/server/self-healing/start-check.ts';
 import type { StateRepairPorts } from '../../../src/server/self-healing/state-repair.ts';
@@ -365,7 +365,7 @@ export class SimMachine {
     const { member, cluster } = opened;
     const onSaveError = (error: unknown): void => {
       if (error instanceof PowerLossError) this.#ends(process, error);
-      else if (!(error instanceof FileError || error instanceof BackupError))
+      else if (!(error instanceof FileError || error instanceof RepairError))
         this.#ports.events.failed('a bad snapshot came', error);
     };
     const transport = new SimPeerTransport(
