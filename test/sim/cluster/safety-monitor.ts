@@ -19,6 +19,7 @@ import { areSameChanges } from '../check/agreement.ts';
 import type { AppliedRevision } from '../check/auth.ts';
 import type { Change } from '../check/history.ts';
 import { type EntryFact, RaftFacts } from '../check/raft-facts.ts';
+import { ReadMonitor } from './read-monitor.ts';
 import type { SimMachine } from './sim-machine.ts';
 
 /** An entry as a log holds it. */
@@ -58,6 +59,7 @@ export class SafetyMonitor {
   installed = 0;
   readonly #events: SafetyEvents;
   readonly #facts = new RaftFacts();
+  readonly #reads = new ReadMonitor();
   readonly #watched = new Map<SimMachine, Watched>();
   /** Those that have ended, too. */
   readonly #byId = new Map<MemberId, Watched>();
@@ -102,15 +104,25 @@ export class SafetyMonitor {
     });
   }
 
-  /** A leader lets no read in before an entry of its own term is committed (Raft §8). */
   sends(machine: SimMachine, messages: readonly Message[]): void {
-    const log = this.#watched.get(machine)?.log;
-    for (const { type, index, term } of messages) {
-      if (type !== MessageType.MsgReadIndexResp) continue;
-      const entryTerm = log?.get(index)?.term ?? term;
-      if (entryTerm === term) continue;
-      const read = `a read at ${index}/${entryTerm}`;
-      this.#events.failed(`read index: ${machine.name} answers ${read} as leader of term ${term}`);
+    const watched = this.#watched.get(machine);
+    for (const message of messages) {
+      this.#reads.sent(message);
+      if (watched !== undefined && message.type === MessageType.MsgReadIndexResp) {
+        this.#checkRead(watched, message);
+      }
+    }
+  }
+
+  /** A leader needs a committed entry of its term (Raft §8), and a quorum that still follows it. */
+  #checkRead({ machine, member, log, voters }: Watched, response: Message): void {
+    const { index, term } = response;
+    const entryTerm = log.get(index)?.term ?? term;
+    const text = `read index: ${machine.name} responds to a read at ${index}/${entryTerm}`;
+    if (entryTerm !== term) this.#events.failed(`${text} as leader of term ${term}`);
+    // The voters may have changed in this step.
+    if (![voters, votersOf(member)].some((ids) => this.#reads.isConfirmed(response, ids))) {
+      this.#events.failed(`${text} without a quorum`);
     }
   }
 
@@ -202,6 +214,9 @@ export class SafetyMonitor {
         return;
       }
       this.#facts.applied(machine.name, entry, member.raft.term);
+      if (entry.term > watched.led && member.lessor.isPrimary) {
+        this.#events.failed(`primary lessor: ${machine.name} expires leases under another leader`);
+      }
       if (index > this.#lastApplied) this.#firstApplied(entry);
     }
     watched.applied = applied;
