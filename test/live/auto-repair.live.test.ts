@@ -11,7 +11,7 @@ type Three = [MemberProcess, MemberProcess, MemberProcess];
 const REPAIR = '--auto-repair-interval=1h';
 
 describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
-  it('HEAL-I5, HEAL-I7: two disks are lost -> their members wait; bootstrapped again, they cannot take in the survivor', async (t) => {
+  it('CARE-I5, CARE-I7: two disks are lost -> their members wait; bootstrapped again, they cannot take in the survivor', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR);
     const [survivor, b, c] = cluster.members as Three;
     await Promise.all(cluster.members.map((member) => member.stop()));
@@ -33,7 +33,7 @@ describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
     assert.match(survivor.log, /bootstrapped twice/);
   });
 
-  it('HEAL-I8: InitialCorruptCheck stops a diverged member unless a majority allows a repair, which waits for the old state to be saved', async (t) => {
+  it('CARE-I8: InitialCorruptCheck stops a diverged member unless a majority allows a repair, which waits for the old state to be saved', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR, '--feature-gates=InitialCorruptCheck=true');
     const [victim, , absent] = cluster.members as Three;
     await ctl(victim, 'put', 'k', 'as-written');

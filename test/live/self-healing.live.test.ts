@@ -125,7 +125,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(victim.log, /differs/);
   });
 
-  it('HEAL-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
+  it('CARE-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
     const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');
     const [victim, sound, absent] = cluster.members as Three;
     await ctl(victim, 'put', 'k', 'as-written');

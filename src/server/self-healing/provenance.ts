@@ -109,7 +109,7 @@ export class Provenance {
   /**
    * Wraps the snapshot exchange so that every received snapshot, raft's own or a repair's, has to
    * pass {@link admitSnapshot}. The state is durably marked as a copy before the snapshot is
-   * stored; in the other order, a crash could leave a copy that counts as independent (HEAL-I6).
+   * stored; in the other order, a crash could leave a copy that counts as independent (CARE-I6).
    */
   guard(exchange: SnapshotExchange<Message>): SnapshotExchange<Message> {
     return {

@@ -5,7 +5,7 @@
  * A state *prevails* if all voters have it, or if the voters that have it independently are a
  * majority of all voters. A state is independent unless it is an unconfirmed copy from a snapshot.
  * If copies counted, a diverged leader could send a snapshot to one follower, and the two would
- * outvote the only correct member of three (HEAL-I6).
+ * outvote the only correct member of three (CARE-I6).
  *
  * Learners are compared, but never counted. A voter that does not respond counts for neither side,
  * and does not lower the majority.
@@ -36,7 +36,7 @@ export interface Tally {
   readonly isConfirmed: boolean;
   /**
    * The voters with a different state that prevails and may replace this member's: it is of the
-   * same history and at least as far along (HEAL-I1, HEAL-I7). Empty if there is no such state.
+   * same history and at least as far along (CARE-I1, CARE-I7). Empty if there is no such state.
    */
   readonly donors: readonly MemberId[];
   /** Peers with this member's state, or with an earlier revision of it. */

@@ -7,7 +7,7 @@
  * - Outvoted: another state prevails. It rejects clients, saves its state to a file, and requests a
  *   snapshot with `send-state`. It raises no alarm, so writes continue through the other members.
  * - Undecided: if another voter's state differs, that is a *dispute*. Either side may be right, so
- *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (HEAL-I1). If none
+ *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (CARE-I1). If none
  *   differs, as when too many peers are down, it carries on and compares again.
  *
  * In every case the member keeps its ID, its WAL and its vote, so the quorum does not shrink.
@@ -314,7 +314,7 @@ export class StateRepair implements PeriodicTask {
 
   /**
    * Decides on every received snapshot, including those that raft sends to a lagging follower. An
-   * outvoted state is saved first (HEAL-I8). A disputed state may be the only correct one, so the
+   * outvoted state is saved first (CARE-I8). A disputed state may be the only correct one, so the
    * snapshot is rejected unless a comparison, if one is due, settles the dispute.
    */
   async #admitSnapshot(): Promise<void> {

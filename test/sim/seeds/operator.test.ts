@@ -5,7 +5,7 @@ import { Figures } from '../cluster/figures.ts';
 import { simulateOperator } from '../cluster/operator-simulation.ts';
 
 describe('simulated clusters with an operator (npm run sim -- --operator)', () => {
-  it('HEAL-I11: wipes, late mounts and diverged members, in any boot order -> no acknowledged write is lost, and no disputed state is served', async () => {
+  it('CARE-I11: wipes, late mounts and diverged members, in any boot order -> no acknowledged write is lost, and no disputed state is served', async () => {
     const figures = new Figures();
     for (let seed = 2; seed <= 30; seed++) {
       const report = await simulateOperator({ seed }).catch((cause: unknown) => {

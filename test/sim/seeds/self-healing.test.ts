@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { simulateSelfHealing } from '../cluster/self-healing-simulation.ts';
 
 describe('simulated clusters with nobody to help (npm run sim -- --self-healing)', () => {
-  it('HEAL-I2: a flipped state, a wiped disk, a slow one, a full quota, a learner -> healed, and restores equal the history', async () => {
+  it('CARE-I2: a flipped state, a wiped disk, a slow one, a full quota, a learner -> healed, and restores equal the history', async () => {
     for (let seed = 2; seed <= 12; seed++) {
       assert.ok(
         (await simulateSelfHealing({ seed })).figures.of('answered writes') > 100,

@@ -1,7 +1,7 @@
 /**
  * Writes earlier values of keys back into a running cluster, for `undo` and `restore --prefix`.
  * Each transaction compares the mod_revision of its keys with the one that was read, so a
- * concurrent write is never overwritten (WRITEBACK-I1).
+ * concurrent write is never overwritten (RESCUE-I1).
  */
 import { equalBytes } from '../../../base/bytes.ts';
 import type { LeaseId } from '../../../base/ids.ts';

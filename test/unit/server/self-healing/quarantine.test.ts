@@ -32,7 +32,7 @@ function setUp(t: TestContext) {
 }
 
 describe('keeping corrupt and diverged data', () => {
-  it('HEAL-I8: a second quarantine -> another name, beside the directory or inside a mount point', (t) => {
+  it('CARE-I8: a second quarantine -> another name, beside the directory or inside a mount point', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     const paths = [[], [], [wal], [wal]].flatMap((pinned) => {
       files.pinned = pinned;
@@ -48,7 +48,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(readdirSync(wal), ['damaged', 'damaged.2']);
   });
 
-  it('HEAL-I9: a rehearsal leaves everything in place, also when a file cannot be moved', (t) => {
+  it('CARE-I9: a rehearsal leaves everything in place, also when a file cannot be moved', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     fill();
     const before = tree();
@@ -61,7 +61,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(tree(), before);
   });
 
-  it('HEAL-I8: each saved state gets a new file; one that fails leaves none', async (t) => {
+  it('CARE-I8: each saved state gets a new file; one that fails leaves none', async (t) => {
     const { root: dataDir, tree } = setUp(t);
     const save = (text: string) =>
       quarantineState(

@@ -97,19 +97,19 @@ async function start(scene: Scene) {
 }
 
 describe('Rejoin: an empty member with auto-repair', () => {
-  it('HEAL-I5: every peer is empty or has seen no election -> it bootstraps, and keeps their nonces', async () => {
+  it('CARE-I5: every peer is empty or has seen no election -> it bootstraps, and keeps their nonces', async () => {
     const { outcome, rejoin } = await start({ a: 'empty', b: { term: 1 } });
     assert.deepEqual([outcome, rejoin.nonces, rejoin.report()], [OLD_ID, ['a'], undefined]);
     assert.equal((await start({ a: 'empty', b: 'etcd' })).outcome, OLD_ID);
   });
 
-  it('HEAL-I5: a peer is silent -> it waits, reports that it is empty, and logs for whom and the override', async () => {
+  it('CARE-I5: a peer is silent -> it waits, reports that it is empty, and logs for whom and the override', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'down' });
     assert.deepEqual([outcome, rejoin.report()], ['waits', '{"nonce":"own"}']);
     assert.match(log, /no response from b; .*without --auto-repair-interval/);
   });
 
-  it('HEAL-I5: a peer has seen an election -> only its own nonce lets it keep its ID, published or not', async () => {
+  it('CARE-I5: a peer has seen an election -> only its own nonce lets it keep its ID, published or not', async () => {
     assert.equal((await start({ a: { nonces: ['own'] }, b: 'down' })).outcome, OLD_ID);
     assert.equal((await start({ a: { nonces: ['earlier'] }, b: {} })).outcome, NEW_ID);
     assert.equal((await start({ a: {}, b: 'empty', hasLeader: false })).outcome, 'waits');
@@ -133,7 +133,7 @@ describe('Rejoin: an empty member with auto-repair', () => {
     assert.equal((await start({ a, b: {}, isAdded: true })).outcome, NEW_ID);
   });
 
-  it('HEAL-I9: its volume is not mounted, or its disk cannot be written -> nobody is asked to remove it', async () => {
+  it('CARE-I9: its volume is not mounted, or its disk cannot be written -> nobody is asked to remove it', async () => {
     const a = { mountPoints: { [hexId(OLD_ID)]: ['/mnt/etcd'] } };
     const late = await start({ a, b: {}, disks: { unmounted: (expected) => expected } });
     assert.deepEqual([late.outcome, late.rejoins], ['waits', 0]);
