@@ -32,7 +32,11 @@ export class SelfHealing {
       slowDiskThresholdMs,
     } = config;
     this.#ports = ports;
-    this.#periodic = new PeriodicTasks({ ...ports, clock: ports.member.clock });
+    this.#periodic = new PeriodicTasks({
+      ...ports,
+      clock: ports.member.clock,
+      currentStore: () => ports.member.store,
+    });
     if (autoReclaimRetentionMs !== undefined)
       this.space = new SpaceReclaim(autoReclaimRetentionMs, ports);
     if (config.autoPromoteLearners) this.learners = new LearnerPromotion(ports);

@@ -9,5 +9,5 @@ export function periodicTasks(
   logger: Logger,
   fatal: (error: unknown) => void = assert.ifError,
 ): PeriodicTasks {
-  return new PeriodicTasks({ member: { store: {}, fatal }, scheduler, clock: scheduler, logger });
+  return new PeriodicTasks({ member: { fatal }, scheduler, clock: scheduler, logger });
 }

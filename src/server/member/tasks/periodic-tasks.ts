@@ -19,7 +19,12 @@ export interface PeriodicTask {
 }
 
 export interface PeriodicTasksPorts {
-  readonly member: { readonly store: unknown; fatal(error: unknown): void };
+  readonly member: { fatal(error: unknown): void };
+  /**
+   * Returns the current store, for tasks that expect it to be replaced. Installing a snapshot closes
+   * the previous store under their reads, so the error of such a run is ignored.
+   */
+  readonly currentStore?: () => unknown;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -78,16 +83,15 @@ export class PeriodicTasks {
   /** Never rejects. A synchronous task completes, or fails, before this returns. */
   async #run(task: PeriodicTask): Promise<void> {
     if (this.#isStopped || this.#running.has(task)) return;
-    const { member } = this.#ports;
-    const { store } = member;
+    const { currentStore } = this.#ports;
+    const store = currentStore?.();
     this.#running.add(task);
     try {
       const pending = task.run();
       if (pending !== undefined) await pending;
       this.#failures.delete(task);
     } catch (error) {
-      // Installing a snapshot closes the previous store, which fails the reads that still use it.
-      if (task.isEssential === true || store === member.store) this.#reportFailure(task, error);
+      if (store === currentStore?.()) this.#reportFailure(task, error);
     } finally {
       this.#running.delete(task);
     }

@@ -11,7 +11,13 @@ function setUp() {
   const logger = new RecordingLogger();
   const fatal: unknown[] = [];
   const member = { store: {}, fatal: (error: unknown) => void fatal.push(error) };
-  const periodic = new PeriodicTasks({ member, scheduler, clock: scheduler, logger });
+  const periodic = new PeriodicTasks({
+    member,
+    currentStore: () => member.store,
+    scheduler,
+    clock: scheduler,
+    logger,
+  });
   const startMs = scheduler.monotonicMs();
   /** The second at which each run of `slow` began. */
   const starts: number[] = [];
