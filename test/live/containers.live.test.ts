@@ -2,21 +2,22 @@
  * The image of the `Dockerfile` and the clusters of the Compose files, in a real engine. Needs Docker
  * and docker-compose, and the images that the `Dockerfile` needs, which the engine has or can pull.
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { skipWithout } from '../support/prerequisites.ts';
 import { ROOT, type RunResult, realTool, run, temporaryFolder } from '../support/processes.ts';
 
-/** Not a failure in CI: engines need more of a machine than all else here. */
 function dockerSkipReason(): string | false {
   try {
     execFileSync('docker', ['info'], { stdio: 'ignore', timeout: 10_000 });
     execFileSync('docker-compose', ['version'], { stdio: 'ignore', timeout: 10_000 });
     return false;
   } catch {
-    return 'needs a Docker engine (DOCKER_HOST) and docker-compose';
+    return skipWithout('docker', 'needs a Docker engine (DOCKER_HOST) and docker-compose');
   }
 }
 

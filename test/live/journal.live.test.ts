@@ -1,7 +1,7 @@
 /** `--log-outputs=systemd/journal` with a real journal: lines of ours beside those of a real etcd. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { ETCD_TS, freePort, liveSkipReason, realTool } from '../support/processes.ts';
+import { freePort, liveSkipReason, realTool } from '../support/processes.ts';
 import { SystemdMachine, systemdSkipReason } from '../support/systemd/systemd-machine.ts';
 
 const JOURNAL_SOCKET = `
@@ -57,7 +57,6 @@ describe('the journal', {
   before(async () => {
     const ports = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
     machine = await SystemdMachine.boot({
-      'usr/local/bin/etcd-ts': { link: ETCD_TS },
       'etc/systemd/system/journal.socket': JOURNAL_SOCKET,
       'etc/systemd/system/journal.service': JOURNAL_SERVICE,
       'etc/systemd/system/ours.service': unitOf(

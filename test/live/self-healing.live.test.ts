@@ -1,4 +1,5 @@
 /** Three members under load heal without a person. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { alterOurs } from '../support/altered-state.ts';
 import { call, KV } from '../support/grpc-client.ts';
 import type { LiveCluster } from '../support/live-cluster.ts';
+import { skipWithout } from '../support/prerequisites.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
@@ -181,7 +183,10 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(alive.log, /configuration change through raft/);
   });
 
-  it("the leader's syncs take 300 ms -> it hands over, once", async (t) => {
+  it("the leader's syncs take 300 ms -> it hands over, once", {
+    // By default, Linux lets only root attach strace to a process that is not its child.
+    skip: process.getuid?.() !== 0 && skipWithout('root', 'needs root, for strace'),
+  }, async (t) => {
     const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms');
     const slow = await cluster.leader();
     await comes(/measured the disk of the log.*writes a second/, () => slow.log);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ETCD_TS, freePort, ROOT } from '../support/processes.ts';
+import { freePort } from '../support/processes.ts';
 import { SystemdMachine, systemdSkipReason } from '../support/systemd/systemd-machine.ts';
 import { until } from '../support/until.ts';
 
@@ -36,12 +36,9 @@ StandardError=append:/run/package.log
 const OURS = 'etcd-ts';
 /** Short, but with seconds to spare for a notification that a busy machine delays. */
 const WATCHDOG_S = 5;
-/** The watchdog; and sight of this checkout, which may lie where the unit hides everything. */
 const DROP_IN = `
 [Service]
 WatchdogSec=${WATCHDOG_S}s
-ProtectHome=tmpfs
-BindReadOnlyPaths=${ROOT}
 RestartSec=100ms
 StandardError=append:/run/etcd-ts.log
 `;
@@ -60,7 +57,6 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     const ours = `http://127.0.0.1:${ports.ours}`;
     const guide = `http://127.0.0.1:${ports.guide}`;
     machine = await SystemdMachine.boot({
-      'usr/local/bin/etcd-ts': { link: ETCD_TS },
       'usr/local/bin/etcd': { link: 'etcd-ts' },
       'etc/systemd/system/etcd-ts.service': { copy: 'contrib/systemd/etcd-ts.service' },
       'etc/systemd/system/etcd-ts.service.d/test.conf': DROP_IN,

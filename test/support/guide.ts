@@ -91,7 +91,7 @@ export async function followGuide(
   try {
     for (const each of [outputs, work, bin]) mkdirSync(each);
     symlinkSync(ETCD_TS, join(bin, 'etcd-ts'));
-    symlinkSync(ETCD_TS.replace('etcd-ts', 'etcdutl-ts'), join(bin, 'etcdutl-ts'));
+    symlinkSync(ETCD_TS.replace(/etcd-ts\.js$/, 'etcdutl-ts.js'), join(bin, 'etcdutl-ts'));
     if (etcdctl !== undefined) symlinkSync(etcdctl, join(bin, 'etcdctl'));
     const script = steps.map(
       ({ commands }, at) => `exec >${outputs}/${at} 2>&1\n${commands}read_on\n`,

@@ -1,7 +1,17 @@
 /** What a test does when the machine lacks something that it needs. */
 
-/** The names that `.ci/run` checks for and reports. */
-export type Prerequisite = 'etcd' | 'root' | 'weed' | 'h2spec' | 'grpcio' | 'curl';
+/** The names that `.ci/prerequisites` checks for and reports. */
+export type Prerequisite =
+  | 'etcd'
+  | 'etcdctl-v2'
+  | 'root'
+  | 'systemd'
+  | 'docker'
+  | 'go'
+  | 'weed'
+  | 'h2spec'
+  | 'grpcio'
+  | 'curl';
 
 /**
  * Returns `reason`, for a test's `skip` option. In CI it throws instead, so that no test is lost

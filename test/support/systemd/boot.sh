@@ -1,16 +1,16 @@
 #!/bin/bash
-# Runs a systemd of its own as process 1 of new namespaces: boot.sh FOLDER
+# Runs a systemd of its own as process 1 of new namespaces: boot.sh FOLDER CHECKOUT NODE
 # What FOLDER has in etc/ and usr/local/bin/ is there on top of this machine's own; nothing that is
 # written to /etc, /run, /usr/local/bin or /var/lib leaves the namespaces. Prints the pid of its systemd.
 set -euo pipefail
 
-if [[ ${2:-} != inside ]]; then
+if [[ ${4:-} != inside ]]; then
   groups=/sys/fs/cgroup
   [[ -d $groups/systemd ]] && groups=$groups/systemd
   own=$groups/etcd-ts-test-$$
   mkdir "$own"
   echo $$ >"$own/cgroup.procs"
-  unshare --cgroup --mount --pid --fork --kill-child "$0" "$1" inside || true
+  unshare --cgroup --mount --pid --fork --kill-child "$0" "$@" inside || true
   echo $$ >"$groups/cgroup.procs"
   find "$own" -depth -type d -exec rmdir {} +
   exit
@@ -34,6 +34,12 @@ for folder in /etc /usr/local/bin; do
   [[ -d $1$folder ]] && cp -a "$1$folder/." "/run/private$folder"
   mount --bind "/run/private$folder" "$folder"
 done
+# The checkout and Node.js may be in a home directory, which units cannot read.
+mkdir /usr/local/bin/{etcd-ts,node}.d
+mount --bind "$2" /usr/local/bin/etcd-ts.d
+mount --bind "${3%/bin/*}" /usr/local/bin/node.d
+ln -sf etcd-ts.d/dist/bin/etcd-ts.js /usr/local/bin/etcd-ts
+ln -sf "node.d/bin/${3##*/}" /usr/local/bin/node
 mount -t tmpfs tmpfs /var/lib
 useradd --system --home-dir /var/lib/etcd --shell /usr/sbin/nologin etcd
 

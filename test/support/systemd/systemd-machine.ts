@@ -1,15 +1,17 @@
 /** A real systemd that runs units of ours in namespaces of its own, on this machine's network. */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { skipWithout } from '../prerequisites.ts';
 import { ROOT, type RunResult, run, temporaryFolder } from '../processes.ts';
 
 const BOOT = join(ROOT, 'test', 'support', 'systemd', 'boot.sh');
 
-/** Why no systemd can run here, or false. Not a failure in CI: what a container may do differs. */
+/** Why no systemd can run here, or false. */
 export function systemdSkipReason(): string | false {
-  if (!existsSync('/lib/systemd/systemd')) return 'needs systemd';
+  if (!existsSync('/lib/systemd/systemd')) return skipWithout('systemd', 'needs systemd');
   try {
     const mount = 'mount -t tmpfs tmpfs /sys/fs/cgroup';
     execFileSync('unshare', ['--cgroup', '--mount', '--pid', '--fork', 'sh', '-c', mount], {
@@ -17,7 +19,7 @@ export function systemdSkipReason(): string | false {
     });
     return false;
   } catch {
-    return 'needs root, and leave to mount in namespaces';
+    return skipWithout('systemd', 'needs root, and permission to mount in namespaces');
   }
 }
 
@@ -37,7 +39,7 @@ export class SystemdMachine {
     this.#pid = pid;
   }
 
-  /** Boots with these files in /etc and /usr/local/bin; a user `etcd` is there. */
+  /** Boots with these files in /etc and /usr/local/bin; `etcd-ts` and a user `etcd` are there. */
   static async boot(files: MachineFiles): Promise<SystemdMachine> {
     const folder = temporaryFolder();
     for (const [path, content] of Object.entries(files)) {
@@ -47,7 +49,9 @@ export class SystemdMachine {
       else if ('link' in content) symlinkSync(content.link, target);
       else cpSync(join(ROOT, content.copy), target);
     }
-    const child = spawn(BOOT, [folder], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(BOOT, [folder, ROOT, process.execPath], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     const [pid] = (await once(child.stdout, 'data')) as [Buffer];
     const machine = new SystemdMachine(folder, child, pid.toString().trim());
     while ((await machine.run('systemctl', 'is-system-running')).code !== 0) {

@@ -1,5 +1,7 @@
 /** The etcdctl for tests of the v2 API. */
+
 import { execFileSync } from 'node:child_process';
+import { skipWithout } from '../prerequisites.ts';
 import { etcdctls } from '../processes.ts';
 
 /** The newest etcdctl here that supports `ETCDCTL_API=2`, if any. */
@@ -9,4 +11,5 @@ export const V2_ETCDCTL: string | undefined = etcdctls().find((path) =>
 
 /** For the `skip` option of a test that needs {@link V2_ETCDCTL}. */
 export const V2_ETCDCTL_SKIP: string | false =
-  V2_ETCDCTL === undefined && 'needs etcdctl 3.4 or 3.5: 3.6 removed ETCDCTL_API=2';
+  V2_ETCDCTL === undefined &&
+  skipWithout('etcdctl-v2', 'needs etcdctl 3.4 or 3.5: 3.6 removed ETCDCTL_API=2');
