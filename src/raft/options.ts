@@ -34,7 +34,7 @@ export interface RaftOptions {
   /**
    * Whether a leader may keep a new commit index to itself until the next append takes it along: half
    * of the messages of a cluster that gets one write at a time would carry nothing else. Members that
-   * wait for it are told at once; the caller has the others told in time ({@link Raft.broadcastCommit}).
+   * wait for it get it at once; the caller notifies the others ({@link Raft.broadcastCommit}).
    */
   readonly defersCommit: boolean;
   /** Linearizable reads waiting on the leader; further ones are dropped as `too-many-reads`. */

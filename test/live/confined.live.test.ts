@@ -5,7 +5,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chownSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
@@ -184,19 +192,20 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
     await comes(/backup.*no space left on device/, () => member.log);
     const before = await hash();
     await member.stop();
+    assert.deepEqual(leftovers(disk), []);
+    // From here on only the test may change the free space. Each failed upload of a snapshot would
+    // take megabytes and free them again.
+    chmodSync(`${disk.folder}/backup`, 0o500);
     disk.leaveFree(2 * MIB);
     await member.restart();
     await comes(/failed to preallocate the next WAL segment/, () => member.log);
+    await until('member/snap/db is removed', () => !existsSync(`${member.dataDir}/member/snap/db`));
     assert.equal(await hash(), before);
 
     // This process has no reserve.
     const newest = await KV.put(client, Buffer.from('k1'), Buffer.from('x'));
     await flush(client);
-    // A backup that is in progress fails, and frees the space of its unfinished file.
-    await until('the disk stays full', () => {
-      disk.leaveFree(100_000);
-      return leftovers(disk).length === 0 && disk.freeBytes <= 100_000;
-    });
+    disk.leaveFree(100_000);
     assert.match(await ctl(member, 'compact', String(newest), '--physical'), NO_SPACE);
     assert.match(await ctl(member, 'defrag'), NO_SPACE);
     await comes(/paused compaction[^]*failed to defragment/, () => member.log);
