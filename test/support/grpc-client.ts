@@ -9,6 +9,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
+import { trackClient } from './client-channels.ts';
 
 export type GrpcClient = Client;
 
@@ -18,13 +19,15 @@ root.resolvePath = (_origin, target) => join(PROTO, target);
 root.loadSync(['rpc.proto', 'lock.proto', 'election.proto', 'health.proto']);
 
 export function grpcClient(endpoint: string): GrpcClient {
-  return new Client(endpoint, credentials.createInsecure(), {
+  const client = new Client(endpoint, credentials.createInsecure(), {
     'grpc.max_receive_message_length': -1,
     'grpc.use_local_subchannel_pool': 1,
     // Members that are started again are to be found at once.
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 100,
   });
+  trackClient(endpoint, client);
+  return client;
 }
 
 /** The error of a failed call: code, and the server's text. */

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { untilDisconnected } from './client-channels.ts';
 import { freePort } from './free-port.ts';
 import { skipWithout } from './prerequisites.ts';
 
@@ -203,9 +204,9 @@ export class MemberProcess {
     child.stdout.on('data', collect);
     child.stderr.on('data', collect);
     this.#child = child;
-    this.#exit = new Promise((resolve) => {
+    this.#exit = new Promise<number>((resolve) => {
       child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGKILL' ? -9 : -15)));
-    });
+    }).then((code) => untilDisconnected(this.endpoint).then(() => code));
   }
 
   async untilServing(timeoutMs = SERVING_MS_MAX): Promise<void> {

@@ -1,6 +1,8 @@
 /** Proxies as processes, ours and etcd's. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import { untilDisconnected } from '../client-channels.ts';
 import { ETCD_TS, freePort, realTool, temporaryFolder } from '../processes.ts';
 
 export interface ProxyProcessOptions {
@@ -30,7 +32,9 @@ export class ProxyProcess {
     };
     this.#child.stdout?.on('data', collect);
     this.#child.stderr?.on('data', collect);
-    this.#exited = new Promise((resolve) => this.#child.once('exit', () => resolve()));
+    this.#exited = new Promise<void>((resolve) => this.#child.once('exit', () => resolve())).then(
+      () => untilDisconnected(this.endpoint),
+    );
   }
 
   /** Starts a proxy and waits until it and the cluster behind it answer. */
