@@ -110,7 +110,8 @@ export class PacedLoop {
   }
 
   #sendDue(): void {
-    const due = Math.floor((performance.now() - this.#startedAtMs) * this.#perMs);
+    // Request 0 is due at the start. Sending it an interval later would add that to every latency.
+    const due = Math.floor((performance.now() - this.#startedAtMs) * this.#perMs) + 1;
     for (; this.#sent < due; this.#sent++) {
       const slot = this.#free.pop() ?? this.#newSlot();
       const dueAtMs = this.#startedAtMs + this.#sent / this.#perMs;

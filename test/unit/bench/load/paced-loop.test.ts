@@ -100,6 +100,13 @@ describe('PacedLoop', () => {
     );
   });
 
+  it('a low rate -> a request is sent when it is due, not an interval later', async () => {
+    await withLoop(answer, { perSecond: 0.001 }, async (loop) => {
+      await loop.during(() => pause(20));
+      assert.equal(loop.writes, 1);
+    });
+  });
+
   it('errors -> end the run, or are counted with their latency', async () => {
     await withLoop(refuse, { perSecond: 1000 }, async (loop) => {
       await assert.rejects(
