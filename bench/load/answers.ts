@@ -85,11 +85,24 @@ export const checkSucceeded: CheckAnswer = (bytes, start, end) => {
 export function checkWritten(onWritten: (index: number, revision: number) => void): CheckAnswer {
   return (bytes, start, end, index) => {
     checkSucceeded(bytes, start, end, index);
-    const reader = new Reader(bytes, start, end);
-    // The header comes first in every encoder that we meet.
-    checkAnswer(reader.tag() === HEADER, 'answer without a header');
-    onWritten(index, numberIn(reader, HEADER_REVISION));
+    onWritten(index, headerRevision(bytes, start, end));
   };
+}
+
+/** A linearizable read, sent after the write of revision `acknowledged` was acknowledged. */
+export function checkNotStale(acknowledged: number): CheckAnswer {
+  return (bytes, start, end) => {
+    const revision = headerRevision(bytes, start, end);
+    if (revision >= acknowledged) return;
+    throw wrong(`Range: read revision ${revision} after ${acknowledged} was acknowledged`);
+  };
+}
+
+function headerRevision(bytes: Uint8Array, start: number, end: number): number {
+  const reader = new Reader(bytes, start, end);
+  // The header comes first in every encoder that we meet.
+  checkAnswer(reader.tag() === HEADER, 'answer without a header');
+  return numberIn(reader, HEADER_REVISION);
 }
 
 /** A page of a list. */

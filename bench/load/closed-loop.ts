@@ -8,12 +8,12 @@ import { ClientStream, type StreamListener } from '../http2/client-stream.ts';
 import type { OutgoingMessage } from '../http2/request-sender.ts';
 import type { ConnectionGroup } from './connection-group.ts';
 import type { Latencies } from './latencies.ts';
-import type { RequestSet } from './request-set.ts';
+import type { RequestKind, RequestSource } from './request-set.ts';
 
 export class ClosedLoop {
   readonly #group: ConnectionGroup;
   readonly #clients: number;
-  readonly requests: RequestSet;
+  readonly requests: RequestSource;
   /**
    * Those at rest stand from #first to #last, counted round, and take turns: with fewer clients than
    * connections, every connection is used. Each is made, and connects, when its first turn comes.
@@ -33,7 +33,7 @@ export class ClosedLoop {
   #done: (() => void) | undefined;
 
   /** As many clients on each connection, if there are so many. */
-  constructor(group: ConnectionGroup, clients: number, requests: RequestSet) {
+  constructor(group: ConnectionGroup, clients: number, requests: RequestSource) {
     this.#group = group;
     this.#clients = clients;
     this.requests = requests;
@@ -58,10 +58,10 @@ export class ClosedLoop {
   }
 
   /** `slot` has its answer. */
-  complete(slot: Slot, index: number, latencyMs: number): void {
+  complete(slot: Slot, writes: boolean, latencyMs: number): void {
     this.#completed++;
     this.#latencies?.record(latencyMs);
-    if (this.requests.kind(index).writes) this.#writes++;
+    if (writes) this.#writes++;
     this.#slots[this.#last] = slot;
     this.#last = (this.#last + 1) % this.#slotsMax;
     if (--this.#unfinished === 0) this.#done?.();
@@ -88,6 +88,8 @@ class Slot implements StreamListener {
   readonly #stream = new ClientStream(this);
   readonly #message: OutgoingMessage = { bytes: new Uint8Array(0), start: 0, end: 0 };
   #index = 0;
+  /** Set by `start`, which precedes every response. */
+  #kind!: RequestKind;
   #startedAtMs = 0;
   #answered = true;
 
@@ -97,17 +99,17 @@ class Slot implements StreamListener {
   }
 
   start(index: number): void {
-    const { path, streaming } = this.#loop.requests.kind(index);
     this.#index = index;
     this.#answered = false;
     this.#startedAtMs = performance.now();
-    this.#loop.requests.select(index, this.#message);
+    this.#kind = this.#loop.requests.select(index, this.#message, this.#startedAtMs);
+    const { path, streaming } = this.#kind;
     if (this.#stream.id === 0) this.#connection.begin(this.#stream, path);
     this.#connection.send(this.#stream, this.#message, !streaming);
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
-    const { path, streaming, check } = this.#loop.requests.kind(this.#index);
+    const { path, streaming, check } = this.#kind;
     if (this.#answered) throw new BenchError('BENCH_ANSWER', `${path}: one answer too many`);
     check(bytes, start, end, this.#index);
     this.#answered = true;
@@ -115,13 +117,13 @@ class Slot implements StreamListener {
   }
 
   onEnd(): void {
-    const { path, streaming } = this.#loop.requests.kind(this.#index);
+    const { path, streaming } = this.#kind;
     if (streaming) throw new BenchError('BENCH_ANSWER', `${path}: the server ended the stream`);
     if (!this.#answered) throw new BenchError('BENCH_ANSWER', `${path}: no answer, status OK`);
     this.#complete();
   }
 
   #complete(): void {
-    this.#loop.complete(this, this.#index, this.#connection.receivedAtMs - this.#startedAtMs);
+    this.#loop.complete(this, this.#kind.writes, this.#connection.receivedAtMs - this.#startedAtMs);
   }
 }

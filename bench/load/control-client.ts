@@ -3,6 +3,8 @@ import {
   CompactionRequest,
   DefragmentRequest,
   DeleteRangeRequest,
+  HashKVRequest,
+  HashKVResponse,
   KVService,
   MaintenanceService,
   RangeRequest,
@@ -85,15 +87,58 @@ export class ControlClient {
     return { totalBytes: dbSize, inUseBytes: dbSizeInUse };
   }
 
+  /** The number of keys in [key, rangeEnd), by a linearizable read through the first endpoint. */
+  async count(key: Uint8Array, rangeEnd: Uint8Array): Promise<number> {
+    const body = RangeRequest.encode(RangeRequest.create({ key, rangeEnd, countOnly: true }));
+    return RangeResponse.decode(await this.#longCall(KVService.methods.Range.path, body)).count;
+  }
+
+  /**
+   * The KV hash, which must be the same on all members; call it while nothing is written. Throws
+   * BENCH_ANSWER.
+   */
+  async hash(): Promise<number> {
+    const revision = await this.revision();
+    const body = HashKVRequest.encode({ revision: 0 });
+    const { path } = MaintenanceService.methods.HashKV;
+    const responses = await Promise.all(
+      this.#endpoints.map(async (_, at) =>
+        HashKVResponse.decode(await this.#longCall(path, body, at)),
+      ),
+    );
+    const hashes = responses.map(({ hash }) => hash);
+    if (new Set(hashes).size === 1) return hashes[0] as number;
+    const text = `the members have different KV hashes at revision ${revision}: ${hashes.join(', ')}`;
+    throw new BenchError('BENCH_ANSWER', text);
+  }
+
+  /** True if the first endpoint rejects a read at `revision` as compacted. */
+  async isCompacted(revision: number): Promise<boolean> {
+    const request = RangeRequest.create({ key: Uint8Array.of(0x78), revision });
+    try {
+      await this.#longCall(KVService.methods.Range.path, RangeRequest.encode(request));
+      return false;
+    } catch (error) {
+      if (error instanceof BenchError && error.message.includes('has been compacted')) return true;
+      throw error;
+    }
+  }
+
+  /** Compacts as a kube-apiserver does: the response does not wait for the removal of the history. */
+  async compact(revision: number): Promise<void> {
+    const request = CompactionRequest.create({ revision });
+    await this.#longCall(KVService.methods.Compact.path, CompactionRequest.encode(request));
+  }
+
   /** Resolves when the history up to `revision` is off the disk of the member asked. */
-  compactPhysically(revision: number): Promise<void> {
+  async compactPhysically(revision: number): Promise<void> {
     const request = CompactionRequest.create({ revision, physical: true });
-    return this.#longCall(KVService.methods.Compact.path, CompactionRequest.encode(request));
+    await this.#longCall(KVService.methods.Compact.path, CompactionRequest.encode(request));
   }
 
   /** Resolves when the first endpoint's store is defragmented. */
-  defragment(): Promise<void> {
-    return this.#longCall(
+  async defragment(): Promise<void> {
+    await this.#longCall(
       MaintenanceService.methods.Defragment.path,
       DefragmentRequest.encode(DefragmentRequest.create({})),
     );
@@ -103,17 +148,17 @@ export class ControlClient {
     for (const group of this.#groups) group.close();
   }
 
-  async #longCall(path: string, body: Uint8Array): Promise<void> {
-    const group = new ConnectionGroup(this.#endpoints, 1, LONG_STALL_MS);
+  async #longCall(path: string, body: Uint8Array, member = 0): Promise<Uint8Array> {
+    const group = new ConnectionGroup(this.#endpoints.slice(member), 1, LONG_STALL_MS);
     try {
-      await callOnce(group, path, body);
+      return await callOnce(group, path, body);
     } finally {
       group.close();
     }
   }
 }
 
-async function statusOf(group: ConnectionGroup): Promise<StatusResponse> {
+export async function statusOf(group: ConnectionGroup): Promise<StatusResponse> {
   const body = StatusRequest.encode(StatusRequest.create({}));
   return StatusResponse.decode(await callOnce(group, MaintenanceService.methods.Status.path, body));
 }
@@ -134,10 +179,18 @@ export async function callOnce(
 }
 
 /** {@link ControlClient.revision} on connections of its own. */
-export async function revisionOf(endpoints: readonly Endpoint[]): Promise<number> {
+export function revisionOf(endpoints: readonly Endpoint[]): Promise<number> {
+  return withControl(endpoints, (control) => control.revision());
+}
+
+/** Runs `action` with a new client, and closes it: a client does not reconnect after a restart. */
+export async function withControl<T>(
+  endpoints: readonly Endpoint[],
+  action: (control: ControlClient) => Promise<T>,
+): Promise<T> {
   const control = new ControlClient(endpoints);
   try {
-    return await control.revision();
+    return await action(control);
   } finally {
     control.close();
   }

@@ -7,7 +7,7 @@ import type { ClientConnection } from '../http2/client-connection.ts';
 import { ClientStream, type StreamListener } from '../http2/client-stream.ts';
 import type { OutgoingMessage } from '../http2/request-sender.ts';
 import type { ConnectionGroup } from './connection-group.ts';
-import type { RequestSet } from './request-set.ts';
+import type { RequestKind, RequestSource } from './request-set.ts';
 import { Stretch } from './stretch.ts';
 
 /** Requests without an answer; one more ends the run as BENCH_STALLED. */
@@ -18,14 +18,20 @@ export interface PacedLoopOptions {
   readonly perSecond: number;
   /** {@link IN_FLIGHT_MAX} unless given. */
   readonly inFlightMax?: number;
-  readonly requests: RequestSet;
+  readonly requests: RequestSource;
+  /**
+   * True: requests use the connections round robin. By default a request reuses the connection of the
+   * latest response, so a light load reaches only one member.
+   */
+  readonly isRoundRobin?: boolean;
   /** True: errors are counted, and the load goes on. They end the run unless given. */
   readonly toleratesErrors?: boolean;
 }
 
 export class PacedLoop {
   readonly #group: ConnectionGroup;
-  readonly #requests: RequestSet;
+  readonly #requests: RequestSource;
+  readonly #isRoundRobin: boolean;
   readonly #perMs: number;
   readonly #inFlightMax: number;
   readonly #toleratesErrors: boolean;
@@ -48,6 +54,7 @@ export class PacedLoop {
     const { perSecond, requests } = options;
     this.#inFlightMax = options.inFlightMax ?? IN_FLIGHT_MAX;
     this.#toleratesErrors = options.toleratesErrors === true;
+    this.#isRoundRobin = options.isRoundRobin === true;
     this.#group = group;
     this.#requests = requests;
     this.#perMs = perSecond / 1000;
@@ -115,6 +122,7 @@ export class PacedLoop {
     for (; this.#sent < due; this.#sent++) {
       const slot = this.#free.pop() ?? this.#newSlot();
       const dueAtMs = this.#startedAtMs + this.#sent / this.#perMs;
+      if (this.#isRoundRobin) slot.connection = this.#group.connection(this.#sent);
       slot.send(this.#sent % this.#requests.length, dueAtMs, this.#stretch);
     }
     this.#group.flush();
@@ -144,17 +152,20 @@ type Answered = (slot: PacedSlot, writes: boolean, error: BenchError | undefined
 
 /** One request in flight, or none. */
 class PacedSlot implements StreamListener {
-  readonly #connection: ClientConnection;
-  readonly #requests: RequestSet;
+  /** May change between two requests. */
+  connection: ClientConnection;
+  readonly #requests: RequestSource;
   readonly #answered: Answered;
   readonly #stream = new ClientStream(this);
   readonly #message: OutgoingMessage = { bytes: new Uint8Array(0), start: 0, end: 0 };
   #index = 0;
+  /** Set by `send`, which precedes every response. */
+  #kind!: RequestKind;
   #dueAtMs = 0;
   #stretch: Stretch | undefined;
 
-  constructor(connection: ClientConnection, requests: RequestSet, answered: Answered) {
-    this.#connection = connection;
+  constructor(connection: ClientConnection, requests: RequestSource, answered: Answered) {
+    this.connection = connection;
     this.#requests = requests;
     this.#answered = answered;
   }
@@ -163,13 +174,13 @@ class PacedSlot implements StreamListener {
     this.#index = index;
     this.#dueAtMs = dueAtMs;
     this.#stretch = stretch;
-    this.#requests.select(index, this.#message);
-    this.#connection.begin(this.#stream, this.#requests.kind(index).path);
-    this.#connection.send(this.#stream, this.#message, true);
+    this.#kind = this.#requests.select(index, this.#message, dueAtMs);
+    this.connection.begin(this.#stream, this.#kind.path);
+    this.connection.send(this.#stream, this.#message, true);
   }
 
   onMessage(bytes: Uint8Array, start: number, end: number): void {
-    this.#requests.kind(this.#index).check(bytes, start, end, this.#index);
+    this.#kind.check(bytes, start, end, this.#index);
   }
 
   onEnd(): void {
@@ -181,8 +192,8 @@ class PacedSlot implements StreamListener {
   }
 
   #end(error: BenchError | undefined): void {
-    const latencyMs = this.#connection.receivedAtMs - this.#dueAtMs;
+    const latencyMs = this.connection.receivedAtMs - this.#dueAtMs;
     this.#stretch?.record(latencyMs, error !== undefined);
-    this.#answered(this, this.#requests.kind(this.#index).writes, error);
+    this.#answered(this, this.#kind.writes, error);
   }
 }

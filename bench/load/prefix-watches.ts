@@ -5,6 +5,7 @@
 import { fromLatin1 } from '../../src/base/bytes.ts';
 import {
   Event,
+  EventType,
   KeyValue,
   WatchCreateRequest,
   WatchProgressRequest,
@@ -23,27 +24,40 @@ export interface WatchedPrefix {
   readonly rangeEnd: Uint8Array;
 }
 
+export interface PrefixWatchOptions {
+  /** Interval between the progress requests of one watch; 100 ms unless given. */
+  readonly progressMs?: number;
+  /** Called for each put event. `value` is valid only during the call. */
+  readonly onPut?: (value: Uint8Array, receivedAtMs: number) => void;
+}
+
 /** Between two requests for progress: as often as a kube-apiserver makes them when a read waits. */
 const PROGRESS_MS = 100;
 
 export class PrefixWatches {
   readonly #group: ConnectionGroup;
   readonly #watches: readonly PrefixWatch[];
+  readonly #progressMs: number;
   #asking: NodeJS.Timeout | undefined;
   /** Messages from the server. */
   #told = 0;
   /** Called at each message, while something is waited for. */
   #onTold: (() => void) | undefined;
 
-  constructor(endpoints: readonly Endpoint[], prefixes: readonly WatchedPrefix[]) {
+  constructor(
+    endpoints: readonly Endpoint[],
+    prefixes: readonly WatchedPrefix[],
+    { progressMs = PROGRESS_MS, onPut }: PrefixWatchOptions = {},
+  ) {
     const group = new ConnectionGroup(endpoints, prefixes.length);
     const onTold = (): void => {
       this.#told++;
       this.#onTold?.();
     };
     this.#group = group;
+    this.#progressMs = progressMs;
     this.#watches = prefixes.map(
-      (prefix, at) => new PrefixWatch(group.connection(at), prefix, onTold),
+      (prefix, at) => new PrefixWatch(group.connection(at), prefix, onTold, onPut),
     );
   }
 
@@ -55,27 +69,28 @@ export class PrefixWatches {
         for (const watch of this.#watches) watch.create();
       },
     );
-    this.#asking = setInterval(() => {
-      this.#askProgress();
-      this.#group.flush();
-    }, PROGRESS_MS);
+    this.#askProgressEvery(this.#progressMs);
   }
 
   /** Says that a write below the prefix was acknowledged. */
   expect(prefix: number, revision: number): void {
-    this.#watches[prefix]?.expected.push(revision);
+    this.#watches[prefix]?.expect(revision);
   }
 
   /**
    * Resolves when every watch has been told that it has all up to `revision`. Throws BENCH_ANSWER
    * unless those are the events of the writes that were acknowledged, each once and in order.
+   * A watch may have up to `doubtful` other events: a write that failed may still have been applied.
    */
-  async settle(revision: number): Promise<void> {
+  async settle(revision: number, doubtful = 0): Promise<void> {
+    // A watch that lags ignores a progress request, and the next regular one may be far off.
+    this.#askProgressEvery(PROGRESS_MS);
     await this.#until(
       () => this.#watches.every(({ progress }) => progress >= revision),
       () => this.#askProgress(),
     );
-    for (const watch of this.#watches) watch.check();
+    this.#askProgressEvery(this.#progressMs);
+    for (const watch of this.#watches) watch.check(doubtful);
   }
 
   close(): void {
@@ -99,6 +114,16 @@ export class PrefixWatches {
       });
   }
 
+  /** One watch at a time: a burst from all of them would show in the latency of other requests. */
+  #askProgressEvery(intervalMs: number): void {
+    let next = 0;
+    clearInterval(this.#asking);
+    this.#asking = setInterval(() => {
+      this.#watches[next++ % this.#watches.length]?.askProgress();
+      this.#group.flush();
+    }, intervalMs / this.#watches.length);
+  }
+
   #askProgress(): void {
     for (const watch of this.#watches) watch.askProgress();
   }
@@ -113,16 +138,23 @@ class PrefixWatch implements StreamListener {
   readonly #prefix: WatchedPrefix;
   readonly #onTold: () => void;
   readonly #stream = new ClientStream(this);
-  /** Revisions of the events since the last check, which only grow. */
-  #seen: number[] = [];
+  readonly #onPut: PrefixWatchOptions['onPut'];
+  /** Revisions of acknowledged writes whose event has not arrived yet. */
+  readonly #awaited = new Set<number>();
+  /** Revisions of events whose write has not been acknowledged yet. */
+  readonly #unacknowledged = new Set<number>();
   #last = 0;
-  /** Of the writes that were acknowledged since then, in any order. */
-  expected: number[] = [];
   isCreated = false;
   /** No event up to this revision is to come any more. */
   progress = 0;
 
-  constructor(connection: ClientConnection, prefix: WatchedPrefix, onTold: () => void) {
+  constructor(
+    connection: ClientConnection,
+    prefix: WatchedPrefix,
+    onTold: () => void,
+    onPut: PrefixWatchOptions['onPut'],
+  ) {
+    this.#onPut = onPut;
     this.#connection = connection;
     this.#prefix = prefix;
     this.#onTold = onTold;
@@ -134,6 +166,10 @@ class PrefixWatch implements StreamListener {
     const createRequest = WatchCreateRequest.create({ key, rangeEnd, prevKv: true });
     this.#connection.begin(this.#stream, WatchService.methods.Watch.path);
     this.#send(framedMessage(WatchRequest.encode(WatchRequest.create({ createRequest }))));
+  }
+
+  expect(revision: number): void {
+    if (!this.#unacknowledged.delete(revision)) this.#awaited.add(revision);
   }
 
   /** Answered when the watch has all that there is, and not at all if it is behind. */
@@ -156,28 +192,25 @@ class PrefixWatch implements StreamListener {
     throw this.#wrong('the server ended the stream');
   }
 
-  /** Throws BENCH_ANSWER unless each expected event has come, and no other. */
-  check(): void {
-    const expected = new Set(this.expected);
-    const seen = new Set(this.#seen);
-    this.expected = [];
-    this.#seen = [];
-    for (const revision of expected) {
-      if (!seen.has(revision)) throw this.#wrong(`no event of revision ${revision}`);
-    }
-    if (seen.size === expected.size) return;
-    throw this.#wrong(`${seen.size} events of ${expected.size} writes`);
+  /** Throws BENCH_ANSWER unless each expected event has come, and at most `doubtful` others. */
+  check(doubtful: number): void {
+    const [missing] = this.#awaited;
+    if (missing !== undefined) throw this.#wrong(`no event of revision ${missing}`);
+    const { size } = this.#unacknowledged;
+    if (size > doubtful) throw this.#wrong(`${size} events without an acknowledged write`);
+    this.#unacknowledged.clear();
   }
 
-  #take({ kv, prevKv }: Event): void {
-    const { modRevision, createRevision } = KeyValue.decode(kv ?? new Uint8Array(0));
+  #take({ type, kv, prevKv }: Event): void {
+    const { modRevision, createRevision, value } = KeyValue.decode(kv ?? new Uint8Array(0));
     const last = Math.max(this.#last, this.progress);
     if (modRevision <= last) throw this.#wrong(`event of ${modRevision} behind ${last}`);
     if ((prevKv === undefined) !== (createRevision === modRevision)) {
       throw this.#wrong(`event of ${modRevision} with the value of another one before it`);
     }
     this.#last = modRevision;
-    this.#seen.push(modRevision);
+    if (!this.#awaited.delete(modRevision)) this.#unacknowledged.add(modRevision);
+    if (type === EventType.PUT) this.#onPut?.(value, this.#connection.receivedAtMs);
   }
 
   #send(bytes: Uint8Array): void {

@@ -1,7 +1,7 @@
-/** Requests encoded before the clock starts, in one slab. */
+/** The requests of a load: encoded before the clock starts, or one by one as they are sent. */
 
 import { writeU32Be } from '../http2/frame.ts';
-import { MESSAGE_PREFIX_BYTES } from '../http2/message-reader.ts';
+import { framedMessage, MESSAGE_PREFIX_BYTES } from '../http2/message-reader.ts';
 import type { OutgoingMessage } from '../http2/request-sender.ts';
 
 /** Checks the answer `bytes[start, end)` to the request at `index`. Throws BENCH_ANSWER. */
@@ -23,7 +23,34 @@ export interface Request {
   readonly body: Uint8Array;
 }
 
-export class RequestSet {
+/** What a loop sends: requests 0 to `length` - 1, cyclically. */
+export interface RequestSource {
+  readonly length: number;
+  /**
+   * Points `message` at the request, prefix included, and returns its kind. `dueAtMs` is the time,
+   * by `performance.now()`, from which the request's latency is measured.
+   */
+  select(index: number, message: OutgoingMessage, dueAtMs: number): RequestKind;
+}
+
+/** An endless source that encodes each request when it is sent, so only those in flight take memory. */
+export function generatedRequests(
+  build: (index: number, dueAtMs: number) => Request,
+): RequestSource {
+  return {
+    length: Number.POSITIVE_INFINITY,
+    select(index, message, dueAtMs) {
+      const { kind, body } = build(index, dueAtMs);
+      message.bytes = framedMessage(body);
+      message.start = 0;
+      message.end = message.bytes.length;
+      return kind;
+    },
+  };
+}
+
+/** Requests that are encoded in advance, in one slab. */
+export class RequestSet implements RequestSource {
   readonly #kinds: readonly RequestKind[];
   #slab = new Uint8Array(1 << 16);
   /** Request i is `slab[starts[i], starts[i + 1])`. */
@@ -49,11 +76,11 @@ export class RequestSet {
     return this.#kinds[index] as RequestKind;
   }
 
-  /** Points `message` at the request, prefix included. */
-  select(index: number, message: OutgoingMessage): void {
+  select(index: number, message: OutgoingMessage): RequestKind {
     message.bytes = this.#slab;
     message.start = this.#starts[index] as number;
     message.end = this.#starts[index + 1] as number;
+    return this.kind(index);
   }
 
   #append(index: number, body: Uint8Array): void {

@@ -3,10 +3,11 @@ import { once } from 'node:events';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
 import { BenchError } from '../bench-error.ts';
 import { catchUp } from './late-watchers.ts';
+import { listPrefixes } from './prefix-lists.ts';
 import { readRange } from './range-reader.ts';
 import { takeSnapshots } from './snapshot-reader.ts';
 
-const TASKS = { catchUp, readRange, takeSnapshots };
+const TASKS = { catchUp, listPrefixes, readRange, takeSnapshots };
 
 type Tasks = typeof TASKS;
 

@@ -1,5 +1,6 @@
-/** Takes snapshots as a client does, and keeps nothing of them. */
+/** Takes snapshots as a client does, and verifies their digests. */
 import { createHash } from 'node:crypto';
+import { appendFileSync, closeSync, openSync } from 'node:fs';
 import { equalBytes } from '../../src/base/bytes.ts';
 import { MaintenanceService, SnapshotRequest, SnapshotResponse } from '../../src/pb/index.ts';
 import { BenchError } from '../bench-error.ts';
@@ -30,10 +31,22 @@ export async function takeSnapshots(task: {
   }
 }
 
+/** Writes a snapshot and its digest to `file`, as `etcdctl snapshot save` does. Returns its length. */
+export async function saveSnapshot(endpoint: Endpoint, file: string): Promise<number> {
+  const descriptor = openSync(file, 'wx');
+  try {
+    return await readSnapshot(endpoint, (blob) => appendFileSync(descriptor, blob));
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+type OnBlob = (blob: Uint8Array) => void;
+
 /** Returns the length of the file. Throws BENCH_ANSWER unless its digest is right. */
-async function readSnapshot(endpoint: Endpoint): Promise<number> {
+async function readSnapshot(endpoint: Endpoint, onBlob?: OnBlob): Promise<number> {
   const group = new ConnectionGroup([endpoint], 1);
-  const reading = new Reading();
+  const reading = new Reading(onBlob);
   const stream = new ClientStream(reading);
   const kind = { path, writes: false, streaming: false, check: () => undefined };
   const body = SnapshotRequest.encode({});
@@ -58,12 +71,18 @@ async function readSnapshot(endpoint: Endpoint): Promise<number> {
 
 class Reading implements StreamListener {
   readonly #digest = createHash('sha256');
+  readonly #onBlob: OnBlob | undefined;
   #isChecked = false;
   bytes = 0;
   done: () => void = () => undefined;
 
+  constructor(onBlob: OnBlob | undefined) {
+    this.#onBlob = onBlob;
+  }
+
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     const { blob, remainingBytes } = SnapshotResponse.decode(bytes.subarray(start, end));
+    this.#onBlob?.(blob);
     if (this.#isEnd) {
       this.#check(blob);
       return;
