@@ -58,6 +58,20 @@ export function residentBytes(pid: number): number {
   return kibibytes(pid, 'VmRSS');
 }
 
+/**
+ * Resident memory that no file backs (RssAnon), in bytes: what the kernel cannot reclaim under a
+ * memory limit. Undefined while the process is not running.
+ */
+export function anonymousBytes(pid: number): number | undefined {
+  try {
+    const bytes = kibibytes(pid, 'RssAnon');
+    // A process that has exited has a status without memory until it is reaped.
+    return Number.isNaN(bytes) ? undefined : bytes;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Forgets the peak of the resident memory so far. Throws BENCH_CONNECTION like {@link cpuUs}. */
 export function resetPeakResidentBytes(pid: number): void {
   try {
@@ -90,7 +104,7 @@ export function requireFiles(who: string, pid: number, connections: number): voi
   throw new BenchError('BENCH_OPTIONS', `${text} (ulimit -Hn, or prlimit --nofile)`);
 }
 
-function kibibytes(pid: number, field: 'VmRSS' | 'VmHWM'): number {
+function kibibytes(pid: number, field: 'VmRSS' | 'VmHWM' | 'RssAnon'): number {
   const found = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(read(pid, 'status'))?.[1];
   return Number(found ?? Number.NaN) * 1024;
 }

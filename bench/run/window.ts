@@ -4,8 +4,9 @@ import { BenchError } from '../bench-error.ts';
 import type { ControlClient } from '../load/control-client.ts';
 import { Latencies } from '../load/latencies.ts';
 import type { WorkloadSession } from '../workloads/workload.ts';
+import { startCpuMeter } from './cpu-meter.ts';
 import { leaderFirst } from './members.ts';
-import { cpuUs, residentBytesOf, threadCpuUs } from './process-metrics.ts';
+import { residentBytesOf } from './process-metrics.ts';
 
 export interface WindowOptions {
   /** Operations to measure. */
@@ -59,17 +60,15 @@ export async function measureWindow(
   await pause(settleMs);
   const latencies = new Latencies(total);
 
-  const cpuBefore = pids.map(cpuUs);
-  const threads = (): [string, number][] => pids.flatMap((pid) => [...threadCpuUs(pid)]);
-  const threadsBefore = new Map(threads());
+  const readCpu = startCpuMeter(pids);
   const loadBefore = process.cpuUsage();
   const startedAtMs = performance.now();
   const { operations, writes } = await session.run(total, latencies);
   const seconds = (performance.now() - startedAtMs) / 1000;
   const load = process.cpuUsage(loadBefore);
   await pause(settleMs);
-  const cpuEach = pids.map((pid, at) => (cpuUs(pid) - (cpuBefore[at] ?? 0)) / operations);
-  const ofThreads = threads().map(([id, us]) => (us - (threadsBefore.get(id) ?? 0)) / operations);
+  const { memberUs, threadUs } = readCpu();
+  const cpuEach = memberUs.map((us) => us / operations);
 
   if (control !== undefined && revisionBefore !== undefined) {
     await checkRevision(control, revisionBefore + warmUpWrites + writes);
@@ -82,7 +81,7 @@ export async function measureWindow(
     perSecond: operations / seconds,
     serverCpuUs: pids.length === 0 ? undefined : cpuEach.reduce((one, other) => one + other),
     memberCpuUs: leaderFirst(cpuEach, leader),
-    threadCpuUs: ofThreads.sort((a, b) => b - a),
+    threadCpuUs: threadUs.map((us) => us / operations),
     loadCpuUs: (load.user + load.system) / operations,
     p50Ms,
     p99Ms,
@@ -90,7 +89,8 @@ export async function measureWindow(
   };
 }
 
-async function checkLeader(control: ControlClient, leader: number): Promise<void> {
+/** Throws BENCH_LEADER unless the member at index `leader` still leads. */
+export async function checkLeader(control: ControlClient, leader: number): Promise<void> {
   if ((await control.leader()) === leader) return;
   throw new BenchError('BENCH_LEADER', 'another member leads than before: an election is no load');
 }
