@@ -1,6 +1,6 @@
 import { ClosedLoop } from '../load/closed-loop.ts';
 import { ConnectionGroup, type Endpoint } from '../load/connection-group.ts';
-import { RequestSet } from '../load/request-set.ts';
+import { RequestSet, type RequestSource } from '../load/request-set.ts';
 import { KeySpace } from './key-space.ts';
 import { batchRequests } from './requests.ts';
 import type { LoadOptions } from './workload.ts';
@@ -13,13 +13,17 @@ const STREAMS = 8;
 /** Encoded at a time: the keys may be more than fit in memory. */
 const ENCODED_BATCHES = 128;
 
+/** How many keys of `bytes` each one transaction writes. */
+export function keysPerBatch(bytes: number, batchBytes = BATCH_BYTES): number {
+  return Math.max(1, Math.min(BATCH_KEYS_MAX, Math.floor(batchBytes / bytes)));
+}
+
 /** Writes all present keys, in transactions. Returns how many writes the revision has grown by. */
 export async function preload(
   endpoints: readonly Endpoint[],
   options: LoadOptions,
 ): Promise<number> {
-  const fitting = Math.floor(BATCH_BYTES / (options.keyBytes + options.valueBytes));
-  const batch = Math.max(1, Math.min(BATCH_KEYS_MAX, fitting));
+  const batch = keysPerBatch(options.keyBytes + options.valueBytes);
   const build = batchRequests(new KeySpace(options), batch);
   const batches = Math.ceil(options.keys / batch);
   const group = new ConnectionGroup(endpoints, 1);
@@ -39,7 +43,7 @@ export async function preload(
 /** Makes so many of the requests before what is measured. Returns how many writes that were. */
 export async function writePuts(
   endpoints: readonly Endpoint[],
-  puts: RequestSet,
+  puts: RequestSource,
   count: number,
   { connections, clients }: Pick<LoadOptions, 'connections' | 'clients'>,
 ): Promise<number> {

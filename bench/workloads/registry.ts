@@ -53,6 +53,23 @@ export function prefixEnd(prefix: string): Uint8Array {
   return fromLatin1(`${prefix.slice(0, -1)}0`);
 }
 
+/** Encodes the transaction that does `operation` if `key` has `modRevision`; 0: if it does not exist. */
+export function guardedWrite(
+  key: Uint8Array,
+  modRevision: number,
+  operation: RequestOp,
+): Uint8Array {
+  const [target, result] = [CompareTarget.MOD, CompareResult.EQUAL];
+  const request = TxnRequest.create({
+    compare: [Compare.create({ key, target, result, modRevision })],
+    success: [operation],
+    // After a conflict, a kube-apiserver retries with the current object.
+    failure:
+      modRevision === 0 ? [] : [RequestOp.create({ requestRange: RangeRequest.create({ key }) })],
+  });
+  return TxnRequest.encode(request);
+}
+
 /** Told of each write that was acknowledged: its prefix by its place, and its revision. */
 export type OnWrite = (prefix: number, revision: number) => void;
 
@@ -160,19 +177,8 @@ export class Registry {
     };
     return new RequestSet(count, (at) => {
       const index = first + at;
-      const key = this.#key(index);
       const modRevision = this.#revisions[index] ?? 0;
-      const [target, result] = [CompareTarget.MOD, CompareResult.EQUAL];
-      const request = TxnRequest.create({
-        compare: [Compare.create({ key, target, result, modRevision })],
-        success: [operationOf(index)],
-        // What has changed is read at once, to try again.
-        failure:
-          modRevision === 0
-            ? []
-            : [RequestOp.create({ requestRange: RangeRequest.create({ key }) })],
-      });
-      return { kind, body: TxnRequest.encode(request) };
+      return { kind, body: guardedWrite(this.#key(index), modRevision, operationOf(index)) };
     });
   }
 

@@ -15,7 +15,7 @@ import type { KeySpace } from './key-space.ts';
 
 export type BuildRequest = (index: number) => Request;
 
-const PUT: RequestKind = {
+export const PUT: RequestKind = {
   path: KVService.methods.Put.path,
   writes: true,
   streaming: false,

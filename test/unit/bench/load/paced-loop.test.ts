@@ -9,8 +9,10 @@ import {
   type PacedLoopOptions,
 } from '../../../../bench/load/paced-loop.ts';
 import { RequestSet } from '../../../../bench/load/request-set.ts';
+import { objectPuts } from '../../../../bench/workloads/objects.ts';
 import type { ServerStreamCall, ServiceMethod } from '../../../../src/grpc/index.ts';
-import { serveStore } from '../../../support/bench/small-store.ts';
+import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { until } from '../../../support/until.ts';
 
 const PATH = '/a.B/C';
 
@@ -105,6 +107,28 @@ describe('PacedLoop', () => {
       await loop.during(() => pause(20));
       assert.equal(loop.writes, 1);
     });
+  });
+
+  it('round robin -> a light load reaches every endpoint equally', async () => {
+    const stores = [new SmallStore(), new SmallStore()];
+    const servers = await Promise.all(stores.map(serveStore));
+    const group = new ConnectionGroup(
+      servers.flatMap(({ endpoints }) => endpoints),
+      2,
+    );
+    const requests = objectPuts({ count: 1_000_000, valueBytes: 8 });
+    const loop = new PacedLoop(group, { perSecond: 100, requests, isRoundRobin: true });
+    try {
+      await loop.during(() => until('six puts', async () => loop.writes >= 6));
+      const half = loop.writes / 2;
+      assert.deepEqual(
+        stores.map(({ keys }) => keys),
+        [Math.ceil(half), Math.floor(half)],
+      );
+    } finally {
+      group.close();
+      await Promise.all(servers.map((server) => server.dispose()));
+    }
   });
 
   it('errors -> end the run, or are counted with their latency', async () => {
