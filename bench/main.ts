@@ -4,11 +4,16 @@ import { BenchError } from './bench-error.ts';
 import { onServerCore } from './run/affinity.ts';
 import { type BenchOptions, parseOptions } from './run/options.ts';
 import { planOf, type Step } from './run/plan.ts';
+import { realSizeLoadText } from './run/real-size-report.ts';
 import { describeMachine, loadText, machineText, type Result, resultText } from './run/report.ts';
 import { runCatchUp } from './run/run-catch-up.ts';
+import { runClusterRecovery } from './run/run-cluster-recovery.ts';
+import { runClusterSteady } from './run/run-cluster-steady.ts';
 import { runCompaction } from './run/run-compaction.ts';
 import { runFailover } from './run/run-failover.ts';
 import { runKubernetes } from './run/run-kubernetes.ts';
+import { runKubernetesModel } from './run/run-kubernetes-model.ts';
+import { runLargeMember } from './run/run-large-member.ts';
 import { runMemoryWorkload } from './run/run-memory-workload.ts';
 import { runRestart } from './run/run-restart.ts';
 import { runSnapshot } from './run/run-snapshot.ts';
@@ -18,10 +23,18 @@ import { runStarvedLeases } from './run/run-starved-leases.ts';
 import { runWorkload } from './run/run-workload.ts';
 import { seriesOf, seriesText } from './run/series-table.ts';
 import { runningServer, type Server, startServer, startTransport } from './run/servers.ts';
-import type { Workload } from './workloads/workload.ts';
+import { isRealSize } from './workloads/index.ts';
+import type { RealSizeWorkload, Workload } from './workloads/workload.ts';
 
 /** Servers to be stopped when we are. */
 const running = new Set<Server>();
+
+const REAL_SIZE_RUNS = {
+  'cluster-steady': runClusterSteady,
+  'cluster-recovery': runClusterRecovery,
+  'large-member': runLargeMember,
+  'kubernetes-model': runKubernetesModel,
+} satisfies Record<RealSizeWorkload['kind'], unknown>;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
@@ -31,7 +44,7 @@ async function main(): Promise<void> {
   let said = '';
   for (const { workload, ...step } of planOf(options)) {
     const own = { ...options, ...step.change };
-    const text = loadText(own);
+    const text = isRealSize(workload) ? realSizeLoadText(workload, own) : loadText(own);
     if (text !== said) console.log(`\n${text}`);
     said = text;
     const result = await resultOf(workload, own);
@@ -47,6 +60,7 @@ async function main(): Promise<void> {
 
 async function resultOf(workload: Workload, options: BenchOptions): Promise<Result> {
   const starts = startsOf(workload, options);
+  if (isRealSize(workload)) return REAL_SIZE_RUNS[workload.kind](options, starts);
   switch (workload.kind) {
     case 'memory':
       return runMemoryWorkload(workload, options, starts);

@@ -32,7 +32,7 @@ export function parseCommandLine(argv: readonly string[]) {
     .options({
       workloads: {
         type: 'string',
-        defaultDescription: 'all',
+        defaultDescription: 'all but the last four',
         describe: 'which, in which order',
       },
       series: { type: 'string', describe: 'vary one thing, and keep the others' },
@@ -92,6 +92,45 @@ export function parseCommandLine(argv: readonly string[]) {
       'idle-conns': { type: 'number', default: 10_000, describe: 'of idle-connections' },
       'watch-streams': { type: 'number', default: 10_000, describe: 'of watch-streams' },
       'idle-ms': { type: 'number', default: 10_000, describe: 'rest before memory is read' },
+      nodes: {
+        type: 'number',
+        defaultDescription: '5000',
+        describe: 'of kubernetes-model, which this selects unless --workloads is given',
+      },
+      'data-scale': {
+        type: 'number',
+        default: 1,
+        describe: 'multiplies the stored data of the last four workloads',
+      },
+      'rate-scale': {
+        type: 'number',
+        default: 1,
+        describe: 'multiplies the rates of cluster-steady and kubernetes-model',
+      },
+      'object-size': {
+        type: 'number',
+        describe: 'bytes of a value in cluster-steady, cluster-recovery and large-member',
+      },
+      'compaction-interval-ms': {
+        type: 'number',
+        defaultDescription: '30000 in cluster-steady, 300000 in kubernetes-model',
+        describe: 'time between two compactions',
+      },
+      'duration-ms': {
+        type: 'number',
+        defaultDescription: '4 compaction intervals in cluster-steady, 2.2 in kubernetes-model',
+        describe: 'length of a measured steady load',
+      },
+      'rest-ms': {
+        type: 'number',
+        default: 35_000,
+        describe: 'pause of cluster-steady before it measures the idle cluster for --idle-ms',
+      },
+      'missed-puts': {
+        type: 'number',
+        default: 20_000,
+        describe: 'puts that the follower of cluster-recovery misses',
+      },
       'server-flags': { type: 'string', default: '', describe: 'of both servers' },
       pin: { type: 'boolean', default: false, describe: 'server on core 0, load on core 1' },
       endpoint: { type: 'string', describe: 'load this running server, host:port, instead' },

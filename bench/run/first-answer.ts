@@ -3,6 +3,8 @@ import { BenchError } from '../bench-error.ts';
 
 /** Between two tries: much shorter than what is measured. */
 const TRY_MS = 2;
+/** Between two tries that run alongside a load, which faster polling would disturb. */
+export const POLL_MS = 100;
 const START_MS_MAX = 300_000;
 
 /** A process that has ended, or has not begun. */
@@ -17,10 +19,16 @@ export async function firstAnswer<T>(
 ): Promise<{ readonly answer: T; readonly ms: number }> {
   const startedAtMs = performance.now();
   process.spawn();
+  const answer = await untilAnswered(ask, TRY_MS);
+  return { answer, ms: performance.now() - startedAtMs };
+}
+
+/** Repeats `ask` until a process that is starting responds. Throws BENCH_STALLED. */
+export async function untilAnswered<T>(ask: () => Promise<T>, intervalMs: number): Promise<T> {
+  const startedAtMs = performance.now();
   for (;;) {
     try {
-      const answer = await ask();
-      return { answer, ms: performance.now() - startedAtMs };
+      return await ask();
     } catch (error) {
       // It does not listen yet, or not serve yet.
       if (!(error instanceof BenchError)) throw error;
@@ -28,6 +36,6 @@ export async function firstAnswer<T>(
         throw new BenchError('BENCH_STALLED', 'it does not serve', error);
       }
     }
-    await pause(TRY_MS);
+    await pause(intervalMs);
   }
 }

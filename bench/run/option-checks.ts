@@ -3,6 +3,7 @@ import { BenchError } from '../bench-error.ts';
 import { KEY_BYTES_MIN, VALUE_BYTES_MIN } from '../workloads/key-space.ts';
 import { BUSY_PROCESSES_MAX } from './busy-processes.ts';
 import type { BenchOptions } from './options.ts';
+import { checkRealSize } from './real-size.ts';
 
 /** Throws BENCH_OPTIONS for numbers that cannot be, alone or together. */
 export function checkOptions(options: BenchOptions): void {
@@ -10,7 +11,10 @@ export function checkOptions(options: BenchOptions): void {
   if (options.busy > BUSY_PROCESSES_MAX) {
     throw new BenchError('BENCH_OPTIONS', `busy must be ${BUSY_PROCESSES_MAX} at most`);
   }
-  if (options.first !== undefined) atLeast(options, 'first', 0);
+  for (const [name, least] of LEAST_IF_GIVEN) {
+    if (options[name] !== undefined) atLeast(options, name, least);
+  }
+  checkRealSize(options, options.workloads);
   // A request under way is never made a second time.
   atLeast(options, 'keys', Math.max(options.clients, options.watchers));
   for (const name of options.workloads) {
@@ -71,8 +75,18 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['idleConnections', 1],
   ['watchStreams', 1],
   ['idleMs', 0],
+  ['nodes', 1],
+  ['restMs', 0],
+  ['missedPuts', 1],
   ['keyBytes', KEY_BYTES_MIN],
   ['valueBytes', VALUE_BYTES_MIN],
+];
+
+const LEAST_IF_GIVEN: typeof LEAST = [
+  ['first', 0],
+  ['objectBytes', VALUE_BYTES_MIN],
+  ['compactionIntervalMs', 1],
+  ['durationMs', 1],
 ];
 
 type NumberOption = {

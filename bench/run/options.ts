@@ -1,12 +1,13 @@
 /** The command line. */
 import { BenchError } from '../bench-error.ts';
 import type { Endpoint } from '../load/connection-group.ts';
-import { WORKLOADS } from '../workloads/index.ts';
+import { isRealSize, WORKLOADS } from '../workloads/index.ts';
 import { OFFICIAL_WORKLOADS } from '../workloads/official.ts';
 import { parseCommandLine } from './command-line.ts';
 import { ROLES, type Role } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
+import type { RealSizeOptions } from './real-size.ts';
 import type { CatchUpOptions } from './run-catch-up.ts';
 import type { FailoverOptions } from './run-failover.ts';
 import type { MemoryOptions } from './run-memory-workload.ts';
@@ -30,6 +31,7 @@ export interface BenchOptions
     StallsOptions,
     CatchUpOptions,
     FailoverOptions,
+    RealSizeOptions,
     RestartOptions,
     SnapshotOptions,
     StarvedLeasesOptions {
@@ -59,6 +61,7 @@ export interface BenchOptions
 
 type Given = ReturnType<typeof parseCommandLine>;
 
+const NODES_DEFAULT = 5000;
 const NAMES = WORKLOADS.map((workload) => workload.name);
 const OFFICIAL_NAMES = OFFICIAL_WORKLOADS.map(({ workload }) => workload.name);
 
@@ -94,6 +97,14 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     busy: given.busy,
     busyMs: given['busy-ms'],
     phaseMs: given['phase-ms'],
+    nodes: given.nodes ?? NODES_DEFAULT,
+    dataScale: given['data-scale'],
+    rateScale: given['rate-scale'],
+    objectBytes: given['object-size'],
+    compactionIntervalMs: given['compaction-interval-ms'],
+    durationMs: given['duration-ms'],
+    restMs: given['rest-ms'],
+    missedPuts: given['missed-puts'],
     members: given.members,
     to: list(given.to, ['all', ...ROLES], 'choice of members'),
     first: given.first,
@@ -130,18 +141,19 @@ function workloadsOf(given: Given, ofSeries: readonly string[] | undefined): rea
     return workloads === undefined ? OFFICIAL_NAMES : list(workloads, OFFICIAL_NAMES, 'workload');
   }
   const circumstances = circumstancesOf(given);
-  const possible = WORKLOADS.filter(({ kind }) => isPossible(kind, circumstances)).map(
-    ({ name }) => name,
-  );
-  if (given.workloads === undefined) return ofSeries ?? possible;
-  const asked = list(given.workloads, NAMES, 'workload');
-  const impossible = asked.find((name) => !possible.includes(name));
+  const possible = WORKLOADS.filter(({ kind }) => isPossible(kind, circumstances));
+  const named = given.workloads ?? (given.nodes === undefined ? undefined : 'kubernetes-model');
+  if (named === undefined) {
+    return ofSeries ?? possible.filter((one) => !isRealSize(one)).map(({ name }) => name);
+  }
+  const asked = list(named, NAMES, 'workload');
+  const impossible = asked.find((name) => !possible.some((one) => one.name === name));
   if (impossible === undefined) return asked;
   throw new BenchError('BENCH_OPTIONS', `${impossible} is not to be had from such a server`);
 }
 
 function circumstancesOf(given: Given): Circumstances {
-  const { endpoint, pid, members, servers, to, tls, auth } = given;
+  const { endpoint, pid, pin, members, servers, to, tls, auth } = given;
   return {
     running: endpoint !== undefined,
     unknown: endpoint !== undefined && pid === undefined,
@@ -149,6 +161,7 @@ function circumstancesOf(given: Given): Circumstances {
     cluster: members > 1,
     small: members < 3,
     oneLoaded: to !== 'all',
+    pinned: pin,
     tls,
     auth,
   };

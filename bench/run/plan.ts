@@ -1,9 +1,9 @@
 /** What a run consists of: workloads one after the other, each with options of its own. */
-import { WORKLOADS } from '../workloads/index.ts';
+import { isRealSize, WORKLOADS } from '../workloads/index.ts';
 import { LOGINS_MAX } from '../workloads/login.ts';
 import { OFFICIAL_WORKLOADS } from '../workloads/official.ts';
 import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
-import type { Workload } from '../workloads/workload.ts';
+import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
 import { checkOptions } from './option-checks.ts';
 import type { BenchOptions } from './options.ts';
 import { STARVED_LEASES } from './run-starved-leases.ts';
@@ -44,7 +44,19 @@ function kubernetesOf({ connections, total, warmUp }: BenchOptions): Partial<Ben
   };
 }
 
-function changeOf({ kind }: Workload, options: BenchOptions): Partial<BenchOptions> {
+/** The usual 8 GiB cannot hold the data and history of the Kubernetes model. */
+const REAL_SIZE_QUOTA = `--quota-backend-bytes=${128 * 2 ** 30}`;
+
+function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<BenchOptions> {
+  return {
+    members: kind === 'large-member' ? 1 : Math.max(3, options.members),
+    serverFlags: [REAL_SIZE_QUOTA, ...options.serverFlags],
+  };
+}
+
+function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptions> {
+  if (isRealSize(workload)) return realSizeOf(workload, options);
+  const { kind } = workload;
   if (kind === 'login') return loginsOf(options);
   if (kind === 'starved-leases') return { clients: STARVED_LEASES, connections: STARVED_LEASES };
   if (kind === 'start') return { keys: Math.min(options.keys, START_KEYS_MAX) };

@@ -15,11 +15,15 @@ export interface Circumstances {
   readonly small: boolean;
   /** One member alone is loaded. */
   readonly oneLoaded: boolean;
+  /** They are pinned to one CPU. */
+  readonly pinned: boolean;
   readonly tls: boolean;
   readonly auth: boolean;
 }
 
 type Obstacle = keyof Circumstances;
+
+const REAL_SIZE: readonly Obstacle[] = ['running', 'trivial', 'oneLoaded', 'pinned', 'auth'];
 
 /** What stands against each kind of workload. */
 const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
@@ -40,6 +44,10 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   'starved-leases': ['running', 'small', 'oneLoaded'],
   // Its clients speak plain text.
   failover: ['running', 'small', 'oneLoaded', 'tls', 'auth'],
+  'cluster-steady': REAL_SIZE,
+  'cluster-recovery': REAL_SIZE,
+  'large-member': [...REAL_SIZE, 'cluster'],
+  'kubernetes-model': REAL_SIZE,
 };
 
 export function isPossible(kind: Workload['kind'], circumstances: Circumstances): boolean {

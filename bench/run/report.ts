@@ -2,6 +2,7 @@
 import { cpus, loadavg } from 'node:os';
 import type { PaceFigures } from '../load/stretch.ts';
 import type { BenchOptions } from './options.ts';
+import { type RealSizeResult, realSizeText } from './real-size-report.ts';
 import type { CatchUpFigures, CatchUpResult } from './run-catch-up.ts';
 import type { CompactionFigures, CompactionResult } from './run-compaction.ts';
 import type { FailoverFigures, FailoverResult } from './run-failover.ts';
@@ -185,9 +186,11 @@ export type Result =
   | RestartResult
   | SnapshotResult
   | StallsResult
-  | CatchUpResult;
+  | CatchUpResult
+  | RealSizeResult;
 
 export function resultText(result: Result): string {
+  if ('liveBytes' in result) return realSizeText(result);
   if ('revisions' in result) return compactionText(result);
   if ('objects' in result) return kubernetesText(result);
   if ('kills' in result) return failoverText(result);

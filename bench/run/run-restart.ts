@@ -73,16 +73,29 @@ async function measure(
   };
 }
 
-/** Throws BENCH_REVISION when writes that were answered are not there afterwards. */
-async function restart(
+export interface Restart {
+  /** How long the process took to exit. */
+  readonly exitMs: number;
+  /** From the start of the new process to the response to a linearizable read. */
+  readonly ms: number;
+  readonly peakRssBytes: number;
+}
+
+/**
+ * Terminates `member` with `end`, and starts it again; nothing may be written meanwhile. Throws
+ * BENCH_REVISION unless `endpoints` are at the same revision afterwards.
+ */
+export async function restart(
   member: MemberProcess,
   endpoints: readonly Endpoint[],
   end: () => Promise<unknown>,
-): Promise<{ ms: number; peakRssBytes: number }> {
+): Promise<Restart> {
   const revision = await revisionOf(endpoints);
+  const signalledAtMs = performance.now();
   await end();
+  const exitMs = performance.now() - signalledAtMs;
   const { answer, ms } = await firstAnswer(member, () => revisionOf(endpoints));
-  if (answer === revision) return { ms, peakRssBytes: peakResidentBytes(member.pid) };
+  if (answer === revision) return { exitMs, ms, peakRssBytes: peakResidentBytes(member.pid) };
   const text = `the revision is ${answer}; before the restart it was ${revision}`;
   throw new BenchError('BENCH_REVISION', text);
 }

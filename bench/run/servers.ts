@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LiveCluster } from '../../test/support/live-cluster.ts';
-import { realTool } from '../../test/support/processes.ts';
+import { type MemberOptions, realTool } from '../../test/support/processes.ts';
 import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { BenchError } from '../bench-error.ts';
@@ -21,6 +21,8 @@ export type ServerKind = (typeof SERVER_KINDS)[number];
 export const TRANSPORT_KINDS = ['etcd-ts', 'grpc-js', 'node-http2', 'trivial'] as const;
 export type TransportKind = (typeof TRANSPORT_KINDS)[number];
 
+export type StoreOptions = Required<Pick<MemberOptions, 'kind' | 'flags' | 'servesTls'>>;
+
 export interface Server {
   readonly name: string;
   /** One for each member. */
@@ -31,6 +33,8 @@ export interface Server {
   readonly pids: readonly number[];
   /** Those who share the store, when there are several. */
   readonly cluster?: LiveCluster;
+  /** How the members of `cluster` were started. */
+  readonly memberOptions?: StoreOptions;
   /** The end of its log, for who has to find out why it failed. */
   log(): string;
   /** Stops it and removes its data; of a server that was running already, only our keys. */
@@ -111,11 +115,12 @@ async function startStore(
   const { members } = options;
   const certificate =
     tls === undefined ? [] : [`--cert-file=${tls.certFile}`, `--key-file=${tls.keyFile}`];
-  const cluster = await LiveCluster.start(members, {
+  const memberOptions = {
     kind,
     flags: [QUOTA, ...certificate, ...options.flags],
     servesTls: tls !== undefined,
-  });
+  };
+  const cluster = await LiveCluster.start(members, memberOptions);
   await pause(IDLE_MS);
   const plain = cluster.members.map(({ endpoint }) => parseEndpoint(endpoint));
   return {
@@ -126,6 +131,7 @@ async function startStore(
     version: await versionOf(plain[0] as Endpoint),
     pids: cluster.members.map(({ pid }) => pid),
     cluster,
+    memberOptions,
     log: () => cluster.members.map(({ log }) => tailOf(log)).join('\n'),
     dispose: async () => cluster.dispose(),
   };

@@ -10,6 +10,8 @@ export interface SteadyLoad extends PacedLoopOptions {
   readonly endpoints: readonly Endpoint[];
   /** Before `action` begins. */
   readonly warmUpMs: number;
+  /** Four unless given. */
+  readonly connections?: number;
 }
 
 /** What a load saw, and for how long. */
@@ -36,10 +38,10 @@ const LOOK_MS = 10;
  */
 export async function underSteadyLoad<T>(
   control: ControlClient,
-  { endpoints, warmUpMs, ...options }: SteadyLoad,
+  { endpoints, warmUpMs, connections = CONNECTIONS, ...options }: SteadyLoad,
   action: (loop: PacedLoop) => Promise<T>,
 ): Promise<T> {
-  const group = new ConnectionGroup(endpoints, CONNECTIONS, LONG_STALL_MS);
+  const group = new ConnectionGroup(endpoints, connections, LONG_STALL_MS);
   const loop = new PacedLoop(group, options);
   try {
     const revision = await control.revision();

@@ -57,7 +57,7 @@ function longestSince(
 }
 
 /** Empty when the server has no metrics that can be read in plain text: no load depends on them. */
-async function metricsOf(url: string): Promise<string> {
+export async function metricsOf(url: string): Promise<string> {
   try {
     const answer = await fetch(url);
     return answer.ok ? await answer.text() : '';

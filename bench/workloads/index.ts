@@ -10,6 +10,7 @@ import type {
   CompactionWorkload,
   FailoverWorkload,
   KubernetesWorkload,
+  RealSizeWorkload,
   RestartWorkload,
   SnapshotWorkload,
   StallsWorkload,
@@ -82,6 +83,28 @@ const CATCH_UP: CatchUpWorkload = {
   unit: 'events',
 };
 
+function realSize(kind: RealSizeWorkload['kind'], about: string): RealSizeWorkload {
+  return { kind, name: kind, about, unit: 'writes' };
+}
+
+/** They write gigabytes, so they run only when they are named. */
+export const REAL_SIZE_WORKLOADS: readonly RealSizeWorkload[] = [
+  realSize(
+    'cluster-steady',
+    '3 members, 100 MB of 4 kB objects: 200 puts/s with and without compaction',
+  ),
+  realSize(
+    'cluster-recovery',
+    '3 members, 0.7 GB of 6 kB objects: restart, catch-up by snapshot, restore',
+  ),
+  realSize('large-member', '1 member, 2.2 GB of 200 kB objects: puts, restart, clean stop'),
+  realSize('kubernetes-model', '3 members under the load of a Kubernetes cluster of --nodes nodes'),
+];
+
+export function isRealSize(workload: Workload): workload is RealSizeWorkload {
+  return REAL_SIZE_WORKLOADS.some(({ kind }) => kind === workload.kind);
+}
+
 export const WORKLOADS: readonly Workload[] = [
   ...NO_OP_WORKLOADS,
   ...UNARY_WORKLOADS,
@@ -98,4 +121,5 @@ export const WORKLOADS: readonly Workload[] = [
   SNAPSHOT,
   STALLS,
   CATCH_UP,
+  ...REAL_SIZE_WORKLOADS,
 ];

@@ -119,6 +119,11 @@ export interface CatchUpWorkload extends Described {
   readonly kind: 'catch-up';
 }
 
+/** Kubernetes' object sizes and data volumes. Each kind has its own sizes and number of members. */
+export interface RealSizeWorkload extends Described {
+  readonly kind: 'cluster-steady' | 'cluster-recovery' | 'large-member' | 'kubernetes-model';
+}
+
 export type Workload =
   | LoadWorkload
   | KubernetesWorkload
@@ -130,4 +135,5 @@ export type Workload =
   | StartWorkload
   | SnapshotWorkload
   | StallsWorkload
-  | CatchUpWorkload;
+  | CatchUpWorkload
+  | RealSizeWorkload;

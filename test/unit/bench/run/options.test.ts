@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { BenchError } from '../../../../bench/bench-error.ts';
 import { BUSY_PROCESSES_MAX } from '../../../../bench/run/busy-processes.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
+import { isRealSize, WORKLOADS } from '../../../../bench/workloads/index.ts';
 
 const refuses = (...argv: string[]): void => {
   assert.throws(
@@ -18,7 +18,9 @@ const OF_CLUSTERS = ['failover', 'starved-leases'];
 describe('parseOptions', () => {
   it('nothing -> every workload of a server alone, real etcd first, a serious number of requests', () => {
     const options = parseOptions([]);
-    const names = WORKLOADS.map(({ name }) => name).filter((name) => !OF_CLUSTERS.includes(name));
+    const names = WORKLOADS.filter((workload) => !isRealSize(workload))
+      .map(({ name }) => name)
+      .filter((name) => !OF_CLUSTERS.includes(name));
     assert.deepEqual(options.workloads, names);
     assert.deepEqual(options.servers, ['etcd', 'etcd-ts']);
     assert.ok(options.keys >= 100_000 && options.total >= 100_000 && options.rounds >= 3);
@@ -91,6 +93,47 @@ describe('parseOptions', () => {
     refuses('--to', 'leader');
     refuses('--members', '3', '--to', 'nobody');
     refuses('--members', '3', '--to', 'leader', '--workloads', 'failover');
+  });
+
+  it('--nodes -> selects the Kubernetes model, unless workloads are named', () => {
+    const { workloads, nodes } = parseOptions(['--nodes', '30000']);
+    assert.deepEqual([workloads, nodes], [['kubernetes-model'], 30_000]);
+    assert.deepEqual(parseOptions(['--nodes', '9', '--workloads', 'put']).workloads, ['put']);
+    assert.equal(parseOptions(['--workloads', 'kubernetes-model']).nodes, 5000);
+  });
+
+  it('real-size workloads -> only on servers that the benchmark starts and may restart', () => {
+    const conflicts = [
+      '--endpoint h:1',
+      '--pin',
+      '--auth',
+      '--servers trivial',
+      '--members 3 --to leader',
+    ];
+    for (const { name } of WORKLOADS.filter(isRealSize)) {
+      assert.deepEqual(parseOptions(['--workloads', name, '--tls']).workloads, [name]);
+      for (const conflict of conflicts) refuses('--workloads', name, ...conflict.split(' '));
+    }
+    refuses('--nodes', '5000', '--pin');
+    refuses('--workloads', 'large-member', '--members', '3');
+  });
+
+  it('invalid scales and durations -> BENCH_OPTIONS', () => {
+    refuses('--nodes', '0');
+    refuses('--nodes', '1.5');
+    refuses('--data-scale', '0');
+    refuses('--rate-scale', 'half');
+    refuses('--object-size', '7');
+    refuses('--compaction-interval-ms', '0');
+    refuses('--duration-ms', '0');
+    refuses('--missed-puts', '0');
+    refuses('--rest-ms=-1');
+    // Less than one write per second.
+    refuses('--nodes', '1');
+    refuses('--workloads', 'cluster-steady', '--rate-scale', '0.001');
+    // The leases of the events would expire.
+    refuses('--nodes', '5000', '--duration-ms', '3600000');
+    refuses('--nodes', '5000', '--compaction-interval-ms', '1800000');
   });
 
   it('what cannot be -> BENCH_OPTIONS', () => {

@@ -33,6 +33,19 @@ describe('planOf', () => {
     assert.equal(plan('--workloads kubernetes --total 7')[0]?.change.total, 7);
   });
 
+  it('real-size workloads -> their own number of members, and a quota that a flag overrides', () => {
+    const steps = plan('--workloads cluster-steady,large-member --server-flags=--pre-vote');
+    assert.deepEqual(
+      steps.map(({ change }) => change.members),
+      [3, 1],
+    );
+    assert.match(
+      steps[0]?.change.serverFlags?.join(' ') ?? '',
+      /^--quota-backend-bytes=\d+ --pre-vote$/,
+    );
+    assert.equal(plan('--nodes 5000 --members 5')[0]?.change.members, 5);
+  });
+
   it('starts -> on no more keys than a small server has', () => {
     assert.deepEqual(plan('--workloads start')[0]?.change, { keys: 10_000 });
   });

@@ -1,0 +1,185 @@
+/** The tables of the real-size workloads. */
+import type { ObjectSet } from '../workloads/objects.ts';
+import type { RealSizeWorkload } from '../workloads/workload.ts';
+import type { CpuUsed } from './cpu-meter.ts';
+import type { MemberMemory } from './memory-sampler.ts';
+import type { PhaseFigures } from './model-load.ts';
+import {
+  modelLoadOf,
+  objectsOf,
+  type RealSizeOptions,
+  type Schedule,
+  steadyLoadOf,
+} from './real-size.ts';
+import type { ClusterRecoveryFigures, ClusterRecoveryResult } from './run-cluster-recovery.ts';
+import type { ClusterSteadyFigures, ClusterSteadyResult, Usage } from './run-cluster-steady.ts';
+import {
+  type KubernetesModelFigures,
+  type KubernetesModelResult,
+  MODEL_PHASES,
+} from './run-kubernetes-model.ts';
+import type { LargeMemberFigures, LargeMemberResult } from './run-large-member.ts';
+import { type Figure, mebibytes, tableText } from './table.ts';
+import type { WindowFigures } from './window.ts';
+
+export type RealSizeResult =
+  | ClusterSteadyResult
+  | ClusterRecoveryResult
+  | LargeMemberResult
+  | KubernetesModelResult;
+
+const USAGE_ROWS: readonly Figure<Usage>[] = [
+  row('RssAnon MiB', 0, ({ memory }) => largestMebibytes(memory, 'steadyBytes')),
+  row('peak RssAnon MiB', 0, ({ memory }) => largestMebibytes(memory, 'peakBytes')),
+  row('CPU % of all members', 1, ({ cpu }) => percent(sum(cpu.memberUs), cpu)),
+];
+
+const STEADY_ROWS: readonly Figure<ClusterSteadyFigures>[] = [
+  ...rowsOf('', USAGE_ROWS, (all: ClusterSteadyFigures) => all.withCompaction),
+  row('p50 ms', 2, (all) => all.withCompaction.p50Ms),
+  row('p99 ms', 2, (all) => all.withCompaction.p99Ms),
+  row('max ms', 1, (all) => all.withCompaction.maxMs),
+  row('no compaction: p50 ms', 2, (all) => all.withoutCompaction.p50Ms),
+  row('no compaction: p99 ms', 2, (all) => all.withoutCompaction.p99Ms),
+  row('p99 with / without', 2, (all) => all.withCompaction.p99Ms / all.withoutCompaction.p99Ms),
+  ...rowsOf('idle: ', USAGE_ROWS, (all: ClusterSteadyFigures) => all.idle),
+];
+
+const PUT_ROWS: readonly Figure<{ readonly puts: WindowFigures }>[] = [
+  row('puts per second', 0, ({ puts }) => puts.perSecond),
+  row('put p99 ms', 1, ({ puts }) => puts.p99Ms),
+  row('leader CPU µs per put', 0, ({ puts }) => puts.memberCpuUs[0]),
+];
+
+const RECOVERY_ROWS: readonly Figure<ClusterRecoveryFigures>[] = [
+  ...PUT_ROWS,
+  row('leader RssAnon MiB', 0, (all) => mebibytes(all.leaderMemory.steadyBytes)),
+  row('leader peak RssAnon MiB', 0, (all) => mebibytes(all.leaderMemory.peakBytes)),
+  row('restart after kill -9, s', 2, (all) => all.restartMs / 1000),
+  row('catch-up by snapshot, s', 2, (all) => all.catchUpMs / 1000),
+  row('catch-up: peak RssAnon MiB', 0, (all) => mebibytes(all.catchUpPeakBytes)),
+  row('snapshot MiB', 0, (all) => mebibytes(all.snapshotBytes)),
+  row('snapshot save, s', 2, (all) => all.saveMs / 1000),
+  row('snapshot restore, s', 2, (all) => all.restoreMs / 1000),
+];
+
+const LARGE_MEMBER_ROWS: readonly Figure<LargeMemberFigures>[] = [
+  ...PUT_ROWS,
+  row('puts: peak RssAnon MiB', 0, (all) => mebibytes(all.putsPeakBytes)),
+  row('restart after kill -9, s', 2, (all) => all.killedMs / 1000),
+  row('restart: RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.steadyBytes)),
+  row('restart: peak RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.peakBytes)),
+  row('clean stop, s', 2, (all) => all.stopMs / 1000),
+  row('member/snap/db MiB after it', 0, (all) => mebibytes(all.databaseBytes)),
+  row('restart after clean stop, s', 2, (all) => all.stoppedMs / 1000),
+];
+
+const PHASE_ROWS: readonly Figure<PhaseFigures>[] = [
+  row('seconds', 1, ({ seconds }) => seconds),
+  row('writes per second', 0, ({ acknowledged, seconds }) => acknowledged / seconds),
+  row('write p50 ms', 2, ({ writes }) => writes?.p50Ms),
+  row('write p99 ms', 1, ({ writes }) => writes?.p99Ms),
+  row('event delay p99 ms', 1, ({ eventDelay }) => eventDelay?.p99Ms),
+  row('get p99 ms', 1, ({ gets }) => gets?.p99Ms),
+  row('failed requests', 0, ({ writes, gets }) => (writes?.refused ?? 0) + (gets?.refused ?? 0)),
+  row('peak RssAnon MiB', 0, ({ memory }) => largestMebibytes(memory, 'peakBytes')),
+];
+
+const MODEL_ROWS: readonly Figure<KubernetesModelFigures>[] = [
+  row('RssAnon MiB', 0, ({ phases }) => largestMebibytes(phases.steady.memory, 'steadyBytes')),
+  row('CPU % of all members', 1, ({ cpu }) => percent(sum(cpu.memberUs), cpu)),
+  row('CPU % of the load generator', 1, ({ cpu }) => percent(cpu.loadUs, cpu)),
+  row('all members, µs per write', 0, (all) => perWrite(sum(all.cpu.memberUs), all)),
+  row('busiest member, µs per write', 0, (all) => perWrite(Math.max(...all.cpu.memberUs), all)),
+  row('busiest thread, µs per write', 1, (all) => perWrite(all.cpu.threadUs[0], all)),
+  row('elections', 0, ({ elections }) => elections),
+  ...MODEL_PHASES.flatMap((phase) =>
+    rowsOf(`${phase}: `, PHASE_ROWS, ({ phases }: KubernetesModelFigures) => phases[phase]),
+  ),
+];
+
+export function realSizeText(result: RealSizeResult): string {
+  const title = `${result.workload}, ${megabytes(result.liveBytes)}`;
+  switch (result.workload) {
+    case 'cluster-steady':
+      return tableText(title, result.servers, STEADY_ROWS);
+    case 'cluster-recovery':
+      return tableText(title, result.servers, RECOVERY_ROWS);
+    case 'large-member':
+      return tableText(title, result.servers, LARGE_MEMBER_ROWS);
+    case 'kubernetes-model':
+      return tableText(title, result.servers, MODEL_ROWS);
+  }
+}
+
+/** Describes the load, for the line above the table. */
+export function realSizeLoadText(
+  { kind }: RealSizeWorkload,
+  options: RealSizeOptions & { readonly tls: boolean },
+): string {
+  const isScaled = options.dataScale !== 1 || options.rateScale !== 1;
+  const scales = isScaled
+    ? ` SCALED: data x ${options.dataScale}, rates x ${options.rateScale}.`
+    : '';
+  const load = `${loadOf(kind, options)}${options.tls ? ', over TLS' : ''}`;
+  return `${load}; rounds: ${options.rounds}.${scales} Medians (least-greatest).`;
+}
+
+function loadOf(kind: RealSizeWorkload['kind'], options: RealSizeOptions): string {
+  if (kind === 'kubernetes-model') {
+    const load = modelLoadOf(options);
+    const keys = sum(load.resources.map(({ count }) => count));
+    const rates = `${Math.round(load.writesPerSecond)} writes/s and ${Math.round(load.getsPerSecond)} gets/s`;
+    return `${options.nodes} nodes, ${load.apiServers} API servers, ${keys} keys, ${rates} ${scheduleText(load)}`;
+  }
+  const objects = objectsText(objectsOf(kind, options));
+  if (kind !== 'cluster-steady') return `${objects}, written by ${options.clients} clients`;
+  const load = steadyLoadOf(options);
+  return `${objects}, ${load.perSecond} puts/s ${scheduleText(load)}`;
+}
+
+function objectsText({ count, valueBytes }: ObjectSet): string {
+  return `${count} objects of ${valueBytes} bytes`;
+}
+
+function scheduleText({ durationMs, compactionIntervalMs }: Schedule): string {
+  return `for ${durationMs / 1000} s, compaction every ${compactionIntervalMs / 1000} s`;
+}
+
+function row<Round>(title: string, digits: number, of: Figure<Round>['of']): Figure<Round> {
+  return { title, digits, of };
+}
+
+/** `rows` for one part of a round, with `prefix` before their titles. */
+function rowsOf<Round, Part>(
+  prefix: string,
+  rows: readonly Figure<Part>[],
+  partOf: (round: Round) => Part,
+): Figure<Round>[] {
+  return rows.map(({ title, digits, of }) => row(prefix + title, digits, (all) => of(partOf(all))));
+}
+
+/** Of the member that has most: a memory limit applies to each member. */
+function largestMebibytes(
+  memory: readonly MemberMemory[],
+  field: keyof MemberMemory,
+): number | undefined {
+  return mebibytes(Math.max(...memory.map((member) => member[field])));
+}
+
+/** Of one CPU. */
+function percent(us: number, { seconds }: CpuUsed): number {
+  return us / seconds / 10_000;
+}
+
+function perWrite(us: number | undefined, { phases }: KubernetesModelFigures): number | undefined {
+  return us === undefined ? undefined : us / phases.steady.acknowledged;
+}
+
+function megabytes(bytes: number): string {
+  return `${Math.round(bytes / 1e6)} MB`;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

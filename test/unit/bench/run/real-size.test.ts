@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseOptions } from '../../../../bench/run/options.ts';
+import { modelLoadOf, objectsOf, steadyLoadOf } from '../../../../bench/run/real-size.ts';
+
+const options = (text = '') => parseOptions(text === '' ? [] : text.split(' '));
+
+describe('real-size parameters', () => {
+  it('no flags -> the full sizes, rates and durations', () => {
+    assert.deepEqual(objectsOf('cluster-steady', options()), { count: 25_000, valueBytes: 4000 });
+    assert.deepEqual(objectsOf('cluster-recovery', options()), {
+      count: 116_667,
+      valueBytes: 6000,
+    });
+    assert.deepEqual(objectsOf('large-member', options()), { count: 11_000, valueBytes: 200_000 });
+    const steady = { perSecond: 200, compactionIntervalMs: 30_000, durationMs: 120_000 };
+    assert.deepEqual(steadyLoadOf(options()), steady);
+    const { compactionIntervalMs, durationMs } = modelLoadOf(options());
+    assert.deepEqual([compactionIntervalMs, durationMs], [300_000, 660_000]);
+  });
+
+  it('--data-scale and --object-size -> the number of objects follows both', () => {
+    const objects = objectsOf('large-member', options('--data-scale 10 --object-size 5000'));
+    assert.deepEqual(objects, { count: 4_400_000, valueBytes: 5000 });
+  });
+
+  it('a compaction interval -> the duration follows it, unless it is given', () => {
+    assert.equal(steadyLoadOf(options('--compaction-interval-ms 500')).durationMs, 2000);
+    assert.equal(modelLoadOf(options('--compaction-interval-ms 500')).durationMs, 1100);
+    assert.equal(modelLoadOf(options('--duration-ms 7')).durationMs, 7);
+  });
+});
