@@ -6,6 +6,18 @@ const POLYNOMIAL = 0x82f63b78;
 const SLICES = 8;
 const TABLE: Int32Array = buildTable();
 
+/** From this length on, a call of native code takes less time than the loop below. */
+const ACCELERATED_BYTES_MIN = 512;
+
+export type Crc32c = (bytes: Uint8Array, crc: number) => number;
+
+let accelerated: Crc32c | undefined;
+
+/** Provides a faster implementation of the same function, for long inputs. */
+export function accelerateCrc32c(implementation: Crc32c): void {
+  accelerated = implementation;
+}
+
 function buildTable(): Int32Array {
   const table = new Int32Array(256 * SLICES);
   for (let byte = 0; byte < 256; byte++) {
@@ -24,6 +36,9 @@ function buildTable(): Int32Array {
 
 /** CRC of `bytes[start, end)` continued from `crc`; unsigned 32 bits. */
 export function crc32c(bytes: Uint8Array, crc = 0, start = 0, end: number = bytes.length): number {
+  if (end - start >= ACCELERATED_BYTES_MIN && accelerated !== undefined) {
+    return accelerated(end - start === bytes.length ? bytes : bytes.subarray(start, end), crc);
+  }
   const t = TABLE;
   let c = ~crc;
   let at = start;

@@ -1,10 +1,12 @@
 /** The script of the WAL thread: writes and syncs the log while the main thread goes on. */
+
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { checkSpace } from '../disk-space.ts';
+import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
@@ -13,6 +15,7 @@ import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 const GROUPS_PER_TURN = 64;
 
 assert(parentPort !== null, 'runs as a worker thread');
+useHardwareCrc();
 const port = parentPort;
 const { meters, sent, ...data } = workerData as WalThreadData;
 const sentCount = new Int32Array(sent);

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { crc32c } from '../../../../src/base/crc32c.ts';
+import { useHardwareCrc } from '../../../../src/server/platform/hardware-crc.ts';
+
+describe('hardware CRC-32C', () => {
+  it('any length, alignment and start value -> as in JavaScript, which takes short inputs', () => {
+    assert.equal(useHardwareCrc(), true);
+    const bytes = Uint8Array.from({ length: 80_000 }, (_, at) => (at * at) >>> 3);
+    for (const length of [511, 512, 513, 767, 768, 6001, 24_576, 70_003]) {
+      for (const [start, crc] of [0, 1, 0xffff_ffff, 0x8000_0000, 77].entries()) {
+        const end = start + length;
+        let expected = crc;
+        for (let at = start; at < end; at += 100) {
+          expected = crc32c(bytes, expected, at, Math.min(at + 100, end));
+        }
+        assert.equal(crc32c(bytes, crc, start, end), expected, `${length} bytes from ${start}`);
+      }
+    }
+  });
+});
