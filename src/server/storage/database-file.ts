@@ -71,6 +71,11 @@ export class DatabaseFile {
     }
   }
 
+  /** The size so far of the file that {@link write} is writing; 0 if there is none. */
+  get writtenBytes(): number {
+    return this.#ports.files.stat(`${this.#directory}/${UNFINISHED}`)?.sizeBytes ?? 0;
+  }
+
   /** Gives the new file its name. Whichever of the two a crash leaves there, the state knows it. */
   async #putInPlace(
     path: string,

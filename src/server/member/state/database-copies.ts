@@ -2,15 +2,20 @@
  * Decides when the state is written to `member/snap/db`: at a stop, so that a real etcd can go on
  * from there, and on a schedule, for those who copy that file from a running member.
  */
+import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { DatabaseFile } from '../../storage/database-file.ts';
 import type { MemberState } from './member-state.ts';
+import { WritePace } from './write-pace.ts';
+
+const PACE_CHECK_MS = 200;
 
 export interface DatabaseCopiesPorts {
   /** Undefined for a member that never writes one. */
   readonly databaseFile?: DatabaseFile | undefined;
   readonly scheduler: Scheduler;
+  readonly clock: Clock;
   readonly logger: Logger;
   /** The state that the member has now. */
   readonly state: () => MemberState;
@@ -43,14 +48,19 @@ export class DatabaseCopies {
   }
 
   /**
-   * Writes what a stopped member leaves to a real etcd, if that takes no longer than `msMax`. Never
-   * rejects: without the file the member has lost nothing. To be called after {@link halt}.
+   * Writes what a stopped member leaves to etcd, and gives up once it is clear that this takes longer
+   * than `msMax`. Never rejects: without the file the member has lost nothing. To be called after
+   * {@link halt}.
    */
   async leave(msMax: number): Promise<void> {
-    const { databaseFile, scheduler, logger, state } = this.#ports;
+    const { databaseFile, scheduler, clock, logger, state } = this.#ports;
     if (databaseFile === undefined || msMax <= 0) return;
     const stop = new AbortController();
     const timer = scheduler.after(msMax, () => stop.abort());
+    const pace = new WritePace(state().size.inUseBytes, msMax, clock.monotonicMs());
+    const check = scheduler.every(PACE_CHECK_MS, () => {
+      if (pace.isHopeless(databaseFile.writtenBytes, clock.monotonicMs())) stop.abort();
+    });
     try {
       await databaseFile.write(state(), { isUrgent: true, stop: stop.signal });
     } catch (error) {
@@ -60,6 +70,7 @@ export class DatabaseCopies {
       } else logger.error(`could not write member/snap/db: ${advice}`, { error });
     } finally {
       timer.cancel();
+      check.cancel();
     }
   }
 
