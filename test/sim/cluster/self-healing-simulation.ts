@@ -170,12 +170,12 @@ class SelfHealingSimulation {
     await cluster.pass(6000);
     this.#faults.end();
     await recovered(cluster);
-    const { repair } = machine.selfHealing ?? {};
-    await this.#until(
-      'the state is replaced',
-      () => repair?.isRepairing === false && repair.comparisons.same > 0,
-    );
-    this.#figures.add('repairs within one life', repair?.repairs ?? 0);
+    // Looked up each time: a stop that the faults began can still end this life of the member.
+    await this.#until('the state is replaced', () => {
+      const repair = machine.selfHealing?.repair;
+      return repair?.isRepairing === false && repair.comparisons.same > 0;
+    });
+    this.#figures.add('repairs within one life', machine.selfHealing?.repair?.repairs ?? 0);
   }
 
   async #wipe(): Promise<void> {
