@@ -116,3 +116,13 @@ export function isZero(bytes: Uint8Array): boolean {
   for (let i = words.length * 4; i < bytes.length; i++) if (bytes[i] !== 0) return false;
   return true;
 }
+
+export function readU32Le(source: Uint8Array, at: number): number {
+  return (
+    ((source[at] as number) |
+      ((source[at + 1] as number) << 8) |
+      ((source[at + 2] as number) << 16) |
+      ((source[at + 3] as number) << 24)) >>>
+    0
+  );
+}

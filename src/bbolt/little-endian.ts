@@ -1,17 +1,8 @@
 /** Little-endian integers: the only kind in a bbolt file. */
+import { readU32Le } from '../base/bytes.ts';
 
 export function readU16Le(source: Uint8Array, at: number): number {
   return (source[at] as number) | ((source[at + 1] as number) << 8);
-}
-
-export function readU32Le(source: Uint8Array, at: number): number {
-  return (
-    ((source[at] as number) |
-      ((source[at + 1] as number) << 8) |
-      ((source[at + 2] as number) << 16) |
-      ((source[at + 3] as number) << 24)) >>>
-    0
-  );
 }
 
 /** Exact below 2^53; what is larger stays larger than any page number or size of a real file. */

@@ -1,6 +1,8 @@
 /** The meta page: where everything else is; two copies, so that one can be lost. */
+
+import { readU32Le } from '../base/bytes.ts';
 import { BboltError } from './bbolt-error.ts';
-import { readU32Le, readU64Le, writeU32Le, writeU64Le } from './little-endian.ts';
+import { readU64Le, writeU32Le, writeU64Le } from './little-endian.ts';
 import {
   META_PAGES,
   PAGE_BYTES_MAX,

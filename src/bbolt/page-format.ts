@@ -1,12 +1,7 @@
 /** Layout of pages and of their contents; see README for the format. */
-import {
-  readU16Le,
-  readU32Le,
-  readU64Le,
-  writeU16Le,
-  writeU32Le,
-  writeU64Le,
-} from './little-endian.ts';
+
+import { readU32Le } from '../base/bytes.ts';
+import { readU16Le, readU64Le, writeU16Le, writeU32Le, writeU64Le } from './little-endian.ts';
 
 export const PAGE_HEADER_BYTES = 16;
 /** Header of one row of a leaf or of one entry of a branch; both have the same size. */

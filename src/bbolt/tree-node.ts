@@ -2,9 +2,9 @@
  * One leaf or branch of a tree, checked as a whole when it is made: from then on every key, value
  * and child of it lies within its page run, no two overlap, and keys ascend.
  */
-import { compareBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { compareBytes, EMPTY_BYTES, readU32Le } from '../base/bytes.ts';
 import { BboltError, type BboltErrorCode } from './bbolt-error.ts';
-import { readU32Le, readU64Le } from './little-endian.ts';
+import { readU64Le } from './little-endian.ts';
 import {
   BUCKET_ELEMENT,
   ELEMENT_BYTES,

@@ -7,8 +7,8 @@ import { assert } from '../base/assert.ts';
 /** The limit for one connection. Once it is reached, nothing more is buffered for it. */
 export const HELD_BYTES_MAX = 268_435_456;
 /**
- * The limit for all connections of a server together. Once it is reached, each connection is
- * limited to {@link HELD_BYTES_SHARE}.
+ * The default limit for all connections of a server together. Once it is reached, each connection
+ * is limited to {@link HELD_BYTES_SHARE}.
  */
 export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
 /** What a connection may always hold, so that greedy connections cannot starve the others. */
@@ -24,13 +24,19 @@ const STRIDE = 8;
  * own counter, so no atomics are needed; the sum may be slightly stale.
  */
 export class MemoryBudget {
+  readonly bytesMax: number;
   readonly memory: SharedArrayBuffer;
   readonly #cells: Float64Array;
   readonly #own: number;
 
   /** Further threads pass the first thread's `memory`, and their own number, from 1 on. */
-  constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(THREADS * STRIDE * 8), thread = 0) {
+  constructor(
+    bytesMax: number = HELD_BYTES_TOTAL_MAX,
+    memory: SharedArrayBuffer = new SharedArrayBuffer(THREADS * STRIDE * 8),
+    thread = 0,
+  ) {
     assert(thread < THREADS, 'held bytes: a cell for each thread');
+    this.bytesMax = bytesMax;
     this.memory = memory;
     this.#cells = new Float64Array(memory);
     this.#own = thread * STRIDE;
@@ -66,7 +72,7 @@ export class ConnectionBudget {
    */
   hasRoom(bytes: number): boolean {
     if (this.#bytes >= HELD_BYTES_MAX) return false;
-    return this.#bytes + bytes <= HELD_BYTES_SHARE || this.#total.bytes < HELD_BYTES_TOTAL_MAX;
+    return this.#bytes + bytes <= HELD_BYTES_SHARE || this.#total.bytes < this.#total.bytesMax;
   }
 
   add(bytes: number): void {

@@ -11,7 +11,7 @@ export {
 export { MvccError, type MvccErrorCode, type OrMvccError } from './errors.ts';
 export type { RevisionHash, StoreHash } from './hash/hashes.ts';
 export { type HashedRows, hashRows } from './hash/rows-hash.ts';
-export { clipped, KeyBrowser, prefixSpan } from './key-browser.ts';
+export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.ts';
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { ChangeSink } from './ports.ts';
@@ -26,6 +26,7 @@ export {
   type FinishedCompaction,
   STORE_OPTIONS_DEFAULT,
 } from './store-ports.ts';
+export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
 export { ValueCache } from './value-cache.ts';
 export {
@@ -35,4 +36,4 @@ export {
   type WatchHubOptions,
   type WatchStream,
 } from './watch/index.ts';
-export { BATCH_BYTES_MAX, KEPT_BYTES_MAX, WriteBuffer } from './write-buffer.ts';
+export { WriteBuffer } from './write-buffer.ts';

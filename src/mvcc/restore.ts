@@ -1,6 +1,6 @@
-/** Rebuilds what lives in memory from bucket `key`: index, newest values, attached leases. */
+/** Rebuilds the key index and the attachments of leases from bucket `key`. */
 import type { Revision } from '../base/ids.ts';
-import { BackendError, type BackendRow, Bucket } from '../base/ports/backend.ts';
+import { BackendError, type BackendRow, type KeyRow } from '../base/ports/backend.ts';
 import { KeyValue, WireError } from '../pb/index.ts';
 import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
@@ -42,7 +42,7 @@ export async function restoreState(
   const { scheduledCompactRev: scheduled, finishedCompactRev: finished } = meta;
   const compact = Math.max(scheduled ?? COMPACT_NONE, finished ?? COMPACT_NONE);
   const restorer = new RowRestorer(ports, new RevisionGaps(compact));
-  const cursor = ports.backend.scan({ bucket: Bucket.key });
+  const cursor = ports.backend.scanKeys();
   let next = cursor.next(SLICE_ROWS);
   try {
     for (let rows = await next; rows.length > 0; rows = await next) {
@@ -78,7 +78,7 @@ class RowRestorer {
   }
 
   /** Takes the rows in order. */
-  add(row: BackendRow): void {
+  add(row: KeyRow): void {
     const at = readRevisionKey(row.key);
     if (at.sub >= SUBS_MAX) {
       const message = `revision ${at.main}/${at.sub}: no transaction has so many changes`;
@@ -87,7 +87,7 @@ class RowRestorer {
     this.#gaps.accept(at.main);
     this.#rows++;
     this.#revision = at.main;
-    this.#rowBytes += row.key.length + row.value.length;
+    this.#rowBytes += row.key.length + row.value.length + (row.omittedBytes ?? 0);
     const kv = decodeRow(row, at);
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
     if (kv.key.length === 0) return;
@@ -99,8 +99,8 @@ class RowRestorer {
       createMain: kv.createRevision,
       version: kv.version,
     });
-    if (at.tombstone) this.#ports.values.remove(slot);
-    else this.#ports.values.set(slot, row.value);
+    if (at.tombstone || row.omittedBytes !== undefined) this.#ports.values.remove(slot);
+    else this.#ports.values.offer(slot, row.value);
     this.#attach(kv);
   }
 

@@ -8,7 +8,7 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
-import { Bucket } from '../base/ports/backend.ts';
+import { BackendError, Bucket } from '../base/ports/backend.ts';
 import {
   type CompactionRequest,
   CompactionResponse,
@@ -54,9 +54,11 @@ import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
+import { NeededValues } from './txn/needed-values.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
+import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
 /** Input of {@link Store.restore} beside the rows of bucket `key`. */
 export interface StoreStart {
@@ -77,8 +79,8 @@ export class Store implements History {
   readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
   readonly #walkOptions: KeySizesOptions;
-  /** Walks along the key sizes that are under way. */
-  readonly #walks = new Set<Promise<boolean>>();
+  /** Background reads in progress, other than ranges, hashes and history. */
+  readonly #reads = new Set<Promise<unknown>>();
   readonly #restoredBytes: number;
   #shared: SharedRowsWriter | undefined;
   #isClosed = false;
@@ -221,6 +223,19 @@ export class Store implements History {
     this.#shared?.commit(this.#revisions.current);
   }
 
+  /**
+   * Reads the values that `predict` names into the cache, off the main thread, so that the next
+   * writes need not block. Undefined if all are in memory. Rejects with BackendError.
+   */
+  prefetch(predict: (needed: NeededValues) => void): Promise<void> | undefined {
+    const { index, values } = this.#ports;
+    if (values.values === index.liveKeys) return undefined;
+    const needed = new NeededValues(this.#ports);
+    predict(needed);
+    const fetching = this.#values.prefetch(needed.slots, () => !this.#isClosed);
+    return fetching && this.#tracked(fetching);
+  }
+
   /** Applies a checked put. header.revision is the new revision. */
   put(request: PutRequest): OrMvccError<PutResponse> {
     const mistake = this.#executor.checkPut(request);
@@ -344,14 +359,35 @@ export class Store implements History {
    * Visits all live keys with the bytes of their rows, in slices; see `walkKeySizes`. False when
    * the store closed before the end.
    */
-  async walkKeySizes(visit: VisitKey): Promise<boolean> {
-    const walk = walkKeySizes(this.#ports, this.#walkOptions, visit);
-    this.#walks.add(walk);
+  walkKeySizes(visit: VisitKey): Promise<boolean> {
+    return this.#tracked(walkKeySizes(this.#ports, this.#walkOptions, visit));
+  }
+
+  /** One step of a scrub; see `verifyRows`. */
+  async verifyRows(from: Uint8Array): Promise<VerifiedRows | undefined> {
+    if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
+    return this.#tracked(verifyRows(this.#ports.backend, from));
+  }
+
+  /** Makes {@link close} wait for `read`. */
+  async #tracked<T>(read: Promise<T>): Promise<T> {
+    this.#reads.add(read);
     try {
-      return await walk;
+      return await read;
     } finally {
-      this.#walks.delete(walk);
+      this.#reads.delete(read);
     }
+  }
+
+  /** The memory that the parts of the store hold. */
+  get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer' | 'ranges', number>> {
+    const { index, values, buffer } = this.#ports;
+    return {
+      index: index.bytesUsed,
+      valueCache: values.bytesUsed,
+      writeBuffer: buffer.bytesUsed,
+      ranges: this.#ranges.bytesHeld,
+    };
   }
 
   /** Bytes of the rows of bucket `key`, keys included, without those compactions have removed. */
@@ -381,7 +417,7 @@ export class Store implements History {
       this.#history.ended(),
       this.#hashes.close(),
       this.#defragmenter.close(),
-      Promise.allSettled(this.#walks),
+      Promise.allSettled(this.#reads),
     ]);
   }
 

@@ -12,6 +12,16 @@ import type { PinnedState } from './write-buffer.ts';
 /** Where unflushed rows are looked up: the write buffer as it is, or a pinned state of it. */
 export type RowSource = Pick<PinnedState, 'row'>;
 
+/** A put whose value has to be read from the backend. */
+export interface Miss extends RevisionPair {
+  readonly slot: Slot;
+}
+
+/** Values that a prefetch reads at once. Their lengths are not known before. */
+const PREFETCH_ROWS = 16;
+/** The part of the cache that one prefetch may fill, so that it does not evict its own values. */
+const PREFETCH_SHARE = 1 / 4;
+
 export class StoredValues {
   readonly #ports: StorePorts;
 
@@ -44,6 +54,39 @@ export class StoredValues {
     const encoded = this.#ports.buffer.row(at.main, at.sub)?.kv ?? this.fromDisk(at);
     values.set(slot, encoded);
     return encoded;
+  }
+
+  /**
+   * Caches a value that was read from the backend, if it is still the newest of its key. `isHot`
+   * says that this key alone was asked for; other values are only offered.
+   */
+  keep(miss: Miss, encoded: Uint8Array, isHot: boolean): void {
+    const { index, values } = this.#ports;
+    if (!isNewest(index, miss.slot, miss) || values.lengthOf(miss.slot) !== undefined) return;
+    if (isHot) values.set(miss.slot, encoded);
+    else values.offer(miss.slot, encoded);
+  }
+
+  /** Caches the newest values of live slots; undefined if all are in memory. */
+  prefetch(slots: Iterable<Slot>, goesOn: () => boolean): Promise<void> | undefined {
+    const { index, buffer } = this.#ports;
+    const misses = [...slots]
+      .map((slot) => ({ slot, main: index.modMain(slot), sub: index.modSub(slot) }))
+      .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined);
+    return misses.length === 0 ? undefined : this.#fetch(misses, goesOn);
+  }
+
+  async #fetch(misses: readonly Miss[], goesOn: () => boolean): Promise<void> {
+    const { backend, values } = this.#ports;
+    let bytesLeft = PREFETCH_SHARE * values.bytesMax;
+    for (let at = 0; at < misses.length && bytesLeft > 0 && goesOn(); at += PREFETCH_ROWS) {
+      const step = misses.slice(at, at + PREFETCH_ROWS);
+      const keys = step.map(({ main, sub }) => revisionKey(main, sub));
+      for (const [i, row] of (await backend.getMany(Bucket.key, keys)).entries()) {
+        if (row !== undefined) this.keep(step[i] as Miss, row, true);
+        bytesLeft -= row?.length ?? 0;
+      }
+    }
   }
 
   /** The puts at `pairs`, off the main thread, in the same order. */

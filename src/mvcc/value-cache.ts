@@ -4,6 +4,9 @@
  * Bounded by bytes. At the bound a clock hand goes over the slabs: values that were read or
  * written since it last came by stay, the others are evicted, and slabs that have become sparse
  * are cleaned. It knows nothing but its own calls, so it is the same in every run.
+ *
+ * The cache is for hot values; the OS page cache has the others. Values that pass by in bulk, in a
+ * list, a restart or a stream of large writes, are only {@link ValueCache.offer}ed.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -19,7 +22,7 @@ import type { Slot } from './key-index.ts';
 export interface ValueCacheOptions {
   /** Bytes of slabs held at most; at least {@link SLABS_MIN} slabs, at most 8 GiB. */
   readonly bytesMax: number;
-  /** Bytes per slab, a power of two. */
+  /** Bytes per slab, a power of two; by default at most an eighth of the cache. */
   readonly slabBytes?: number;
 }
 
@@ -30,6 +33,11 @@ const SLABS_MIN = 4;
 const BYTES_MAX = 2 ** 33;
 /** Slabs in which referenced values are spared in one eviction; the next one is emptied. */
 export const SPARED_SLABS_MAX = 8;
+
+/** The part of the cache that offered values may fill. A small store is thus wholly in memory. */
+const OFFERED_SHARE = 1 / 4;
+/** A miss costs about the same for any length, so longer values have to be read to be kept. */
+export const WRITTEN_BYTES_MAX = 2048;
 
 const PAGE_SHIFT = 12;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
@@ -42,6 +50,7 @@ class ValuePage {
 }
 
 export class ValueCache {
+  readonly bytesMax: number;
   readonly #closedBytesMax: number;
   readonly #slabs: ByteSlabs;
   readonly #pages: ValuePage[] = [];
@@ -50,9 +59,11 @@ export class ValueCache {
   #hand = 0;
 
   constructor(options: ValueCacheOptions) {
-    const slabBytes = options.slabBytes ?? SLAB_BYTES;
+    const slabBytes =
+      options.slabBytes ?? Math.min(SLAB_BYTES, 2 ** Math.floor(Math.log2(options.bytesMax / 8)));
     assert(options.bytesMax >= SLABS_MIN * slabBytes, 'values: a bound of at least four slabs');
     assert(options.bytesMax <= BYTES_MAX, 'values: a bound that references can reach');
+    this.bytesMax = options.bytesMax;
     this.#closedBytesMax = options.bytesMax - RESERVED_SLABS * slabBytes;
     this.#slabs = new ByteSlabs({
       slabBytes,
@@ -90,6 +101,21 @@ export class ValueCache {
     if (encoded.length < LASTING_BYTES_MIN) return undefined;
     const copy = this.#slabs.view(page.ref[row] as SlabRef);
     return isLasting(copy) ? copy : undefined;
+  }
+
+  /** As {@link set} while the cache is nearly empty; otherwise the slot has no value afterwards. */
+  offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+    if (this.#slabs.closedBytes + encoded.length <= OFFERED_SHARE * this.bytesMax) {
+      return this.set(slot, encoded);
+    }
+    this.remove(slot);
+    return undefined;
+  }
+
+  /** Takes the value of a put: as {@link set} if it is short or its key is cached, else as offered. */
+  written(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+    const isKept = encoded.length <= WRITTEN_BYTES_MAX || this.lengthOf(slot) !== undefined;
+    return isKept ? this.set(slot, encoded) : this.offer(slot, encoded);
   }
 
   /** A view of the slot's value, valid until the next set or remove; undefined on a miss. */

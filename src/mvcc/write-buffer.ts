@@ -222,6 +222,11 @@ export class WriteBuffer implements BucketWriter {
     return this.#bytesWritten - this.#bytesCut;
   }
 
+  /** Memory of the rows that are held here, flushed or not. */
+  get bytesUsed(): number {
+    return this.#rows.bytesUsed;
+  }
+
   /** Bytes of keys and values written since the start, flushed or not. */
   get bytesWritten(): number {
     return this.#bytesWritten;

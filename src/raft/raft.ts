@@ -308,6 +308,20 @@ export class Raft {
   }
 
   /**
+   * The lowest index that a follower has acknowledged, among those that can still catch up from the
+   * log: they need all entries after it. Infinity unless this member leads.
+   */
+  get replicatedIndex(): LogIndex {
+    const { role } = this.#state;
+    let lowest = Infinity;
+    if (role.name !== 'leader') return lowest;
+    for (const { match, next } of role.progress.values()) {
+      if (next >= this.firstIndex) lowest = Math.min(lowest, match);
+    }
+    return lowest;
+  }
+
+  /**
    * Index to {@link compact} to, once it is applied, so that the rest takes at most `bytesMax`.
    */
   tailBase(bytesMax: number): LogIndex {

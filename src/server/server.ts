@@ -69,8 +69,6 @@ import { setV2BackupGuard, type V2GuardPorts } from './storage/v2-backup-guard.t
 
 /** How long running calls may go on when the server stops. */
 const SHUTDOWN_GRACE_MS = 2000;
-/** Bytes of the log in memory at which a snapshot cuts it, however few its entries. */
-const LOG_BYTES_MAX = 64 * 1024 * 1024;
 
 export class Server {
   /** Rejects when the member cannot go on; the process has to end then. */
@@ -211,6 +209,8 @@ export class Server {
     });
     const { handlers, selfHealing } = this.#serving;
     selfHealing.backups?.log.remember([...older.splice(0), ...storage.entries]);
+    // Callbacks keep the storage alive. Raft has its own list, from which it drops old entries.
+    storage.entries.length = 0;
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     await this.#serving.openConsole(this.#ports);
@@ -235,6 +235,7 @@ export class Server {
         unsafeNoFsync,
         meters: this.#disk.backend,
         keepsReserve: true,
+        onKeyFileError: (error) => logger.warn('failed to write a key file', { error }),
       });
     const logFolder = resolve(config.walDir || `${config.dataDir}/member/wal`);
     this.#walLock = new WalLock(logFolder, logger);
@@ -453,6 +454,7 @@ function memberOptions(config: Config): MemberOptions {
     downgradeCheckTimeMs: config.downgradeCheckTimeMs,
     corruptCheckTimeMs: config.corruptCheckTimeMs,
     compactHashCheckTimeMs: config.compactHashCheckTimeMs,
+    scrubIntervalMs: config.scrubIntervalMs,
     maxRequestBytes: config.maxRequestBytes,
     priorityRequest: config.priorityRequest,
     leaseCheckpoints: config.leaseCheckpoints,
@@ -467,10 +469,11 @@ function memberOptions(config: Config): MemberOptions {
     snapshots: {
       snapshotCount: config.snapshotCount,
       snapshotCatchupEntries: config.snapshotCatchupEntries,
-      logBytesMax: LOG_BYTES_MAX,
+      logBytesMax: config.memory.shares.raftLog,
       maxWals: config.maxWals,
       maxSnapshots: config.maxSnapshots,
     },
+    memory: config.memory,
     writeDbIntervalMs: config.writeDbIntervalMs,
   };
 }

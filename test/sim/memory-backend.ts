@@ -13,7 +13,7 @@ import {
   type BackendRow,
   type BackendSpan,
   type BackendView,
-  type Bucket,
+  Bucket,
   type ScanOptions,
 } from '../../src/base/ports/backend.ts';
 
@@ -71,6 +71,8 @@ export class MemoryBackend implements Backend {
   holdCommits = false;
   /** Called when a commit begins to wait. */
   onHeld: () => void = () => undefined;
+  /** True by default, so that tests and simulations take the path that prefetches. */
+  isCold = true;
   /** Views that are not closed. */
   openViews = 0;
 
@@ -165,6 +167,10 @@ export class MemoryBackend implements Backend {
     this.#assertOpen();
     const rows = options.view === undefined ? this.#rows : rowsOf(options.view);
     return new MemoryCursor(selectRows(rows, options), () => this.#assertOpen());
+  }
+
+  scanKeys(): BackendCursor {
+    return this.scan({ bucket: Bucket.key });
   }
 
   async compact({ from, to }: BackendSpan): Promise<void> {

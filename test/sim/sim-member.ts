@@ -3,12 +3,14 @@
  * can be started, used through its services, killed or deprived of power between any two steps,
  * and started again from what is left.
  */
+
 import assert from 'node:assert/strict';
 import type { FileErrorCode } from '../../src/base/ports/file-system.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import type { MessageCodec } from '../../src/pb/index.ts';
 import { clusterId, memberId } from '../../src/server/cluster/ids.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../src/server/config/memory-plan.ts';
 import type { Member } from '../../src/server/member/member.ts';
 import type { MemberOptions } from '../../src/server/member/member-options.ts';
 import { bootstrap } from '../../src/server/storage/bootstrap.ts';
@@ -64,6 +66,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
     maxWals: 2,
     maxSnapshots: 2,
   },
+  memory: MEMORY_PLAN_DEFAULT,
   writeDbIntervalMs: 0,
 };
 

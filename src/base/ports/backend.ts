@@ -83,6 +83,12 @@ export interface BackendRow {
   readonly value: Uint8Array;
 }
 
+/** A row of bucket `key` whose KeyValue may lack the user's value. */
+export interface KeyRow extends BackendRow {
+  /** How much shorter `value` is than the stored one; undefined if it is the stored one. */
+  readonly omittedBytes?: number;
+}
+
 export interface ScanOptions {
   readonly bucket: Bucket;
   /** First key, inclusive; absent = start of the bucket. */
@@ -108,9 +114,9 @@ export interface BackendSpan {
 /**
  * Rows in order; without a view it pins the store as it was when the scan began. Must be closed.
  */
-export interface BackendCursor {
+export interface BackendCursor<Row = BackendRow> {
   /** Up to `rowsMax` further rows; an empty array at the end. One call at a time. */
-  next(rowsMax: number): Promise<BackendRow[]>;
+  next(rowsMax: number): Promise<Row[]>;
   close(): Promise<void>;
 }
 
@@ -123,9 +129,16 @@ export interface Backend {
     keys: readonly Uint8Array[],
     view?: BackendView,
   ): Promise<(Uint8Array | undefined)[]>;
+  /** Whether {@link getSync} is likely to wait for the disk, going by recent reads. */
+  readonly isCold: boolean;
   batch(): BackendBatch;
   view(): BackendView;
   scan(options: ScanOptions): BackendCursor;
+  /**
+   * Scans all of bucket `key` for a start, which needs no values: those that are left out are not
+   * verified either. Nothing may be committed until the cursor is closed.
+   */
+  scanKeys(): BackendCursor<KeyRow>;
   /**
    * Gives the space of removed rows in the span back to the disk. Resolves when it has ended;
    * everything else goes on meanwhile. What an open view or cursor still shows may stay.

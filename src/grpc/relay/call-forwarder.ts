@@ -27,7 +27,7 @@ import {
 import { CallerSlots } from './caller-slots.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 
-/** Limit for the total weight of one thread's forwarded calls; further calls are rejected. */
+/** Default limit for the total weight of one thread's forwarded calls; further calls are rejected. */
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
 /**
  * Requests of up to `SMALL_REQUEST_BYTES` may exceed that limit by this much, so that one client's
@@ -59,7 +59,7 @@ export interface RelayPlan {
 class Forwarded {
   readonly id: number;
   readonly call: Call;
-  /** Its share of {@link FORWARDED_BYTES_MAX}. */
+  /** Its share of the forwarder's limit. */
   readonly weight: number;
   /** Weight of the client's messages that the main thread has not credited yet. */
   inFlight = 0;
@@ -86,6 +86,7 @@ export class CallForwarder {
   readonly #callers: CallerSlots;
   readonly #shared: SharedMessagesReader;
   readonly #busy: RpcFailure;
+  readonly #bytesMax: number;
   readonly #calls: (Forwarded | undefined)[] = [];
   readonly #freeIds: number[] = [];
   #weight = 0;
@@ -94,14 +95,20 @@ export class CallForwarder {
   /** Set if `#lastMessage` holds several framed messages. */
   #lastBatch: MessageBatch | undefined;
 
-  /** `busy` is the failure for calls beyond {@link FORWARDED_BYTES_MAX}. */
-  constructor({ methods, metadata, shared }: RelayPlan, port: RelayPort, busy: RpcFailure) {
+  /** `busy` is the failure for calls beyond a total weight of `bytesMax`. */
+  constructor(
+    { methods, metadata, shared }: RelayPlan,
+    port: RelayPort,
+    busy: RpcFailure,
+    bytesMax: number = FORWARDED_BYTES_MAX,
+  ) {
     assert(methods.length <= 256, 'the number of a method is a byte');
     this.#scheduler = port.scheduler;
     this.#out = new BatchWriter(port);
     this.#callers = new CallerSlots(metadata, this.#out);
     this.#shared = new SharedMessagesReader(shared);
     this.#busy = busy;
+    this.#bytesMax = bytesMax;
     this.table = new Map(methods.map(([path, kind], at) => [path, this.#method(kind, at)]));
   }
 
@@ -129,7 +136,7 @@ export class CallForwarder {
   /** Writes OPEN for a new call. Fails the call, and returns undefined, if the relay is full. */
   #open(call: Call, method: number, request: Uint8Array): Forwarded | undefined {
     const reserve = request.length <= SMALL_REQUEST_BYTES ? SMALL_REQUEST_RESERVE_BYTES : 0;
-    if (this.#weight >= FORWARDED_BYTES_MAX + reserve) {
+    if (this.#weight >= this.#bytesMax + reserve) {
       call.fail(this.#busy);
       return undefined;
     }

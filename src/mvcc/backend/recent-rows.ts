@@ -30,6 +30,10 @@ export class RecentRows {
     return this.#from;
   }
 
+  get bytesUsed(): number {
+    return this.#keptBytes + (this.#committing?.bytesUsed ?? 0) + this.#filling.bytesUsed;
+  }
+
   /** Adds a row, greater than all before; copies its value, unless that `lasts` as it is. */
   append(row: HistoryRow, lasts = false): void {
     // A run never ends inside a main revision, as a batch is never cut inside an entry.

@@ -2,8 +2,8 @@
 import { assert } from '../../base/assert.ts';
 
 /**
- * Bytes that unfinished ranges may hold together, what they are about to fetch included. At the
- * bound they pause between slices, all but the oldest: that one goes on, so that there is always
+ * Bytes that unfinished ranges may hold together by default, with what they are about to fetch. At
+ * the bound they pause between slices, all but the oldest: that one goes on, so that there is always
  * progress (and a single larger range is answered at all).
  */
 export const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -31,6 +31,10 @@ export class RangeBudget {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
   }
 
   get hasRoom(): boolean {

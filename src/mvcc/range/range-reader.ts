@@ -68,6 +68,10 @@ export class RangeReader {
     return lastStep(scan.respond());
   }
 
+  get bytesHeld(): number {
+    return this.#budget.bytes;
+  }
+
   /** Whether a range that reads below `floor` is still going on; no new one can begin. */
   hasReadBelow(floor: Revision): boolean {
     for (const { revision } of this.#open) if (revision < floor) return true;

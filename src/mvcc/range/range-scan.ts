@@ -15,7 +15,7 @@ import {
   type RevisionPair,
   type Slot,
 } from '../key-index.ts';
-import type { RowSource, StoredValues } from '../stored-values.ts';
+import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
 import { RangeAnswer } from './range-answer.ts';
 import {
@@ -111,7 +111,7 @@ export class RangeScan {
   #sliceBytes = 0;
   /** Bytes that a row counts for while it is not in memory and its length is not known. */
   readonly #missBytes: number;
-  #misses: RevisionPair[] = [];
+  #misses: Miss[] = [];
   #missPlaces: number[] = [];
 
   constructor({ index, values, sliceKeysMax }: RangeSources, query: RangeQuery) {
@@ -257,7 +257,7 @@ export class RangeScan {
     if (encoded !== undefined) return this.#takeRow(encoded);
     this.#rowsTaken++;
     this.#missPlaces.push(this.#slice.length);
-    this.#misses.push({ main: at.main, sub: at.sub });
+    this.#misses.push({ slot, main: at.main, sub: at.sub });
     this.#slice.push(EMPTY_BYTES);
     this.#sliceBytes += this.#missBytes;
   }
@@ -285,8 +285,10 @@ export class RangeScan {
   settle(fetched: readonly Uint8Array[]): void {
     assert(fetched.length === this.#misses.length, 'one value for each miss');
     const slice = this.#slice;
-    for (let i = 0; i < fetched.length; i++) {
-      slice[this.#missPlaces[i] as number] = fetched[i] as Uint8Array;
+    const isOneKey = this.#query.request.rangeEnd.length === 0;
+    for (const [i, row] of fetched.entries()) {
+      slice[this.#missPlaces[i] as number] = row;
+      this.#values.keep(this.#misses[i] as Miss, row, isOneKey);
     }
     for (const row of slice) this.#settleRow(row);
     this.#slice = [];

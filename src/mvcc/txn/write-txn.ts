@@ -77,7 +77,7 @@ export class WriteTxn {
       value: next.value,
       lease,
     });
-    const lasting = values.set(slot, kv);
+    const lasting = values.written(slot, kv);
     const row = { main: this.#main, sub, tombstone: false, kv: lasting ?? kv };
     buffer.putRevision(row, lasting !== undefined);
     if (lease !== 0n && leases.exists(lease)) leases.attach(lease, key);

@@ -20,7 +20,7 @@ import {
   type BackendRow,
   type BackendSpan,
   type BackendView,
-  type Bucket,
+  Bucket,
   type ScanOptions,
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
@@ -168,10 +168,19 @@ export class LevelBackend implements Backend, Lender {
     );
   }
 
+  scanKeys(): BackendCursor {
+    return this.scan({ bucket: Bucket.key });
+  }
+
   compact({ from, to }: BackendSpan): Promise<void> {
     const start = from === undefined ? FIRST_KEY : placeKey(from);
     const end = to === undefined ? LAST_KEY : placeKey(to);
     return translatedAsync('compact', () => this.#db.compactRange(start, end));
+  }
+
+  /** Always false: reads are not timed. */
+  get isCold(): boolean {
+    return false;
   }
 
   /** Always true: `PackedBackend` accounts for the disk space of both. */
@@ -194,7 +203,8 @@ export class LevelBackend implements Backend, Lender {
       return this.#sizeBytes;
     }
     let total = 0;
-    for (const name of names) {
+    // Key files do not count towards the quota: an upgrade that adds them must not raise NOSPACE.
+    for (const name of names.filter((one) => !one.endsWith('.keys'))) {
       // LevelDB removes files whenever it has merged some: one that is gone by now has no bytes.
       total += await stat(join(this.#folder, name)).then(
         (file) => file.size,

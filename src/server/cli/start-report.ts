@@ -5,6 +5,7 @@ import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import { walExists } from '../../wal/index.ts';
 import type { Config } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
+import { namedShares } from '../config/memory-plan.ts';
 import type { SettingTexts } from '../config/setting-texts.ts';
 import { buildFacts } from '../platform/build-facts.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
@@ -24,6 +25,12 @@ export function logStart(logger: Logger, config: Config, settings: SettingTexts)
     ([flag]) => !Object.hasOwn(fields, flag) && !UNTOLD.has(flag),
   );
   logger.info('other settings in effect', Object.fromEntries(others));
+  const { budgetBytes, source, shares } = config.memory;
+  logger.info('memory budget', {
+    bytes: budgetBytes,
+    source,
+    'share-bytes': Object.fromEntries(namedShares(shares)),
+  });
 }
 
 /** Flags that are no settings, and one that etcd's line has by another name. */

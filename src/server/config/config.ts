@@ -13,6 +13,7 @@ import { FLAGS, type FlagName, type FlagValues } from './flag-table.ts';
 import { checkLogOptions, type LogLevel } from './log-options.ts';
 import type { LogRotation } from './log-rotation.ts';
 import { type MemberUrl, parseMemberUrl, parseUrlList, urlTexts } from './member-url.ts';
+import type { MemoryPlan } from './memory-plan.ts';
 import { info, type Notice, warning } from './notice.ts';
 import { type PeerTlsConfig, peerTls, peerTlsNotices } from './peer-tls-config.ts';
 import { type SelfHealingConfig, selfHealingConfig } from './self-healing-config.ts';
@@ -88,6 +89,8 @@ export interface Config {
   readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of the hashes that members compute at compactions; 0 for none. */
   readonly compactHashCheckTimeMs: number;
+  /** Pause between two passes of the scrub; there are none unless it is positive. */
+  readonly scrubIntervalMs: number;
   /** Whether to compare the state with those of other members before taking part. */
   readonly initialCorruptCheck: boolean;
 
@@ -126,6 +129,7 @@ export interface Config {
   /** Time between two such copies while the member runs; 0 for none. */
   readonly writeDbIntervalMs: number;
 
+  readonly memory: MemoryPlan;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
   readonly fastLeaseKeepAlive: boolean;
@@ -209,7 +213,11 @@ const WATCH_PROGRESS_INTERVAL_MIN_MS = 100;
  * Builds the configuration. `defaultHost` is the address of this machine on its default route: it
  * stands in for the wildcard address in URLs that are advertised by default.
  */
-export function buildConfig(settings: Settings, defaultHost: string | undefined): BuiltConfig {
+export function buildConfig(
+  settings: Settings,
+  defaultHost: string | undefined,
+  memory: MemoryPlan,
+): BuiltConfig {
   const { values, given } = settings;
   const peerUrls = advertised(settings, 'peer', defaultHost);
   const clientUrls = advertised(settings, 'client', defaultHost);
@@ -237,6 +245,7 @@ export function buildConfig(settings: Settings, defaultHost: string | undefined)
     ...timing(values),
     ...storage(values),
     ...limits(values),
+    memory,
     ...web(values),
     ...checkLogOptions(values),
     selfHealing: selfHealingConfig(values),
@@ -282,6 +291,7 @@ function corruptionChecks(values: FlagValues) {
   return {
     corruptCheckTimeMs: values['corrupt-check-time'],
     compactHashCheckTimeMs: isComparing ? values['compact-hash-check-time'] : 0,
+    scrubIntervalMs: values['scrub-interval'],
     initialCorruptCheck: gateEnabled(gates, 'InitialCorruptCheck'),
   };
 }

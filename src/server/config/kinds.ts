@@ -3,6 +3,7 @@
  * YAML, where numbers are numbers and a duration without a unit is nanoseconds.
  */
 import { shortDurationText } from '../../base/go-duration.ts';
+import { readByteSize } from './byte-size.ts';
 import { ConfigError } from './errors.ts';
 import { type GateSettings, parseFeatureGates } from './feature-gates.ts';
 import { nanosecondsToMs, quoted, readBoolean, readDuration, readInteger } from './go-values.ts';
@@ -130,6 +131,17 @@ export function autoOrCount(max: number): Kind<number | 'auto'> {
     if (given === 'auto') return given;
     const isCount = /^\d+$/.test(given) && Number(given) <= max;
     return isCount ? Number(given) : fail(`must be auto, or a number from 0 to ${max}`);
+  };
+  const fromYaml = (value: unknown) => parse(String(yamlInteger(value) ?? yamlString(value)));
+  return { label: 'string', standsAlone: false, parse, fromYaml, format: String };
+}
+
+/** A size in bytes, such as `512MiB`: 0, or at least `minBytes`. */
+export function byteSize(minBytes: number): Kind<number> {
+  const parse = (given: string): number => {
+    const bytes = readByteSize(given) ?? fail('must be a size such as 512MiB or 2Gi');
+    if (bytes === 0 || bytes >= minBytes) return bytes;
+    return fail(`must be at least ${minBytes / 2 ** 20}MiB; a number without a unit means bytes`);
   };
   const fromYaml = (value: unknown) => parse(String(yamlInteger(value) ?? yamlString(value)));
   return { label: 'string', standsAlone: false, parse, fromYaml, format: String };

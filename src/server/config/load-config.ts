@@ -1,7 +1,9 @@
 /** Makes one configuration of arguments, environment and file, by etcd's precedence. */
 import { messageOf } from '../../base/error-text.ts';
+import { utf8Text } from '../../base/utf8.ts';
 import { type Arguments, readArguments } from './arguments.ts';
 import type { Assignment } from './assignment.ts';
+import { cgroupMemory } from './cgroup-limits.ts';
 import { checkSettings, type SettingsOrigin } from './check-settings.ts';
 import { buildConfig, type Config } from './config.ts';
 import { readConfigFile } from './config-file.ts';
@@ -13,6 +15,7 @@ import {
 } from './environment.ts';
 import { ConfigError } from './errors.ts';
 import { inPresentTerms } from './former-flags.ts';
+import { planMemory } from './memory-plan.ts';
 import { info, type Notice, warning } from './notice.ts';
 import { type SettingTexts, settingTexts } from './setting-texts.ts';
 import { settle } from './settings.ts';
@@ -51,13 +54,25 @@ export async function loadConfig(sources: ConfigSources): Promise<Invocation> {
   const settings = settle(present.assignments);
   checkSettings(settings, origin);
   const unbuilt = checkUnbuilt(settings.values);
-  const built = buildConfig(settings, sources.defaultHost());
+  const memory = planMemory({
+    flagBytes: settings.values['memory-budget'],
+    cgroup: cgroupMemory((path) => textOrEmpty(sources, path)),
+    goMemLimit: sources.environment['GOMEMLIMIT'],
+  });
+  const built = buildConfig(settings, sources.defaultHost(), memory.plan);
   return {
     asks: 'run',
     config: built.config,
     file: filePath(sources, given),
     settings: settingTexts(settings.values),
-    notices: [...notices, ...present.notices, ...settings.notices, ...unbuilt, ...built.notices],
+    notices: [
+      ...notices,
+      ...present.notices,
+      ...settings.notices,
+      ...unbuilt,
+      ...built.notices,
+      ...memory.notices,
+    ],
   };
 }
 
@@ -103,6 +118,14 @@ function contentOf(sources: ConfigSources, path: string): Uint8Array {
     return sources.readFile(path);
   } catch (error) {
     throw new ConfigError('CONFIG_FILE', messageOf(error), error);
+  }
+}
+
+function textOrEmpty(sources: ConfigSources, path: string): string {
+  try {
+    return utf8Text(sources.readFile(path)) ?? '';
+  } catch {
+    return '';
   }
 }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthError, readableBy } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
-import { clipped, type KeySpan, prefixSpan } from '../../mvcc/index.ts';
+import { clipped, type KeySpan, type ListedKey, prefixSpan } from '../../mvcc/index.ts';
 import {
   ConsoleService,
   type HistoryRequest,
@@ -32,6 +32,9 @@ const WALKS_MAX = { search: 4, children: 64 };
 const SLICE_MS = 2;
 /** Sizes are measured again after a hundred times as long as that took, ten minutes at most. */
 const SIZES_KEPT = { factor: 100, msMax: 600_000 };
+
+/** Bytes of values that one page reads from the disk to show their sizes. */
+const PAGE_READ_BYTES = 16 * 1024 * 1024;
 
 export class KeyMethods {
   readonly #member: MemberView;
@@ -106,14 +109,28 @@ export class KeyMethods {
     return this.#rest;
   }
 
-  #page(asked: PageRequest, caller: ConsoleCaller): PageResponse {
+  async #page(asked: PageRequest, caller: ConsoleCaller): Promise<PageResponse> {
     const { browser, currentRevision: revision } = this.#member.store;
     const spans = this.#visible(asked.prefix, caller);
     const total = browser.count(spans);
     const fromPosition = browser.count(clipped(spans, { start: EMPTY_BYTES, end: asked.from }));
     const position = Math.max(0, Math.min(fromPosition + asked.position, total - 1));
     const rows = browser.keys(spans, position, PAGE_KEYS).map((key) => browser.describe(key));
+    await this.#readSizes(rows, revision);
     return { rows, position, total, fromPosition, revision };
+  }
+
+  /** Completes the rows whose values are not in memory, up to {@link PAGE_READ_BYTES} of them. */
+  async #readSizes(rows: ListedKey[], revision: number): Promise<void> {
+    let bytes = 0;
+    for (const [at, row] of rows.entries()) {
+      if (row.size >= 0 || bytes >= PAGE_READ_BYTES) continue;
+      const [encoded] = await this.#sound.store.valuesAt([{ key: row.key, revision }]);
+      if (encoded === undefined) continue;
+      const { value, lease } = KeyValue.decode(encoded);
+      rows[at] = { ...row, size: value.length, lease };
+      bytes += value.length;
+    }
   }
 
   async #history(

@@ -103,7 +103,7 @@ export function assembleMember(
     { transport, scheduler, requests: ports.atLeader },
   );
   const requests = new MemberRequests(
-    { ...options, ...times },
+    { ...options, ...times, queuedBytesMax: options.memory.shares.requestQueue },
     { ...parts, clock, meters, timeoutError: (startMs) => peers.timeoutError(startMs) },
   );
   const reconfiguration = new Reconfiguration(
@@ -183,7 +183,7 @@ function logParts(
 
 /** Starts raft where the log and the state on disk end. */
 function memberRaft(
-  { electionTicks, preVote, replication }: MemberOptions,
+  { electionTicks, preVote, replication, memory }: MemberOptions,
   storage: OpenedStorage,
   { random, logger, snapshotStorage }: Pick<MemberPorts, 'random' | 'logger' | 'snapshotStorage'>,
 ): Raft {
@@ -200,6 +200,7 @@ function memberRaft(
     {
       ...RAFT_DEFAULTS,
       defersCommit: true,
+      unappliedBytesMax: memory.shares.requestQueue,
       ...replication,
       id: storage.member,
       electionTicks,

@@ -17,6 +17,7 @@ import type { RaftOptions } from '../../raft/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { CompactionRetention } from '../config/compaction-retention.ts';
+import type { MemoryPlan } from '../config/memory-plan.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { CreateFile, StageState } from '../snapshot/ports.ts';
 import type { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
@@ -60,6 +61,8 @@ export interface MemberOptions {
   readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of the hashes that compactions have left; 0: there are none. */
   readonly compactHashCheckTimeMs: number;
+  /** Pause between two passes of the scrub; there are none unless it is positive. */
+  readonly scrubIntervalMs?: number;
   /** Size of the largest entry that a request may make. */
   readonly maxRequestBytes: number;
   /**
@@ -85,6 +88,7 @@ export interface MemberOptions {
   /** Requests that take longer to apply or to read are logged as slow. */
   readonly warningApplyDurationMs: number;
   readonly snapshots: LogSnapshotOptions;
+  readonly memory: MemoryPlan;
   /** Time between two copies of the state in `member/snap/db` while the member runs; 0 for none. */
   readonly writeDbIntervalMs: number;
 }

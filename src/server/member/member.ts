@@ -13,6 +13,7 @@ import type { Row } from '../../v2/index.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
 import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { MemoryPlan } from '../config/memory-plan.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
@@ -58,6 +59,7 @@ export interface StateObserver {
 export class Member implements MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
+  readonly memory: MemoryPlan;
   readonly raft: MemberNode;
   readonly requests: MemberRequests;
   readonly leadership: Leadership;
@@ -121,6 +123,7 @@ export class Member implements MemberView {
   private constructor(options: MemberOptions, beginning: Beginning, ports: MemberPorts) {
     this.clock = ports.clock;
     this.meters = beginning.meters;
+    this.memory = options.memory;
     this.#fatal = ports.fatal;
     this.#logger = ports.logger;
     this.#slowApplies = beginning.slowApplies;

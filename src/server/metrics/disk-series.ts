@@ -1,11 +1,26 @@
 /** Log, snapshots and backend on their disks: `etcd_disk_*`, `etcd_snap_*`. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
-import { gauge, type HistogramSeries, histogram, type SeriesGroup } from './series.ts';
+import {
+  gauge,
+  type HistogramSeries,
+  histogram,
+  type NumberSeries,
+  type SeriesGroup,
+} from './series.ts';
 
 export interface DiskMeters {
   readonly wal: WalMeters;
   readonly backend: BackendMeters;
+}
+
+export function scrubSeries(passes: Readonly<Record<string, number>>): NumberSeries {
+  return {
+    type: 'counter',
+    name: 'etcd_ts_scrub_passes_total',
+    help: 'Passes of the background scrub over all stored values, by result.',
+    read: () => Object.entries(passes).map(([result, value]) => ({ labels: { result }, value })),
+  };
 }
 
 export function diskSeries({ wal, backend }: DiskMeters): SeriesGroup {

@@ -3,9 +3,10 @@ import type { CallCounters, ServiceTable } from '../../grpc/index.ts';
 import type { ClientRequests } from '../api/client-requests.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
 import type { Member } from '../member/member.ts';
-import { type DiskMeters, diskSeries } from './disk-series.ts';
+import { type DiskMeters, diskSeries, scrubSeries } from './disk-series.ts';
 import { goSeries } from './go-series.ts';
 import { clientRequestSeries, grpcSeries } from './grpc-series.ts';
+import { memorySeries } from './memory-series.ts';
 import { MetricsPage } from './metrics-page.ts';
 import { mvccSeries } from './mvcc-series.ts';
 import { type PeerCounts, peerSeries } from './peer-series.ts';
@@ -30,8 +31,9 @@ export function memberMetrics(sources: MetricsSources): MetricsPage {
   const { member, disk, calls, requests, peers, table } = sources;
   return new MetricsPage([
     serverSeries(member),
-    { series: [featureSeries(sources.features)] },
+    { series: [featureSeries(sources.features), scrubSeries(member.tasks.scrub.passes)] },
     mvccSeries(member),
+    memorySeries(member.memory, member),
     diskSeries(disk),
     peerSeries(member, peers),
     grpcSeries(table, calls),

@@ -2,6 +2,7 @@
  * The ports of a member: for peers, for clients, and for metrics alone. All are bound at the start,
  * and served one after the other, as the member gets ready for each kind of caller.
  */
+
 import type { Server as HttpServer, RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
 import { defined } from '../../base/assert.ts';
@@ -11,6 +12,7 @@ import {
   GrpcServer,
   type ServiceTable,
 } from '../../grpc/index.ts';
+import { MemoryBudget } from '../../http2/index.ts';
 import type { Config } from '../config/config.ts';
 import { isSecure, type ListenPoint, listenPoints, type Traffic } from '../config/listen-points.ts';
 import type { CertificateFiles } from '../config/tls-config.ts';
@@ -95,7 +97,8 @@ export class MemberListeners {
    */
   static async open(config: Config, tls: PeerTls, logger: NamedLogger): Promise<MemberListeners> {
     logSocketReuse(config, logger);
-    const all = new ListeningPorts(config, logger);
+    const held = new MemoryBudget(config.memory.shares.clientBuffers);
+    const all = new ListeningPorts(config, logger, held);
     try {
       const points = clientPoints(config);
       const peer = await all.open({

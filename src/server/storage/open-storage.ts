@@ -92,7 +92,7 @@ export interface OpenedStorage {
   readonly isNew: boolean;
   readonly hardState: HardState;
   /** Entries behind `snapshot`. */
-  readonly entries: readonly Entry[];
+  readonly entries: Entry[];
   readonly snapshot: SnapshotId;
   /** The voting configuration as of `meta.consistentIndex`. */
   readonly confState: ConfState;

@@ -99,7 +99,13 @@ export class ConnectionThread {
       connections: this.#connections,
     };
     try {
-      this.#worker = SCRIPT.start({ workerData, name: `connections ${given.number}` });
+      // V8 counts three halves for it: the third is for large objects.
+      const maxYoungGenerationSizeMb = (1.5 * given.config.memory.shares.youngGeneration) / 2 ** 20;
+      this.#worker = SCRIPT.start({
+        workerData,
+        name: `connections ${given.number}`,
+        resourceLimits: { maxYoungGenerationSizeMb },
+      });
     } catch (error) {
       this.#sender.close();
       throw error;

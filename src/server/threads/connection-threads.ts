@@ -9,6 +9,7 @@ import type { Config } from '../config/config.ts';
 import type { Member } from '../member/member.ts';
 import { counter, type SeriesGroup } from '../metrics/series.ts';
 import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
+import { presizeYoungGenerations } from '../platform/young-generation.ts';
 import { ConnectionThread, type ConnectionThreadPorts } from './connection-thread.ts';
 import { canPassSockets } from './socket-passing.ts';
 import { threadsFor, usableCores } from './thread-count.ts';
@@ -48,7 +49,9 @@ export class ConnectionThreads implements ClientThreads {
 
   constructor(config: Config, ports: ConnectionThreadsPorts) {
     const { connectionThreads: configured } = config;
-    const wanted = configured === 'auto' ? threadsFor(usableCores()) : configured;
+    const affordable = config.memory.connectionThreadsMax;
+    const wanted =
+      configured === 'auto' ? Math.min(threadsFor(usableCores()), affordable) : configured;
     this.#config = config;
     this.#ports = ports;
     this.#count = wanted > 0 && canPassSockets() ? wanted : 0;
@@ -141,7 +144,10 @@ export class ConnectionThreads implements ClientThreads {
     const { member, loggers } = this.#ports;
     const threads = this.#count;
     loggers['etcd-ts'].info('starting connection threads', { threads });
-    const data = { config: this.#config, member: member.shared.open(), held, certificate, threads };
+    const { sharedRows, youngGeneration } = this.#config.memory.shares;
+    presizeYoungGenerations(youngGeneration);
+    const shared = member.shared.open(sharedRows);
+    const data = { config: this.#config, member: shared, held, certificate, threads };
     const ports: Omit<ConnectionThreadPorts, 'onStartFailure'> = {
       ...this.#ports,
       shared: new SharedMessages(),

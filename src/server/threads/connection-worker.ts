@@ -58,6 +58,7 @@ const main = new CallForwarder(
   data.plan,
   { scheduler, post: (batch) => postBatch(parent, batch) },
   failureOf('SERVER_TOO_MANY_REQUESTS'),
+  config.memory.shares.requestQueue,
 );
 const { ranges } = meters;
 const fastPathPorts = { member, main, clock, scheduler, requests, ranges };
@@ -74,7 +75,8 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
     if (error instanceof InvariantError) scheduler.defer(() => crash(error));
   },
 });
-const ports = new ListeningPorts(config, logger, new MemoryBudget(data.held, data.number));
+const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, data.number);
+const ports = new ListeningPorts(config, logger, held);
 
 void serve();
 

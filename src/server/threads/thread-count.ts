@@ -1,6 +1,7 @@
 /** Chooses the number of connection threads for `--connection-threads=auto`. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { cgroupCpus, type ReadText } from '../config/cgroup-limits.ts';
 
 /** Upper limit for `auto`, however many CPUs there are. */
 export const AUTO_THREADS_MAX = 8;
@@ -14,17 +15,11 @@ export function threadsFor(cores: number): number {
 }
 
 /**
- * The number of CPUs available to this process, possibly fractional. Reads the cgroup CPU quota
- * (v2, then v1), because `availableParallelism` ignores it in Node 20.
+ * The number of CPUs available to this process, possibly fractional. Reads the cgroup CPU quota,
+ * because `availableParallelism` ignores it in Node 20.
  */
-export function usableCores(read: (path: string) => string = readOrEmpty): number {
-  const [quota, period] = (
-    read('/sys/fs/cgroup/cpu.max') ||
-    `${read('/sys/fs/cgroup/cpu/cpu.cfs_quota_us')} ${read('/sys/fs/cgroup/cpu/cpu.cfs_period_us')}`
-  ).split(/\s+/);
-  // Without a quota this is NaN ("max", or no file) or negative (-1).
-  const allowed = Number(quota) / Number(period);
-  return Math.min(availableParallelism(), allowed > 0 ? allowed : Infinity);
+export function usableCores(read: ReadText = readOrEmpty): number {
+  return Math.min(availableParallelism(), cgroupCpus(read));
 }
 
 function readOrEmpty(path: string): string {

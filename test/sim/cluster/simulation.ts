@@ -2,6 +2,7 @@
  * One run: a cluster, its clients and what goes wrong, all drawn from one seed; then everything is
  * whole again, the cluster must recover in time, and what was seen is checked.
  */
+import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import type { ReplicationBounds } from '../../../src/server/member/member-options.ts';
 import { HistoryRecorder } from '../check/history-recorder.ts';
 import type { LeaseFact } from '../check/leases.ts';
@@ -53,6 +54,11 @@ const TROUBLE_MS_MAX = 13_000;
 const VALUE_BYTES = Array.from({ length: 60 }, (_, draw) => 8 + draw * (draw % 2 === 0 ? 1 : 25));
 /** Often: what is written meanwhile must not count as a difference. */
 const COMPARING = { corruptCheckTimeMs: 300, compactHashCheckTimeMs: 400 };
+/** A third of the seeds: values are prefetched, the raft log is trimmed, and a scrub runs. */
+const CRAMPED = {
+  memory: { ...MEMORY_PLAN_DEFAULT, shares: { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 1024 } },
+  scrubIntervalMs: 500,
+};
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -75,6 +81,7 @@ class Simulation {
     const random = new SeededRandom(seed);
     this.#random = random.fork();
     const drawn = random.chance(700) ? 3 : 5;
+    const isCramped = seed % 3 === 0;
     const clusterOptions = {
       founders: members ?? drawn,
       threads,
@@ -84,10 +91,11 @@ class Simulation {
         preVote: random.chance(600),
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),
+        ...(isCramped && CRAMPED),
         snapshots: {
           snapshotCount: 5 + random.below(60),
           snapshotCatchupEntries: 1 + random.below(15),
-          logBytesMax: 1 << 20,
+          logBytesMax: isCramped ? 2048 : 1 << 20,
           maxWals: 2,
           maxSnapshots: 2,
         },

@@ -140,6 +140,7 @@ interface Incarnation {
   readonly backend: MemoryBackend;
   readonly buffer: WriteBuffer;
   readonly index: KeyIndex;
+  readonly values: ValueCache;
   readonly lessor: FakeLessor;
   readonly sink: RecordingSink;
   readonly turns: Turns;
@@ -207,7 +208,7 @@ export class StoreHarness {
       },
       { meta, onProgress: (step) => progress.push(step) },
     );
-    this.#now = { backend, buffer, index, lessor, sink, turns, store, progress };
+    this.#now = { backend, buffer, index, values, lessor, sink, turns, store, progress };
     for (const entry of this.log.slice(meta.consistentIndex)) this.#applyToStore(entry);
   }
 

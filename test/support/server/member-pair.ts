@@ -15,6 +15,7 @@ import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
 import type { ServiceTable } from '../../../src/grpc/index.ts';
 import { Message, type MessageCodec, MessageType } from '../../../src/pb/index.ts';
 import { clusterId } from '../../../src/server/cluster/ids.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions, PeerEnds } from '../../../src/server/member/member-options.ts';
 import { NO_TRANSPORT } from '../../../src/server/member/peers/peer-links.ts';
@@ -63,6 +64,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
     maxWals: 2,
     maxSnapshots: 2,
   },
+  memory: MEMORY_PLAN_DEFAULT,
   writeDbIntervalMs: 0,
 };
 
@@ -123,8 +125,11 @@ export class PairMember {
   /** While true the backend that it was started on writes nothing. */
   isBackendStalled = false;
   ends: PeerEnds | undefined;
+  /** Rejects when this life of the member is over, as a transfer to it would. */
+  connectionLost: Promise<never> = new Promise(() => undefined);
   readonly #pair: MemberPair;
   #life: LifeTime;
+  #loseConnection: () => void = () => undefined;
   #backends: MemoryBackend[] = [];
   #member: Member | undefined;
   #table: ServiceTable = new Map();
@@ -192,16 +197,20 @@ export class PairMember {
     const storage = await this.#pair.settled(Promise.resolve(begun));
     const { name, clientURLs } = this.identity;
     this.#member = await this.#pair.settled(
-      Member.start({ ...OPTIONS, attributes: { name, clientURLs } }, storage, {
-        logger,
-        clock: life,
-        scheduler: life,
-        random,
-        log,
-        snapshotStorage: { ...opened, createFile: memoryGrowingFiles(disks.files) },
-        connect: (ends) => this.#connect(ends),
-        fatal: (error) => this.#failed(error),
-      }),
+      Member.start(
+        { ...OPTIONS, ...this.#pair.options, attributes: { name, clientURLs } },
+        storage,
+        {
+          logger,
+          clock: life,
+          scheduler: life,
+          random,
+          log,
+          snapshotStorage: { ...opened, createFile: memoryGrowingFiles(disks.files) },
+          connect: (ends) => this.#connect(ends),
+          fatal: (error) => this.#failed(error),
+        },
+      ),
     );
     this.#table = simServices({ member: this.#member, scheduler: life, random }).table;
   }
@@ -269,6 +278,10 @@ export class PairMember {
 
   #connect(ends: PeerEnds): PeerTransport<Message> {
     this.ends = ends;
+    this.connectionLost = new Promise((_resolve, reject) => {
+      this.#loseConnection = () => reject(new TypeError('connection lost'));
+    });
+    this.connectionLost.catch(() => undefined);
     this.peers.clear();
     return {
       ...NO_TRANSPORT,
@@ -285,6 +298,7 @@ export class PairMember {
 
   #forget(): void {
     this.#life.isOver = true;
+    this.#loseConnection();
     this.#member = undefined;
     this.#backends = [];
     this.#table = new Map();
@@ -293,6 +307,8 @@ export class PairMember {
 }
 
 export class MemberPair {
+  /** Those that differ from the usual ones, for both members. */
+  readonly options: Partial<MemberOptions>;
   readonly random: SeededRandom;
   readonly time: SimScheduler;
   readonly leader: PairMember;
@@ -307,7 +323,8 @@ export class MemberPair {
   snapshotsSent = 0;
   #powerless: PairMember | undefined;
 
-  private constructor(seed: number) {
+  private constructor(seed: number, options: Partial<MemberOptions> = {}) {
+    this.options = options;
     this.random = new SeededRandom(seed);
     this.time = new SimScheduler(this.random);
     this.leader = new PairMember(this, LEADER);
@@ -315,8 +332,8 @@ export class MemberPair {
   }
 
   /** A leader that serves, and a follower that has all that it has. */
-  static async start(seed = 1): Promise<MemberPair> {
-    const pair = new MemberPair(seed);
+  static async start(seed = 1, options: Partial<MemberOptions> = {}): Promise<MemberPair> {
+    const pair = new MemberPair(seed, options);
     const { leader, follower } = pair;
     await leader.start();
     await pair.settled(leader.member.published);
@@ -419,7 +436,7 @@ export class MemberPair {
       await this.beforeArrival();
       const { message, body } = outgoing;
       try {
-        await target.snapshots.save(message, body);
+        await Promise.race([target.snapshots.save(message, body), to.connectionLost]);
       } finally {
         await outgoing.close();
       }

@@ -1,4 +1,5 @@
 /** The place of a chunk in the row files, and the form in which LevelDB has it. */
+import { readU32Le } from '../../../base/bytes.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 
 export interface ChunkAddress {
@@ -26,7 +27,10 @@ export function readAddress(bytes: Uint8Array): ChunkAddress {
   if (bytes.length !== ADDRESS_BYTES) {
     throw new BackendError('BACKEND_CORRUPT', `the address of a chunk has ${bytes.length} bytes`);
   }
-  const view = new DataView(bytes.buffer, bytes.byteOffset, ADDRESS_BYTES);
-  const numberAt = (at: number): number => view.getUint32(4 * at, true);
-  return { file: numberAt(0), offset: numberAt(1), length: numberAt(2), crc: numberAt(3) };
+  return {
+    file: readU32Le(bytes, 0),
+    offset: readU32Le(bytes, 4),
+    length: readU32Le(bytes, 8),
+    crc: readU32Le(bytes, 12),
+  };
 }

@@ -104,7 +104,7 @@ export class ChunkDirectory {
    */
   set(key: Uint8Array, address: ChunkAddress | undefined): ChunkAddress | undefined {
     const number = this.#lastUpTo(key);
-    if (number < 0 || compareBytes(this.keyAt(number), key) !== 0) {
+    if (number < 0 || this.#compare(number, key) !== 0) {
       if (address !== undefined) this.#insert(number + 1, key, address);
       return undefined;
     }
@@ -178,12 +178,26 @@ export class ChunkDirectory {
   #lastUpTo(key: Uint8Array): number {
     let low = 0;
     let high = this.#count;
+    // A start and nearly all commits append.
+    if (high > 0 && this.#compare(high - 1, key) <= 0) return high - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (compareBytes(this.keyAt(middle), key) <= 0) low = middle + 1;
+      if (this.#compare(middle, key) <= 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;
+  }
+
+  /** The order of a chunk's key to `key`. Makes no view: each read of a row needs about twenty. */
+  #compare(number: number, key: Uint8Array): number {
+    const keys = this.#keys;
+    const start = this.#columns.keyAt[number] as number;
+    const length = this.#columns.keyBytes[number] as number;
+    for (let at = 0, end = Math.min(length, key.length); at < end; at++) {
+      const difference = (keys[start + at] as number) - (key[at] as number);
+      if (difference !== 0) return difference;
+    }
+    return length - key.length;
   }
 
   #chunksOf(file: number): number[] {

@@ -2,7 +2,7 @@
  * A chunk: rows one behind the other in one string of bytes, ascending by key. Each row is one byte
  * with the length of its key, four with the length of its value, little-endian, then key and value.
  */
-import { compareBytes } from '../../../base/bytes.ts';
+import { compareBytes, readU32Le } from '../../../base/bytes.ts';
 import { BackendError, type BackendRow } from '../../../base/ports/backend.ts';
 
 /** The two lengths in front of a row's key and value. */
@@ -87,13 +87,7 @@ function hasKey(chunk: Uint8Array, at: number, key: Uint8Array): boolean {
 }
 
 function valueLength(chunk: Uint8Array, at: number): number {
-  return (
-    ((chunk[at + 1] as number) |
-      ((chunk[at + 2] as number) << 8) |
-      ((chunk[at + 3] as number) << 16) |
-      ((chunk[at + 4] as number) << 24)) >>>
-    0
-  );
+  return readU32Le(chunk, at + 1);
 }
 
 function bytesAt(chunk: Uint8Array, at: number, length: number): Uint8Array {

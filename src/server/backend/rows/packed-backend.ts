@@ -12,16 +12,19 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type KeyRow,
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
 import type { Borrower, Lender } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
-import type { ChunkSpan, DirectoryMark } from './chunk-directory.ts';
+import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
+import { KeyCursor } from './key-cursor.ts';
+import { KeyFiles, removeKeyFile } from './key-files.ts';
 import type { OpenRead } from './open-reads.ts';
 import { PackedCursor } from './packed-cursor.ts';
-import { PackedRows, type PackedView } from './packed-rows.ts';
+import { PackedRows, type PackedView, type RowsMark } from './packed-rows.ts';
 import type { RowChanges } from './row-changes.ts';
 import { RowFiles } from './row-files.ts';
 
@@ -34,13 +37,17 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
   readonly meters?: BackendMeters;
   /** The size from which a row file gets no more rows; tests use a small one. */
   readonly rowFileBytes?: number;
+  /** Given by a member, which writes key files: called when that fails. Tools only read them. */
+  readonly onKeyFileError?: (error: unknown) => void;
 }
 
 export class PackedBackend implements Backend, Lender {
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
   readonly #entries: Backend & Lender;
   readonly #files: RowFiles;
+  readonly #directory = new ChunkDirectory();
   readonly #rows: PackedRows;
+  readonly #keyFiles: KeyFiles;
   readonly #space: BackendSpace;
   /** Whether another thread writes to the store: then packed rows can only be scanned here. */
   readonly #isShared: boolean;
@@ -50,16 +57,24 @@ export class PackedBackend implements Backend, Lender {
 
   private constructor(
     entries: Backend & Lender,
-    files: RowFiles,
-    {
-      isShared,
-      meters,
-      space,
-    }: { readonly isShared: boolean; readonly meters: BackendMeters; readonly space: BackendSpace },
+    folder: string,
+    isShared: boolean,
+    options: PackedBackendOptions,
   ) {
+    const { unsafeNoFsync = false, meters = new BackendMeters(), onKeyFileError } = options;
+    const directory = this.#directory;
+    const space = new BackendSpace(folder, options);
+    const files = new RowFiles(folder, {
+      unsafeNoFsync,
+      fileBytes: options.rowFileBytes,
+      // Without its key file, the next start reads a corrupt row file and fails as it should.
+      onUnusable: (number) =>
+        isShared ? removeKeyFile(folder, number) : this.#keyFiles.discard(number),
+    });
     this.#entries = entries;
     this.#files = files;
-    this.#rows = new PackedRows({ bucket: PACKED, entries, files, meters, space });
+    this.#rows = new PackedRows({ bucket: PACKED, entries, files, directory, meters, space });
+    this.#keyFiles = new KeyFiles(folder, { directory, files, space, onKeyFileError });
     this.#space = space;
     this.#isShared = isShared;
   }
@@ -75,17 +90,11 @@ export class PackedBackend implements Backend, Lender {
     options: PackedBackendOptions = {},
   ): Promise<PackedBackend> {
     const entries = await LevelBackend.open(folder, mode, options);
-    const { unsafeNoFsync = false, rowFileBytes } = options;
-    const files = new RowFiles(folder, { unsafeNoFsync, fileBytes: rowFileBytes });
-    const { meters = new BackendMeters() } = options;
-    const space = new BackendSpace(folder, options);
-    const backend = new PackedBackend(entries, files, {
-      isShared: mode === 'shared',
-      meters,
-      space,
-    });
+    const backend = new PackedBackend(entries, folder, mode === 'shared', options);
+    if (mode === 'shared') return backend;
     try {
-      if (mode !== 'shared') await backend.#rows.load();
+      await backend.#rows.load();
+      await backend.#keyFiles.open();
       return backend;
     } catch (error) {
       await backend.close();
@@ -115,8 +124,12 @@ export class PackedBackend implements Backend, Lender {
     }
   }
 
+  get isCold(): boolean {
+    return this.#files.pace.isCold(performance.now());
+  }
+
   batch(): BackendBatch {
-    return new PackedBatch(this.#rows, this.#entries.batch());
+    return new PackedBatch(this.#rows, this.#entries.batch(), this.#keyFiles);
   }
 
   view(): BackendView {
@@ -135,6 +148,17 @@ export class PackedBackend implements Backend, Lender {
     const scan = { reverse: false, ...span, start, bucket, view: pinned.entries };
     const ports = { entries: this.#entries, files: this.#files };
     return new PackedCursor(ports, scan, async () => own?.close());
+  }
+
+  scanKeys(): BackendCursor<KeyRow> {
+    this.#assertUsable();
+    const [directory, files, keyFiles] = [this.#directory, this.#files, this.#keyFiles];
+    return new KeyCursor({ directory, files, keyFiles });
+  }
+
+  /** Resolves when the missing key files are written, or have failed. Each commit starts that too. */
+  writeKeyFiles(): Promise<void> {
+    return this.#keyFiles.update();
   }
 
   async compact(span: BackendSpan): Promise<void> {
@@ -175,6 +199,7 @@ export class PackedBackend implements Backend, Lender {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#space.close();
+    await this.#keyFiles.close();
     await this.#entries.close();
     await this.#rows.settled();
     await this.#files.close();
@@ -199,7 +224,7 @@ export class PackedBackend implements Backend, Lender {
 
 class OpenView implements BackendView, PackedView {
   readonly entries: BackendView;
-  readonly mark: DirectoryMark;
+  readonly mark: RowsMark;
   readonly #end: () => void;
 
   constructor({ entries, mark }: PackedView, end: () => void) {
@@ -218,10 +243,12 @@ class PackedBatch implements BackendBatch {
   readonly #rows: PackedRows;
   readonly #changes: RowChanges;
   readonly #batch: BackendBatch;
+  readonly #keyFiles: KeyFiles;
   #packed = 0;
   #isOpen = true;
 
-  constructor(rows: PackedRows, batch: BackendBatch) {
+  constructor(rows: PackedRows, batch: BackendBatch, keyFiles: KeyFiles) {
+    this.#keyFiles = keyFiles;
     this.#rows = rows;
     this.#changes = rows.changes();
     this.#batch = batch;
@@ -253,6 +280,7 @@ class PackedBatch implements BackendBatch {
     this.#assertOpen();
     this.#isOpen = false;
     await this.#rows.commit(this.#changes, this.#batch);
+    void this.#keyFiles.update();
   }
 
   discard(): Promise<void> {

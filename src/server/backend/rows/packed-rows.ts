@@ -18,7 +18,7 @@ import type { BackendSpace } from '../backend-space.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';
-import { ChunkDirectory, type ChunkSpan, type DirectoryMark } from './chunk-directory.ts';
+import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { floorEntry } from './packed-cursor.ts';
@@ -34,6 +34,7 @@ export interface PackedRowsPorts {
   /** LevelDB, which has the entries of chunks in the same bucket. */
   readonly entries: Backend;
   readonly files: RowFiles;
+  readonly directory: ChunkDirectory;
   readonly space: BackendSpace;
   /** Measures commits. */
   readonly meters: BackendMeters;
@@ -42,17 +43,25 @@ export interface PackedRowsPorts {
 /** One moment: LevelDB's entries as they were, and a mark of the directory in memory. */
 export interface PackedView {
   readonly entries: BackendView;
-  readonly mark: DirectoryMark;
+  readonly mark: RowsMark;
+}
+
+export interface RowsMark extends DirectoryMark {
+  /** The number of commits that did not just append and remove rows. */
+  readonly rewrites: number;
+  /** Rows with lower keys were not appended after this moment. */
+  readonly lastChunkKey: Uint8Array;
 }
 
 export class PackedRows {
   readonly #ports: PackedRowsPorts;
-  readonly #directory = new ChunkDirectory();
+  readonly #directory: ChunkDirectory;
   readonly #pool = new PagePool();
   readonly #collector: GarbageCollector;
   /** The highest key of all rows, with those of batches that are not committed yet. */
   #lastKey: Uint8Array = EMPTY_BYTES;
   #isEmpty = true;
+  #rewrites = 0;
   /** Settles when the last commit has ended: the next one begins then. */
   #line: Promise<unknown> = Promise.resolve();
   /**
@@ -63,9 +72,9 @@ export class PackedRows {
 
   constructor(ports: PackedRowsPorts) {
     this.#ports = ports;
+    this.#directory = ports.directory;
     this.#collector = new GarbageCollector({
       ...ports,
-      directory: this.#directory,
       inLine: (work) => this.#inLine(work),
       write: async (fill) => {
         const updates = new ChunkUpdates(this.#directory, ports.files, this.#pool);
@@ -98,8 +107,10 @@ export class PackedRows {
   }
 
   /** The directory's mark for a {@link PackedView}: both of its parts must be made in one turn. */
-  get mark(): DirectoryMark {
-    return this.#directory.mark;
+  get mark(): RowsMark {
+    const { replaced, size } = this.#directory.mark;
+    const lastChunkKey = size === 0 ? EMPTY_BYTES : copyBytes(this.#directory.keyAt(size - 1));
+    return { replaced, size, rewrites: this.#rewrites, lastChunkKey };
   }
 
   /** An empty list of changes, to be filled by {@link put} and {@link remove}. */
@@ -133,7 +144,11 @@ export class PackedRows {
       if (others.length === 0) await this.#collector.addStep(updates);
       space.prepareWrite(updates.bytes);
       const movedMs = performance.now();
+      // Counted before and after: a view that is made during the write may be of either state.
+      const isRewrite = others.some(({ value }) => value !== undefined);
+      if (isRewrite) this.#rewrites++;
       await this.#write(updates, batch);
+      if (isRewrite) this.#rewrites++;
       const endMs = performance.now();
       meters.rebalanceSeconds.observe((mergedMs - startMs + movedMs - laidOutMs) / 1000);
       meters.spillSeconds.observe((laidOutMs - mergedMs) / 1000);
@@ -150,7 +165,8 @@ export class PackedRows {
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     const address = this.#addressFor(key, this.#directory.size);
-    return address === undefined ? undefined : valueIn(this.#ports.files.readSync(address), key);
+    // A copy, since the chunk is kept for the next read.
+    return address && valueIn(this.#ports.files.readSync(address), key)?.slice();
   }
 
   /** The values of `keys` as `view` has them, or as they are now. */
@@ -158,12 +174,35 @@ export class PackedRows {
     keys: readonly Uint8Array[],
     view: PackedView | undefined,
   ): Promise<(Uint8Array | undefined)[]> {
-    const mark = view?.mark ?? this.mark;
-    const addresses =
-      view === undefined || this.#directory.hasOnlyGrown(mark)
-        ? keys.map((key) => this.#addressFor(key, mark.size))
-        : await this.#addressesIn(view, keys);
-    const chunks = await this.#ports.files.readEach(addresses);
+    if (view === undefined || this.#directory.hasOnlyGrown(view.mark)) {
+      const end = view?.mark.size ?? this.#directory.size;
+      return this.#valuesAt(
+        keys,
+        keys.map((key) => this.#addressFor(key, end)),
+      );
+    }
+    // The view's addresses cost a LevelDB iterator each. A row that has only moved since, or whose
+    // neighbours were removed, is found by the directory.
+    const { size } = this.#directory;
+    const { rewrites, lastChunkKey } = view.mark;
+    const isUnchanged = (key: Uint8Array): boolean =>
+      rewrites === this.#rewrites && compareBytes(key, lastChunkKey) < 0;
+    const values = await this.#valuesAt(
+      keys,
+      keys.map((key) => (isUnchanged(key) ? this.#addressFor(key, size) : undefined)),
+    );
+    const rest = keys.filter((_, at) => values[at] === undefined);
+    const inView = await this.#valuesAt(rest, await this.#addressesIn(view, rest));
+    let next = 0;
+    return values.map((value) => value ?? inView[next++]);
+  }
+
+  async #valuesAt(
+    keys: readonly Uint8Array[],
+    addresses: readonly (ChunkAddress | undefined)[],
+  ): Promise<(Uint8Array | undefined)[]> {
+    const { files } = this.#ports;
+    const chunks = await files.readEach(addresses, files.pace);
     return keys.map((key, at) => {
       const chunk = chunks[at];
       return chunk === undefined ? undefined : valueIn(chunk, key);

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { promisify } from 'node:util';
 import { BackendError } from '../../../base/ports/backend.ts';
 import { asFileError, FILE_MODE } from '../../platform/node-file-system.ts';
+import type { ReadPace } from './read-pace.ts';
 
 const openFile = promisify(fs.open);
 const closeFile = promisify(fs.close);
@@ -82,16 +83,19 @@ export class RowFile {
     });
   }
 
-  /** As {@link read}, but synchronously. */
-  readSync(offset: number, length: number): Uint8Array {
+  /** As {@link read}, but synchronously. Tells `pace` how long that took. */
+  readSync(offset: number, length: number, pace: ReadPace): Uint8Array {
+    this.#assertOpen();
     try {
       const bytes = new Uint8Array(length);
+      const startMs = performance.now();
       let at = 0;
       while (at < length) {
         const bytesRead = fs.readSync(this.#descriptor, bytes, at, length - at, offset + at);
         if (bytesRead === 0) break;
         at += bytesRead;
       }
+      pace.observe(length, startMs, performance.now());
       return bytes.subarray(0, at);
     } catch (cause) {
       throw fileError('read', this.path, cause);
@@ -109,13 +113,17 @@ export class RowFile {
   }
 
   async #use<T>(operation: string, run: () => Promise<T>): Promise<T> {
-    if (this.#onIdle !== undefined) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
+    this.#assertOpen();
     this.#busy++;
     try {
       return await attempt(operation, this.path, run);
     } finally {
       this.#leave();
     }
+  }
+
+  #assertOpen(): void {
+    if (this.#onIdle !== undefined) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
   }
 
   #leave(): void {

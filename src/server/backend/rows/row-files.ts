@@ -9,21 +9,23 @@ import { crc32 } from 'node:zlib';
 import { assert, defined } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import type { ChunkAddress } from './chunk-address.ts';
+import { readExtents } from './extent-reader.ts';
 import { OpenReads } from './open-reads.ts';
+import { ReadPace } from './read-pace.ts';
 import { reclaimError } from './reclaim-error.ts';
 import { RowFile, type RowFileMode } from './row-file.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size from which a file gets no more chunks; the last batch may take it beyond that. */
 const FILE_BYTES = 64 * 1024 * 1024;
-/** How many bytes one call reads, of chunks that lie one behind the other. */
-const READ_BYTES_MAX = 1024 * 1024;
 
 export interface RowFilesOptions {
   /** Leaves out all syncs: a crash of the machine may then undo writes. */
   readonly unsafeNoFsync: boolean;
   /** The size from which a file gets no more chunks, if it is not the usual one. */
   readonly fileBytes?: number | undefined;
+  /** Called with the number of a file that is being removed, or has a corrupt chunk. */
+  readonly onUnusable?: (number: number) => void;
 }
 
 /** A row file, and how much of it is in use. */
@@ -42,13 +44,16 @@ interface CountedFile {
 
 export class RowFiles {
   readonly reads: OpenReads = new OpenReads(() => this.#free());
+  readonly pace: ReadPace = new ReadPace();
   readonly #folder: string;
   readonly #options: RowFilesOptions;
   readonly #files = new Map<number, CountedFile>();
+  readonly #corrupt = new Set<number>();
   /** The number of the last file; 0 while there is none, and in a thread that only reads. */
   #last = 0;
   /** Settles when the removals and truncations that have begun are done. */
   #freeing: Promise<void> = Promise.resolve();
+  #lastRead: { readonly address: ChunkAddress; readonly chunk: Uint8Array } | undefined;
 
   constructor(folder: string, options: RowFilesOptions) {
     this.#folder = folder;
@@ -112,6 +117,18 @@ export class RowFiles {
     return this.#freeing;
   }
 
+  /** The files that have chunks and are no longer appended to. */
+  get closedFiles(): number[] {
+    return [...this.#files.keys()].filter(
+      (number) => number < this.#last && this.hasChunks(number),
+    );
+  }
+
+  /** Whether a read has found a corrupt chunk in the file. */
+  isCorrupt(number: number): boolean {
+    return this.#corrupt.has(number);
+  }
+
   hasChunks(number: number): boolean {
     return (this.#files.get(number)?.liveBytes ?? 0) > 0;
   }
@@ -168,16 +185,18 @@ export class RowFiles {
 
   /**
    * Reads the chunks at these addresses, in any order; an address may be there twice. Gives
-   * undefined where there is no address. Rejects with BACKEND_CORRUPT.
+   * undefined where there is no address. Rejects with BACKEND_CORRUPT. With `pace`, the main thread
+   * reads what the page cache has.
    */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
+    pace?: ReadPace,
   ): Promise<(Uint8Array | undefined)[]> {
     const sorted = addresses
       .filter((address) => address !== undefined)
       .sort((a, b) => a.file - b.file || a.offset - b.offset);
     const distinct = sorted.filter((address, at) => !isSame(address, sorted[at - 1]));
-    const chunks = await this.read(distinct);
+    const chunks = await this.read(distinct, pace);
     const byPlace = new Map(distinct.map((address, at) => [placeOf(address), chunks[at]]));
     return addresses.map((address) =>
       address === undefined ? undefined : byPlace.get(placeOf(address)),
@@ -188,25 +207,24 @@ export class RowFiles {
    * Reads the chunks at these addresses, those that are neighbours at once. Rejects with
    * BACKEND_CORRUPT when a checksum is wrong.
    */
-  async read(addresses: readonly ChunkAddress[]): Promise<Uint8Array[]> {
-    const chunks: Uint8Array[] = [];
-    for (let at = 0; at < addresses.length; ) {
-      const first = addresses[at] as ChunkAddress;
-      const { count, bytes } = neighbours(addresses, at);
-      const file = this.#files.get(first.file) ?? (await this.#add(first.file, 'read'));
-      const read = await file.file.read(first.offset, bytes);
-      for (const address of addresses.slice(at, at + count)) {
-        const start = address.offset - first.offset;
-        chunks.push(this.#checked(address, read.subarray(start, start + address.length)));
-      }
-      at += count;
+  async read(addresses: readonly ChunkAddress[], pace?: ReadPace): Promise<Uint8Array[]> {
+    const files = new Map<number, RowFile>();
+    for (const { file: number } of addresses) {
+      if (files.has(number)) continue;
+      files.set(number, (this.#files.get(number) ?? (await this.#add(number, 'read'))).file);
     }
-    return chunks;
+    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile, pace);
+    return addresses.map((address, at) => this.#checked(address, chunks[at] as Uint8Array));
   }
 
+  /** Keeps the last chunk: the rows that one entry reads were often written together. */
   readSync(address: ChunkAddress): Uint8Array {
+    const last = this.#lastRead;
+    if (last?.address.crc === address.crc && isSame(address, last.address)) return last.chunk;
     const { file } = defined(this.#files.get(address.file), 'a chunk that counts is in a file');
-    return this.#checked(address, file.readSync(address.offset, address.length));
+    const chunk = this.#checked(address, file.readSync(address.offset, address.length, this.pace));
+    this.#lastRead = { address, chunk };
+    return chunk;
   }
 
   async close(): Promise<void> {
@@ -266,6 +284,7 @@ export class RowFiles {
 
   #remove(number: number, file: RowFile): void {
     this.#files.delete(number);
+    this.#options.onUnusable?.(number);
     this.#queue(() => fs.unlink(file.path));
     this.#queue(() => file.close());
   }
@@ -277,6 +296,8 @@ export class RowFiles {
 
   #checked(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
     if (bytes.length === address.length && crc32(bytes) === address.crc) return bytes;
+    this.#corrupt.add(address.file);
+    this.#options.onUnusable?.(address.file);
     const place = `${address.file}.rows, offset ${address.offset}`;
     throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are damaged`);
   }
@@ -302,23 +323,6 @@ function placeOf({ file, offset }: ChunkAddress): number {
 
 function isSame(address: ChunkAddress, other: ChunkAddress | undefined): boolean {
   return other !== undefined && placeOf(other) === placeOf(address);
-}
-
-/** Finds how many chunks from `at` on are neighbours, with READ_BYTES_MAX bytes at most. */
-function neighbours(
-  addresses: readonly ChunkAddress[],
-  at: number,
-): { count: number; bytes: number } {
-  const { file, offset, length } = addresses[at] as ChunkAddress;
-  let bytes = length;
-  let count = 1;
-  for (;;) {
-    const next = addresses[at + count];
-    const isNext = next?.file === file && next.offset === offset + bytes;
-    if (!isNext || bytes + next.length > READ_BYTES_MAX) return { count, bytes };
-    bytes += next.length;
-    count++;
-  }
 }
 
 async function syncFolder(folder: string): Promise<void> {

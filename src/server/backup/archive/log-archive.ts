@@ -36,7 +36,7 @@ interface Session {
  * Both reject if the store fails; calling them again resumes the upload that failed.
  */
 export class LogArchive {
-  readonly recent = new RecentEntries();
+  readonly recent: RecentEntries;
   readonly #intervalMs: number;
   readonly #ports: LogArchivePorts;
   #session: Session | undefined;
@@ -62,6 +62,7 @@ export class LogArchive {
 
   constructor(intervalMs: number, ports: LogArchivePorts) {
     const { member } = ports;
+    this.recent = new RecentEntries(member.memory.shares.backupBuffer);
     this.#intervalMs = intervalMs;
     this.#ports = ports;
     member.observers.push({ entry: (entry) => this.#record(entry, member.store.currentRevision) });

@@ -14,11 +14,6 @@ export interface AppliedEntry {
   readonly monotonicMs: number;
 }
 
-/**
- * Bounds memory while the store is unreachable. Above it the older half of the entries is
- * discarded, and the backup has to continue with a new series and a new snapshot.
- */
-export const RECENT_BYTES_MAX: number = 128 * 1024 * 1024;
 /** Target size of a segment. The entry that reaches it is still included. */
 export const SEGMENT_BYTES: number = 4 * 1024 * 1024;
 /** Estimated memory overhead per entry, and thus the accounted size of an empty entry. */
@@ -27,7 +22,16 @@ const ENTRY_BYTES = 256;
 /** Invariant: the buffered entries have consecutive indexes. */
 export class RecentEntries {
   readonly #entries: AppliedEntry[] = [];
+  readonly #bytesMax: number;
   #bytes = 0;
+
+  /**
+   * `bytesMax` bounds memory while the store is unreachable. Above it the older half of the entries
+   * is discarded, and the backup has to continue with a new series and a new snapshot.
+   */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
 
   get bytes(): number {
     return this.#bytes;
@@ -44,8 +48,7 @@ export class RecentEntries {
     if (this.#entries.at(-1)?.index !== applied.index - 1) this.dropBefore(applied.index);
     this.#entries.push(applied);
     this.#bytes += bytesOf(applied);
-    if (this.#bytes > RECENT_BYTES_MAX)
-      this.dropBefore(applied.index - (this.#entries.length >> 1));
+    if (this.#bytes > this.#bytesMax) this.dropBefore(applied.index - (this.#entries.length >> 1));
   }
 
   /** Discards the entries below `index`; the entry at `index` stays. */

@@ -1,12 +1,27 @@
 /** Flags of background work: compaction, watch progress, checks, warnings. */
 import { flag } from '../flag.ts';
-import { autoOrCount, bool, duration, int, text, uint } from '../kinds.ts';
+import {
+  autoOrCount,
+  bool,
+  byteSize,
+  duration,
+  durationWithUnit,
+  int,
+  text,
+  uint,
+} from '../kinds.ts';
+import { MEMORY_BUDGET_MIN } from '../memory-plan.ts';
 
 export const TUNING_FLAGS = {
+  'memory-budget': flag(
+    byteSize(MEMORY_BUDGET_MIN),
+    0,
+    'Memory for which caches, buffers and threads are sized, such as 512MiB. 0 means the limit of the cgroup or GOMEMLIMIT, else 2GiB.',
+  ),
   'connection-threads': flag(
     autoOrCount(32),
     'auto',
-    'Threads that serve all client connections. auto: two fewer than there are cores, at most 8, for the connections beyond the first 16.',
+    'Threads that serve all client connections. auto: two fewer than there are cores, at most 8 and one for each 256MiB of --memory-budget, for the connections beyond the first 16.',
   ),
   'bootstrap-defrag-threshold-megabytes': flag(
     uint,
@@ -42,6 +57,11 @@ export const TUNING_FLAGS = {
     duration,
     60_000,
     'Time between two checks of the followers by compaction hash.',
+  ),
+  'scrub-interval': flag(
+    durationWithUnit(1000),
+    24 * 3_600_000,
+    'Pause between background passes that verify the checksums of all stored values. 0 disables them.',
   ),
   'warning-apply-duration': flag(duration, 100, 'An apply that takes longer is logged.'),
   'warning-unary-request-duration': flag(duration, 300, 'A request that takes longer is logged.'),

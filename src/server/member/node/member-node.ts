@@ -472,7 +472,8 @@ export class MemberNode {
     const entries = this.#ports.entries();
     let nowMs = startMs;
     while (this.#committedAt < this.#committed.length && this.#canApply) {
-      const end = Math.min(this.#committed.length, this.#committedAt + ENTRIES_PER_CLOCK_READ);
+      const limit = Math.min(this.#committed.length, this.#committedAt + ENTRIES_PER_CLOCK_READ);
+      const end = entries.prefetch(this.#committed, this.#committedAt, limit);
       while (this.#committedAt < end && this.#canApply) {
         const entry = this.#committed[this.#committedAt++] as Entry;
         entries.apply(entry, nowMs, this.#local.take(entry)?.logged);

@@ -18,8 +18,14 @@ export interface EntrySink {
    */
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void;
   /**
-   * Backpressure from the backend: false while too many applied changes are unflushed. No entry is
-   * applied then, and the owner must call `MemberNode.wake` when it becomes true again.
+   * Announces the next entries to apply, `entries[start, end)`. If they need values that are on the
+   * disk, {@link hasRoom} is false until the thread pool has read them. Returns the end of
+   * those that may be applied before the next call.
+   */
+  prefetch(entries: readonly Entry[], start: number, end: number): number;
+  /**
+   * Backpressure from the backend: false while too many applied changes are unflushed, and during a
+   * prefetch. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
    */
   readonly hasRoom: boolean;
 }

@@ -52,6 +52,8 @@ export interface ProposalOptions {
   readonly maxRequestBytes: number;
   /** The feature gate `PriorityRequest`; see {@link UNAPPLIED_REVOCATIONS_MAX}. */
   readonly priorityRequest: boolean;
+  /** Lowers {@link QUEUED_BYTES_MAX}. */
+  readonly queuedBytesMax?: number;
 }
 
 export interface ProposalPorts {
@@ -124,7 +126,7 @@ export class Proposals {
     const isBusy =
       target.committedIndex > target.appliedIndex + this.#unappliedMax(kind) ||
       waiters.size >= REQUESTS_UNDER_WAY_MAX ||
-      target.queuedBytes >= QUEUED_BYTES_MAX;
+      target.queuedBytes >= Math.min(QUEUED_BYTES_MAX, this.#options.queuedBytesMax ?? Infinity);
     if (isBusy) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const id = ids.next();
     const data = encodedEntry({ ID: id, username, authRevision }, kind, request);

@@ -14,14 +14,21 @@ import type { LogWriter, WalError } from '../../../wal/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 
+/** Of `logBytesMax`, what every member keeps in memory: it may become leader of a slow follower. */
+const KEPT_SHARE = 1 / 4;
+/** Times `logBytesMax`, what a leader keeps for a follower that lags or is being sent a snapshot. */
+const LAGGING_FACTOR = 4;
+/** Of `logBytesMax`, the growth of the log in memory between two attempts to trim it. */
+const TRIM_SHARE = 1 / 16;
+
 export interface LogSnapshotOptions {
   /** Applied entries between two snapshots. */
   readonly snapshotCount: number;
   /** Entries before a snapshot that stay in memory, for members that lag behind. */
   readonly snapshotCatchupEntries: number;
   /**
-   * When the log in memory has grown by so many bytes, a snapshot is due, however few entries they
-   * are. Half as many are kept then; all, while a member is being sent the state.
+   * After so many bytes of entries a snapshot is due, however few they are: a restart reads them
+   * all. See {@link KEPT_SHARE} and {@link LAGGING_FACTOR} for the bytes that stay in memory.
    */
   readonly logBytesMax: number;
   /** Log files to keep on disk, 0 for all. */
@@ -50,8 +57,10 @@ export class LogSnapshots {
   readonly #options: LogSnapshotOptions;
   readonly #ports: LogSnapshotPorts;
   #lastIndex: LogIndex;
-  /** Size of the log in memory after the last snapshot. */
+  /** Size of the log in memory after the last snapshot, less what was trimmed since. */
   #lastLogBytes: number;
+  /** Size of the log in memory after the last attempt to trim it. */
+  #trimmedLogBytes = 0;
   #isRunning = false;
   #isForced = false;
 
@@ -93,6 +102,21 @@ export class LogSnapshots {
     );
   }
 
+  /**
+   * Drops applied entries from memory if there are too many bytes of them. That needs no snapshot
+   * on disk: a follower that lacks them is sent the applied state.
+   */
+  trim(applied: LogIndex): void {
+    const { raft } = this.#ports;
+    const before = raft.logBytes;
+    const isDue = before > this.#trimmedLogBytes + TRIM_SHARE * this.#options.logBytesMax;
+    // `#make` takes a log that begins after its index for one that a leader's snapshot replaced.
+    if (!isDue || this.#isRunning) return;
+    raft.compact(Math.min(applied, this.#baseByBytes()));
+    this.#lastLogBytes -= before - raft.logBytes;
+    this.#trimmedLogBytes = raft.logBytes;
+  }
+
   /** Removes files that are not needed any more. */
   purge(): void {
     const { maxWals, maxSnapshots } = this.#options;
@@ -117,6 +141,7 @@ export class LogSnapshots {
     const compactTo = this.#compactTo(index, isForced);
     raft.compact(compactTo);
     this.#lastLogBytes = raft.logBytes;
+    this.#trimmedLogBytes = raft.logBytes;
     logger.info('saved snapshot', { 'snapshot-index': index, 'compact-index': compactTo });
   }
 
@@ -126,11 +151,19 @@ export class LogSnapshots {
   #compactTo(index: LogIndex, isForced: boolean): LogIndex {
     const { raft } = this.#ports;
     const { snapshotCatchupEntries, logBytesMax } = this.#options;
-    const tailBase = Math.max(index - snapshotCatchupEntries, raft.tailBase(logBytesMax / 2));
+    const tailBase = Math.max(index - snapshotCatchupEntries, this.#baseByBytes());
     // A member that is being sent the state needs the entries after it: else it had to be sent
     // another.
-    const awaited = Math.max(raft.awaitedAfter, raft.tailBase(logBytesMax));
+    const awaited = Math.max(raft.awaitedAfter, raft.tailBase(LAGGING_FACTOR * logBytesMax));
     return Math.min(index, Math.max(1, Math.min(isForced ? index : tailBase, awaited)));
+  }
+
+  /** The index up to which the limits in bytes drop the log from memory. */
+  #baseByBytes(): LogIndex {
+    const { raft } = this.#ports;
+    const { logBytesMax } = this.#options;
+    const wanted = Math.min(raft.tailBase(KEPT_SHARE * logBytesMax), raft.replicatedIndex);
+    return Math.max(wanted, raft.tailBase(LAGGING_FACTOR * logBytesMax));
   }
 }
 

@@ -1,5 +1,6 @@
 /** Reads the replicated state of a member from its backend into memory. */
 import { AuthStore, type Tokens } from '../../../auth/index.ts';
+import { humanBytes } from '../../../base/human-bytes.ts';
 import {
   type Backend,
   BackendError,
@@ -9,10 +10,8 @@ import {
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type CheckpointMode, Lessor } from '../../../lease/index.ts';
 import {
-  BATCH_BYTES_MAX,
   type BackendMeta,
   type ChangeSink,
-  KEPT_BYTES_MAX,
   KeyIndex,
   STORE_OPTIONS_DEFAULT,
   Store,
@@ -26,13 +25,9 @@ import { checkServerVersion, checkStorageVersion } from '../../cluster/check-ver
 import { Cluster, type ClusterOptions } from '../../cluster/cluster.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { allRows } from '../../cluster/stored-membership.ts';
+import { MEMORY_PLAN_DEFAULT, type MemoryPlan } from '../../config/memory-plan.ts';
 import type { CompactionLog } from './compaction-report.ts';
 import { StateSize } from './state-size.ts';
-
-/**
- * Memory for the newest values of keys; those that were not used for longest are read from disk.
- */
-const VALUE_CACHE_BYTES = 1024 * 1024 * 1024;
 
 /** Length of the keys in bucket `lease`, which are lease ids. */
 const LEASE_KEY_BYTES = 8;
@@ -45,6 +40,8 @@ export interface MemberStateOptions {
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly compactionBatchLimit: number;
   readonly backendBatchLimit: number;
+  /** Offline tools leave it out, and get the default. */
+  readonly memory?: MemoryPlan;
 }
 
 export interface MemberStatePorts {
@@ -80,11 +77,12 @@ export async function restoreMemberState(
   meta: BackendMeta,
   ports: MemberStatePorts,
 ): Promise<MemberState> {
-  const { backend, logger, hub, former } = ports;
+  const { backend, former } = ports;
+  const { memory = MEMORY_PLAN_DEFAULT } = options;
   const buffer = new WriteBuffer(meta, backend, {
     backendBatchLimit: options.backendBatchLimit,
-    batchBytesMax: BATCH_BYTES_MAX,
-    keptBytesMax: KEPT_BYTES_MAX,
+    batchBytesMax: memory.shares.writeBuffer,
+    keptBytesMax: memory.shares.writeBuffer,
   });
   const { leaseTtlSMin: ttlSMin, leaseCheckpoints: checkpoints } = options;
   const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, former?.lessor.counters);
@@ -110,12 +108,35 @@ export async function restoreMemberState(
   // Users may have changed in entries that this member never saw: everybody has to log in again.
   if (former !== undefined && former.auth.revision !== auth.revision) ports.tokens.dropAll();
   const size = new StateSize({ backend, buffer });
-  const store = await Store.restore(
-    { ...STORE_OPTIONS_DEFAULT, compactionBatchLimit: options.compactionBatchLimit },
+  const store = await restoreStore({ ...options, memory }, meta, {
+    ...ports,
+    buffer,
+    lessor,
+    size,
+  });
+  await size.measure();
+  return { store, lessor, cluster, alarms, auth, backend, buffer, size };
+}
+
+function restoreStore(
+  options: MemberStateOptions & { readonly memory: MemoryPlan },
+  meta: BackendMeta,
+  ports: MemberStatePorts & Pick<MemberState, 'buffer' | 'lessor' | 'size'>,
+): Promise<Store> {
+  const { backend, logger, hub, former, buffer, lessor, size } = ports;
+  const { shares, indexBytesMax } = options.memory;
+  const index = new KeyIndex();
+  const report = restoreReporter(logger);
+  return Store.restore(
+    {
+      ...STORE_OPTIONS_DEFAULT,
+      compactionBatchLimit: options.compactionBatchLimit,
+      rangeBytesMax: shares.ranges,
+    },
     {
       backend,
-      index: new KeyIndex(),
-      values: new ValueCache({ bytesMax: VALUE_CACHE_BYTES }),
+      index,
+      values: new ValueCache({ bytesMax: shares.valueCache }),
       buffer,
       leases: lessor,
       sink: hub,
@@ -133,10 +154,14 @@ export async function restoreMemberState(
       counters: former?.store.counters,
       fatal: ports.fatal,
     },
-    { meta, onProgress: restoreReporter(logger) },
+    {
+      meta,
+      onProgress: (progress) => {
+        report(progress);
+        checkIndexSize(index, indexBytesMax);
+      },
+    },
   );
-  await size.measure();
-  return { store, lessor, cluster, alarms, auth, backend, buffer, size };
 }
 
 /** Rejects with BACKEND_CORRUPT when `restore` meets a row of the bucket that it cannot decode. */
@@ -168,6 +193,17 @@ function checkLearners(cluster: Cluster): void {
     const text = 'membership: too many learner members in cluster';
     throw new ServerError('SERVER_START_REFUSED', text, error);
   }
+}
+
+/** Throws SERVER_START_REFUSED rather than let the kernel kill the process, without a message. */
+function checkIndexSize(index: KeyIndex, bytesMax: number): void {
+  if (bytesMax === Infinity || index.bytesUsed <= bytesMax) return;
+  throw new ServerError(
+    'SERVER_START_REFUSED',
+    `the key index does not fit into the memory budget: it exceeds ${humanBytes(bytesMax)} after ` +
+      `${index.heldKeys} keys with ${index.heldRevisions} revisions; ` +
+      'raise the memory limit, or --memory-budget if it is set',
+  );
 }
 
 /** Rows between two lines of progress in the log. */

@@ -136,7 +136,7 @@ export class SharedState implements MemberStatus {
     return this.#epoch;
   }
 
-  /** The memory for a thread. Simulations pass a small `ringBytes`, so that rows are evicted. */
+  /** The memory for a thread. The first call allocates the ring of rows, with `ringBytes`. */
   open(ringBytes?: number): SharedMember {
     if (this.#rows === undefined) {
       this.#rows = new SharedRowsWriter(ringBytes);

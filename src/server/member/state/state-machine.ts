@@ -10,6 +10,7 @@ import type { Entry } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
 import { Applier, type ApplyEvents } from '../../apply/applier.ts';
+import { predictReads } from '../../apply/predict-reads.ts';
 import type { LoggedRequest } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import { BackendSnapshot } from '../../snapshot/backend-snapshot.ts';
@@ -51,6 +52,9 @@ export class StateMachine implements EntrySink {
   readonly #flusher: BackendFlusher;
   readonly #snapshots: LogSnapshots;
   #isHalted = false;
+  #isPrefetching = false;
+  /** The last entry that {@link prefetch} has looked at. */
+  #prefetchedIndex: LogIndex = 0;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
     const { buffer, cluster } = ports.state;
@@ -71,7 +75,31 @@ export class StateMachine implements EntrySink {
   }
 
   get hasRoom(): boolean {
-    return !this.state.buffer.isBlocked;
+    return !this.state.buffer.isBlocked && !this.#isPrefetching;
+  }
+
+  prefetch(entries: readonly Entry[], start: number, end: number): number {
+    const prefetched = this.#prefetchedIndex - (entries[start] as Entry).index + 1;
+    if (prefetched > 0) return Math.min(end, start + prefetched);
+    if (this.state.backend.isCold) this.#prefetch(entries.slice(start, end));
+    return end;
+  }
+
+  #prefetch(entries: readonly Entry[]): void {
+    const { store, lessor } = this.state;
+    this.#prefetchedIndex = (entries.at(-1) as Entry).index;
+    const fetching = store.prefetch((needed) => {
+      for (const entry of entries) predictReads(entry, lessor, needed);
+    });
+    if (fetching === undefined) return;
+    this.#isPrefetching = true;
+    fetching.then(
+      () => {
+        this.#isPrefetching = false;
+        if (!this.#isHalted) this.#ports.onRoom();
+      },
+      (error: unknown) => this.#failed(error),
+    );
   }
 
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void {
@@ -83,6 +111,7 @@ export class StateMachine implements EntrySink {
       const { index, term } = entry;
       this.#snapshots.make({ index, term, confState: raft.confState });
     }
+    this.#snapshots.trim(entry.index);
     onApplied(entry);
   }
 

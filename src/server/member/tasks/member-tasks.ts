@@ -8,9 +8,11 @@ import {
 import { type MemberOptions, requestTimeoutOf } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
+import { IndexSizeWatch } from './index-size-watch.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import { QuotaWatch } from './quota-watch.ts';
+import { Scrub } from './scrub.ts';
 
 export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
   TakeoverCleanupPorts & { readonly clock: Clock };
@@ -19,6 +21,7 @@ export class MemberTasks {
   /** Also runs the member's essential tasks (`timers.ts`), so that {@link stop} stops them all. */
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
+  readonly scrub: Scrub;
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 
@@ -26,12 +29,15 @@ export class MemberTasks {
     this.periodic = new PeriodicTasks({ ...given, member });
     const ports = { ...given, member, periodic: this.periodic };
     this.versions = new MemberVersioning(options, member, ports);
+    this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
     this.#cleanup = new TakeoverCleanup(ports);
     const requestTimeoutMs = requestTimeoutOf(options);
     this.#tasks = [
       this.versions,
       new CorruptionMonitor({ ...options, requestTimeoutMs }, member, ports),
       new QuotaWatch(ports),
+      new IndexSizeWatch(options.memory, ports),
+      this.scrub,
       this.#cleanup,
     ];
     const { autoCompactionRetention } = options;

@@ -80,6 +80,8 @@ export class WalThread implements LogWriter {
     this.#worker = new Worker(new URL('./wal-thread-worker.js', import.meta.url), {
       workerData: data,
       name: 'wal',
+      // Nothing in this thread outlives a batch, so a small young generation costs no time.
+      resourceLimits: { maxYoungGenerationSizeMb: 3 },
     });
     this.#worker.on('message', (message: WalThreadMessage) => {
       this.#receive(message);

@@ -208,9 +208,10 @@ describe('the beginning of a range', () => {
       fetched += rows.length;
       return getMany(bucket, rows, view);
     };
+    const cached = harness.now.values.values;
     const rows = await first(harness, { rowsMax: 150, bytesMax: 20 * VALUE.length });
-    assert.equal(rows.length, fetched);
-    assert.ok(fetched >= 20 && fetched <= 20 + PART_FETCH_ROWS, `${fetched} rows`);
+    assert.equal(rows.length, cached + fetched);
+    assert.ok(fetched >= PART_FETCH_ROWS && fetched <= 20 + PART_FETCH_ROWS, `${fetched} rows`);
     await harness.close();
   });
 });

@@ -152,6 +152,7 @@ describe('run-etcd: with a server', () => {
         "'data-dir' was empty; using default",
         'starting an etcd server',
         'other settings in effect',
+        'memory budget',
         'received signal; shutting down',
         'closing etcd server',
         'closed etcd server',

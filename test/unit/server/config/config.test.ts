@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { urlTexts } from '../../../../src/server/config/member-url.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../src/server/config/memory-plan.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const CLIENT_URL = { scheme: 'http', host: 'localhost', port: 2379, text: 'http://localhost:2379' };
@@ -93,6 +94,8 @@ describe('config', () => {
       compactionSleepIntervalMs: 10,
       writeDbAtStopTimeoutMs: 7_000,
       writeDbIntervalMs: 0,
+      memory: MEMORY_PLAN_DEFAULT,
+      scrubIntervalMs: 86_400_000,
       maxTxnOps: 128,
       maxRequestBytes: 1_572_864,
       fastLeaseKeepAlive: true,

@@ -160,6 +160,8 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'console-label': '',
   'console-origins': '',
   'connection-threads': 'auto',
+  'memory-budget': '0',
+  'scrub-interval': '24h',
   'write-db-at-stop-timeout': '7s',
   'write-db-interval': '0s',
 };

@@ -32,7 +32,7 @@ describe('connection threads', () => {
 
   it('the bytes that they hold for connections are one total', () => {
     const core = new MemoryBudget();
-    const thread = new MemoryBudget(core.memory, 32);
+    const thread = new MemoryBudget(core.bytesMax, core.memory, 32);
     core.add(5);
     thread.add(7);
     assert.deepEqual([core.bytes, thread.bytes], [12, 12]);

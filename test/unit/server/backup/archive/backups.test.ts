@@ -15,10 +15,7 @@ import {
   parseIdentities,
 } from '../../../../../src/server/backup/archive/encryption.ts';
 import { loadCatalog } from '../../../../../src/server/backup/archive/manifest.ts';
-import {
-  RECENT_BYTES_MAX,
-  RecentEntries,
-} from '../../../../../src/server/backup/archive/recent-entries.ts';
+import { RecentEntries } from '../../../../../src/server/backup/archive/recent-entries.ts';
 import { SNAPSHOTS_KEPT } from '../../../../../src/server/backup/archive/retention.ts';
 import {
   appendChecksum,
@@ -426,13 +423,11 @@ describe('backups: content', () => {
   });
 
   it('entries that wait are bounded', () => {
-    const [recent, data] = [new RecentEntries(), new Uint8Array(1 << 20)];
+    const [recent, data] = [new RecentEntries(16 << 20), new Uint8Array(1 << 20)];
     for (let index = 1; index < 1000; index++)
       recent.add({ index, revision: 1, monotonicMs: 0, entry: Entry.create({ index, data }) });
     assert.ok(
-      recent.bytes <= RECENT_BYTES_MAX &&
-        recent.at(999)?.index === 999 &&
-        recent.at(1) === undefined,
+      recent.bytes <= 16 << 20 && recent.at(999)?.index === 999 && recent.at(1) === undefined,
     );
   });
 

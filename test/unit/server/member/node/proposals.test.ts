@@ -151,7 +151,11 @@ describe('member node: proposals that raft does not take', () => {
       {
         raft,
         log: { pending: 0 } as never,
-        entries: () => ({ apply: () => undefined, hasRoom: true }),
+        entries: () => ({
+          apply: () => undefined,
+          prefetch: (_all, _start, end) => end,
+          hasRoom: true,
+        }),
         coalesce: (apply) => apply(),
         states: undefined,
         transport: { send: () => undefined },

@@ -22,6 +22,7 @@ function setUp() {
     logBytes: 0,
     firstIndex: 1,
     awaitedAfter: Infinity,
+    replicatedIndex: Infinity,
     tailBase: () => 0,
     compact: (index: number) => compacted.push(index),
   };

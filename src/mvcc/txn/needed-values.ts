@@ -1,0 +1,101 @@
+/**
+ * Predicts which current values a write will read when it is applied. A wrong prediction costs
+ * time only: apply reads what is missing itself.
+ */
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '../../pb/index.ts';
+import { NO_SLOT, type Slot } from '../key-index.ts';
+import { keyOrSpan } from '../range/key-or-span.ts';
+import type { StorePorts } from '../store-ports.ts';
+
+/** The most values that one prediction lists, which bounds its time. */
+export const NEEDED_VALUES_MAX = 4096;
+
+export class NeededValues {
+  /** Live slots, in the order in which apply will read them. */
+  readonly slots: Set<Slot> = new Set();
+  readonly #ports: Pick<StorePorts, 'index' | 'sink'>;
+
+  constructor(ports: Pick<StorePorts, 'index' | 'sink'>) {
+    this.#ports = ports;
+  }
+
+  put({ key, prevKv, ignoreValue, ignoreLease }: PutRequest): void {
+    if (prevKv || ignoreValue || ignoreLease || this.#isWatched(key)) this.#addKey(key);
+  }
+
+  deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
+    for (const slot of this.#liveSlots(key, rangeEnd)) {
+      if (prevKv || this.#isWatched(this.#ports.index.key(slot))) this.slots.add(slot);
+    }
+  }
+
+  /** The keys of a lease that is being revoked. */
+  deleteKeys(keys: readonly Uint8Array[]): void {
+    for (const key of keys.slice(0, this.#room)) if (this.#isWatched(key)) this.#addKey(key);
+  }
+
+  /** Takes both branches, unless the compares are Kubernetes' and can be decided by the index. */
+  txn({ compare, success, failure }: TxnRequest): void {
+    for (const { target, key, rangeEnd } of compare) {
+      const readsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
+      if (readsRow) this.#addRange(key, rangeEnd);
+    }
+    for (const op of success) this.#op(op);
+    if (compare.every((one) => this.#isCurrentRevision(one))) return;
+    for (const op of failure) this.#op(op);
+  }
+
+  #op({ requestPut, requestDeleteRange, requestTxn, requestRange: range }: RequestOp): void {
+    if (requestPut !== undefined) this.put(requestPut);
+    else if (requestDeleteRange !== undefined) this.deleteRange(requestDeleteRange);
+    else if (requestTxn !== undefined) this.txn(requestTxn);
+    else if (range !== undefined && range.revision <= 0 && !range.countOnly && !range.keysOnly) {
+      this.#addRange(range.key, range.rangeEnd, range.limit > 0 ? range.limit + 1 : Infinity);
+    }
+  }
+
+  #isCurrentRevision({ target, result, key, rangeEnd, modRevision = 0 }: Compare): boolean {
+    if (target !== CompareTarget.MOD || result !== CompareResult.EQUAL) return false;
+    if (rangeEnd.length > 0) return false;
+    const slot = this.#liveSlot(key);
+    return modRevision === (slot === NO_SLOT ? 0 : this.#ports.index.modMain(slot));
+  }
+
+  #isWatched(key: Uint8Array): boolean {
+    return this.#ports.sink.interest(key) === 'event-with-prev';
+  }
+
+  #addKey(key: Uint8Array): void {
+    const slot = this.#liveSlot(key);
+    if (slot !== NO_SLOT && this.#room > 0) this.slots.add(slot);
+  }
+
+  #addRange(key: Uint8Array, rangeEnd: Uint8Array, limit = Infinity): void {
+    for (const slot of this.#liveSlots(key, rangeEnd, limit)) this.slots.add(slot);
+  }
+
+  #liveSlots(key: Uint8Array, rangeEnd: Uint8Array, limit = Infinity): readonly Slot[] {
+    if (this.#room === 0) return [];
+    const range = keyOrSpan(key, rangeEnd);
+    if (range.kind === 'key') return [this.#liveSlot(key)].filter((slot) => slot !== NO_SLOT);
+    return this.#ports.index.liveSlots(range.span, Math.min(limit, this.#room));
+  }
+
+  #liveSlot(key: Uint8Array): Slot {
+    const { index } = this.#ports;
+    const slot = index.find(key);
+    return slot !== NO_SLOT && index.isLive(slot) ? slot : NO_SLOT;
+  }
+
+  get #room(): number {
+    return NEEDED_VALUES_MAX - this.slots.size;
+  }
+}

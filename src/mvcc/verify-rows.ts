@@ -1,0 +1,28 @@
+/** One step of a scrub: reads rows of bucket `key`, so that the backend verifies their checksums. */
+import { keySuccessor } from '../base/bytes.ts';
+import { type Backend, Bucket } from '../base/ports/backend.ts';
+
+const STEP_ROWS = 2000;
+
+export interface VerifiedRows {
+  readonly bytes: number;
+  /** The row key at which the next step begins. */
+  readonly next: Uint8Array;
+}
+
+/** Undefined if there is no row at or after `from`. Rejects with BackendError. */
+export async function verifyRows(
+  backend: Backend,
+  from: Uint8Array,
+): Promise<VerifiedRows | undefined> {
+  // A cursor for each step: an open one keeps removed rows on the disk.
+  const cursor = backend.scan({ bucket: Bucket.key, from });
+  try {
+    const rows = await cursor.next(STEP_ROWS);
+    const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    const last = rows.at(-1);
+    return last && { bytes, next: keySuccessor(last.key) };
+  } finally {
+    await cursor.close();
+  }
+}

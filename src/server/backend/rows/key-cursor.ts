@@ -1,0 +1,130 @@
+/** Scans all packed rows for a start: from key files where they have a chunk, else from the chunk. */
+import { crc32 } from 'node:zlib';
+import { assert } from '../../../base/assert.ts';
+import type { BackendCursor, KeyRow } from '../../../base/ports/backend.ts';
+import { rowsOf } from './chunk.ts';
+import type { ChunkAddress } from './chunk-address.ts';
+import type { ChunkDirectory, DirectoryMark } from './chunk-directory.ts';
+import { readExtents } from './extent-reader.ts';
+import { HEADER_BYTES, KeyTable, keyRowsOf, tableBytes } from './key-file.ts';
+import { type KeyFiles, keyFilePath } from './key-files.ts';
+import { RowFile } from './row-file.ts';
+import type { RowFiles } from './row-files.ts';
+
+/** One read ends at either limit. Bytes are those of the records and chunks that it reads. */
+const CHUNKS_PER_READ = 1024;
+const READ_BYTES_MAX = 1024 * 1024;
+
+export interface KeyCursorPorts {
+  readonly directory: ChunkDirectory;
+  readonly files: RowFiles;
+  readonly keyFiles: KeyFiles;
+}
+
+interface OpenKeyFile {
+  readonly file: RowFile;
+  readonly table: KeyTable;
+}
+
+interface Source {
+  readonly chunk: ChunkAddress;
+  /** The address of the chunk's record in its key file. */
+  readonly record: ChunkAddress | undefined;
+}
+
+export class KeyCursor implements BackendCursor<KeyRow> {
+  readonly #ports: KeyCursorPorts;
+  readonly #mark: DirectoryMark;
+  /** Undefined for a row file whose key file is missing or corrupt. */
+  readonly #opened = new Map<number, OpenKeyFile | undefined>();
+  /** The directory's number of the next chunk to read. */
+  #next: number;
+  #rows: KeyRow[] = [];
+
+  constructor(ports: KeyCursorPorts) {
+    this.#ports = ports;
+    this.#mark = ports.directory.mark;
+    this.#next = ports.directory.next(-1);
+  }
+
+  async next(rowsMax: number): Promise<KeyRow[]> {
+    if (this.#rows.length === 0) this.#rows = await this.#read(await this.#nextSources());
+    return this.#rows.splice(0, rowsMax);
+  }
+
+  async close(): Promise<void> {
+    for (const opened of this.#opened.values()) await opened?.file.close();
+  }
+
+  async #nextSources(): Promise<Source[]> {
+    const { directory } = this.#ports;
+    const sources: Source[] = [];
+    for (let bytes = 0; bytes < READ_BYTES_MAX && sources.length < CHUNKS_PER_READ; ) {
+      assert(directory.hasOnlyGrown(this.#mark), 'no row is changed during a scan of keys');
+      if (this.#next >= this.#mark.size) break;
+      const chunk = directory.addressAt(this.#next);
+      this.#next = directory.next(this.#next);
+      if (!this.#opened.has(chunk.file)) this.#opened.set(chunk.file, await this.#open(chunk.file));
+      const found = this.#opened.get(chunk.file)?.table.find(chunk);
+      if (found === 'stale') this.#discard(chunk.file);
+      const record = found === 'stale' ? undefined : found;
+      sources.push({ chunk, record });
+      bytes += (record ?? chunk).length;
+    }
+    return sources;
+  }
+
+  async #read(sources: readonly Source[]): Promise<KeyRow[]> {
+    const records = await this.#readRecords(sources);
+    const unrecorded = sources.filter((_, at) => records[at] === undefined);
+    const chunks = await this.#ports.files.read(unrecorded.map(({ chunk }) => chunk));
+    const rows: KeyRow[] = [];
+    let next = 0;
+    for (const record of records) {
+      const some = record === undefined ? rowsOf(chunks[next++] as Uint8Array) : keyRowsOf(record);
+      for (const row of some) rows.push(row);
+    }
+    return rows;
+  }
+
+  /** The record of each source; undefined where it has none, or that cannot be read intact. */
+  async #readRecords(sources: readonly Source[]): Promise<(Uint8Array | undefined)[]> {
+    const wanted = sources.map(({ record }) => record).filter((record) => record !== undefined);
+    const fileOf = (number: number): RowFile => (this.#opened.get(number) as OpenKeyFile).file;
+    const read = await readExtents(wanted, fileOf).catch((): Uint8Array[] => []);
+    let next = 0;
+    return sources.map(({ record }) => {
+      if (record === undefined) return undefined;
+      const bytes = read[next++];
+      if (bytes?.length === record.length && crc32(bytes) === record.crc) return bytes;
+      this.#discard(record.file);
+      return undefined;
+    });
+  }
+
+  /** Has the key file written again. This scan keeps using its intact records. */
+  #discard(number: number): void {
+    const { keyFiles } = this.#ports;
+    if (keyFiles.has(number)) keyFiles.discard(number);
+  }
+
+  async #open(number: number): Promise<OpenKeyFile | undefined> {
+    const { keyFiles } = this.#ports;
+    if (!keyFiles.has(number)) return undefined;
+    const path = keyFilePath(keyFiles.folder, number);
+    const file = await RowFile.open(path, 'read').catch(() => undefined);
+    const table = file && (await readTable(file).catch(() => undefined));
+    if (file !== undefined && table !== undefined) return { file, table };
+    await file?.close();
+    keyFiles.discard(number);
+    return undefined;
+  }
+}
+
+async function readTable(file: RowFile): Promise<KeyTable | undefined> {
+  const header = await file.read(0, HEADER_BYTES);
+  const bytes = tableBytes(header, file.sizeBytes);
+  return bytes === undefined
+    ? undefined
+    : KeyTable.of(header, await file.read(HEADER_BYTES, bytes));
+}

@@ -1,0 +1,141 @@
+/**
+ * The format of a key file: for the chunks of one row file, their rows without the users' values.
+ *
+ *     header   magic, number of chunks, size of the file, CRC-32 of the table
+ *     table    for each chunk, by offset: its offset and CRC-32; position and CRC-32 of its record
+ *     records  rows as in a chunk; a value is the number of omitted bytes, then the KeyValue
+ *
+ * All numbers have 32 bits, little-endian. A record is used only for a chunk with the offset and
+ * checksum that the table names, so a key file that is stale or belongs to other data is harmless.
+ */
+import { crc32 } from 'node:zlib';
+import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
+import type { KeyRow } from '../../../base/ports/backend.ts';
+import { KeyValue, WireError } from '../../../pb/index.ts';
+import { rowBytes, rowsOf, writeRow } from './chunk.ts';
+import type { ChunkAddress } from './chunk-address.ts';
+
+const MAGIC = 0x3179_656b; // "key1"
+export const HEADER_BYTES = 16;
+const ENTRY_BYTES = 16;
+const OMITTED_BYTES = 4;
+/** A chunk gets a record only if that is at most this share of it. Others are read whole. */
+const RECORD_SHARE = 1 / 4;
+/** Rows this short cannot meet that share, so they are not even decoded. */
+const ROW_BYTES_MIN = 384;
+
+export interface KeyRecord {
+  readonly address: ChunkAddress;
+  readonly bytes: Uint8Array;
+}
+
+/** The record of a chunk; undefined if it would save too little, or a row is not a KeyValue. */
+export function recordOf(chunk: Uint8Array): Uint8Array | undefined {
+  const rows = rowsOf(chunk);
+  if (chunk.length < rows.length * ROW_BYTES_MIN) return undefined;
+  try {
+    const short = rows.map(({ key, value }) => ({ key, value: withoutValue(value) }));
+    const length = short.reduce((sum, { key, value }) => sum + rowBytes(key, value), 0);
+    if (length > RECORD_SHARE * chunk.length) return undefined;
+    const record = Buffer.allocUnsafe(length);
+    short.reduce((at, row) => writeRow(record, at, row), 0);
+    return record;
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}
+
+function withoutValue(encoded: Uint8Array): Uint8Array {
+  const kv = KeyValue.encode({ ...KeyValue.decode(encoded), value: EMPTY_BYTES });
+  const value = Buffer.allocUnsafe(OMITTED_BYTES + kv.length);
+  value.writeInt32LE(encoded.length - kv.length);
+  value.set(kv, OMITTED_BYTES);
+  return value;
+}
+
+/** The rows of a record, whose checksum must have been verified. */
+export function keyRowsOf(record: Uint8Array): KeyRow[] {
+  return rowsOf(record).map(({ key, value }) => ({
+    key,
+    value: value.subarray(OMITTED_BYTES),
+    omittedBytes: readU32Le(value, 0) | 0,
+  }));
+}
+
+/** `records` must ascend by the offset of their chunks. */
+export function encodeKeyFile(records: readonly KeyRecord[]): Uint8Array {
+  const tableEnd = HEADER_BYTES + records.length * ENTRY_BYTES;
+  const file = Buffer.alloc(records.reduce((sum, { bytes }) => sum + bytes.length, tableEnd));
+  const writeWords = (at: number, words: readonly number[]): void => {
+    for (const [i, word] of words.entries()) file.writeUInt32LE(word, at + 4 * i);
+  };
+  let position = tableEnd;
+  for (const [i, { address, bytes }] of records.entries()) {
+    writeWords(HEADER_BYTES + i * ENTRY_BYTES, [
+      address.offset,
+      address.crc,
+      position,
+      crc32(bytes),
+    ]);
+    file.set(bytes, position);
+    position += bytes.length;
+  }
+  writeWords(0, [
+    MAGIC,
+    records.length,
+    file.length,
+    tableCrc(file.subarray(HEADER_BYTES, tableEnd)),
+  ]);
+  return file;
+}
+
+/** The length of the table after `header`; undefined unless it is that of a complete key file. */
+export function tableBytes(header: Uint8Array, fileBytes: number): number | undefined {
+  if (header.length < HEADER_BYTES || readU32Le(header, 0) !== MAGIC) return undefined;
+  const bytes = readU32Le(header, 4) * ENTRY_BYTES;
+  return readU32Le(header, 8) === fileBytes && HEADER_BYTES + bytes <= fileBytes
+    ? bytes
+    : undefined;
+}
+
+export class KeyTable {
+  readonly #table: Uint8Array;
+  readonly #fileBytes: number;
+
+  /** Undefined if the table is corrupt. */
+  static of(header: Uint8Array, table: Uint8Array): KeyTable | undefined {
+    if (tableCrc(table) !== readU32Le(header, 12)) return undefined;
+    return new KeyTable(table, readU32Le(header, 8));
+  }
+
+  private constructor(table: Uint8Array, fileBytes: number) {
+    this.#table = table;
+    this.#fileBytes = fileBytes;
+  }
+
+  /**
+   * The address of a chunk's record in the key file; undefined if it has none, and `stale` if the
+   * record at its offset is that of another chunk.
+   */
+  find({ file, offset, crc }: ChunkAddress): ChunkAddress | 'stale' | undefined {
+    const table = this.#table;
+    let low = 0;
+    for (let high = table.length / ENTRY_BYTES; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (readU32Le(table, middle * ENTRY_BYTES) < offset) low = middle + 1;
+      else high = middle;
+    }
+    const at = low * ENTRY_BYTES;
+    if (at === table.length || readU32Le(table, at) !== offset) return undefined;
+    if (readU32Le(table, at + 4) !== crc) return 'stale';
+    const start = readU32Le(table, at + 8);
+    const next = at + ENTRY_BYTES;
+    const end = next === table.length ? this.#fileBytes : readU32Le(table, next + 8);
+    return { file, offset: start, length: end - start, crc: readU32Le(table, at + 12) };
+  }
+}
+
+function tableCrc(table: Uint8Array): number {
+  return table.length === 0 ? 0 : crc32(table);
+}

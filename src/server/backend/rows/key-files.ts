@@ -1,0 +1,149 @@
+/**
+ * Keeps a key file `N.keys` beside each row file that is no longer appended to, so that a start
+ * need not read values. Key files are derived data: they are written in the background, never
+ * synced, and any of them may be missing.
+ */
+import { rmSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FILE_MODE } from '../../platform/node-file-system.ts';
+import type { BackendSpace } from '../backend-space.ts';
+import type { ChunkAddress } from './chunk-address.ts';
+import type { ChunkDirectory } from './chunk-directory.ts';
+import { encodeKeyFile, type KeyRecord, recordOf } from './key-file.ts';
+import type { RowFiles } from './row-files.ts';
+
+const NAME = /^([1-9][0-9]{0,8})\.keys$/;
+/** Bytes of chunks that are read and converted in one turn. */
+const STEP_BYTES = 512 * 1024;
+const STEP_PAUSE_MS = 1;
+/** How long no key file is written after a failure, or for lack of space. */
+const RETRY_MS = 60_000;
+
+export function keyFilePath(folder: string, number: number): string {
+  return join(folder, `${number}.keys`);
+}
+
+/** Never throws. */
+export function removeKeyFile(folder: string, number: number): void {
+  try {
+    rmSync(keyFilePath(folder, number), { force: true });
+  } catch {
+    // A key file that stays is matched to the chunks by checksum, like any other.
+  }
+}
+
+export interface KeyFilesPorts {
+  readonly directory: ChunkDirectory;
+  readonly files: RowFiles;
+  readonly space: BackendSpace;
+  /** Called when a key file cannot be written. Without it the directory is never changed. */
+  readonly onKeyFileError: ((error: unknown) => void) | undefined;
+}
+
+export class KeyFiles {
+  readonly folder: string;
+  readonly #ports: KeyFilesPorts;
+  /** The row files that have a key file. */
+  readonly #present = new Set<number>();
+  #writing: Promise<void> | undefined;
+  #retryAtMs = -Infinity;
+  #isClosed = false;
+
+  constructor(folder: string, ports: KeyFilesPorts) {
+    this.folder = folder;
+    this.#ports = ports;
+  }
+
+  /** Finds the key files, and removes those whose row file is gone. Call after `RowFiles.open`. */
+  async open(): Promise<void> {
+    const closed = new Set(this.#ports.files.closedFiles);
+    for (const name of await fs.readdir(this.folder)) {
+      const number = Number(NAME.exec(name)?.[1] ?? 0);
+      if (closed.has(number)) this.#present.add(number);
+      else if (number > 0) this.discard(number);
+    }
+  }
+
+  has(number: number): boolean {
+    return this.#present.has(number);
+  }
+
+  /** Removes a key file that is of no use, so that it is written again. */
+  discard(number: number): void {
+    this.#present.delete(number);
+    if (this.#ports.onKeyFileError !== undefined) removeKeyFile(this.folder, number);
+  }
+
+  /** Starts to write the missing key files, unless that is in progress. Never rejects. */
+  update(): Promise<void> {
+    const { onKeyFileError } = this.#ports;
+    if (onKeyFileError === undefined || performance.now() < this.#retryAtMs)
+      return Promise.resolve();
+    this.#writing ??= this.#writeMissing()
+      .catch((error: unknown) => {
+        this.#retryAtMs = performance.now() + RETRY_MS;
+        if (!this.#isClosed) onKeyFileError(error);
+      })
+      .finally(() => {
+        this.#writing = undefined;
+      });
+    return this.#writing;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#writing;
+  }
+
+  async #writeMissing(): Promise<void> {
+    const { files, space } = this.#ports;
+    while (!this.#isClosed) {
+      const number = files.closedFiles.find((one) => !this.has(one) && !files.isCorrupt(one));
+      if (number === undefined) return;
+      if (!space.hasPlenty(0)) {
+        this.#retryAtMs = performance.now() + RETRY_MS;
+        return;
+      }
+      // Keeps the chunks on disk, and the row file from being removed before its key file is there.
+      const read = files.reads.begin();
+      await this.#write(number).finally(() => files.reads.end(read));
+    }
+  }
+
+  async #write(number: number): Promise<void> {
+    const { directory, files } = this.#ports;
+    const records: KeyRecord[] = [];
+    const addresses = directory.lastChunksOf(number).map((chunk) => directory.addressAt(chunk));
+    for (const step of stepsOf(addresses.reverse())) {
+      for (const [at, chunk] of (await files.read(step)).entries()) {
+        const bytes = recordOf(chunk);
+        if (bytes !== undefined) records.push({ address: step[at] as ChunkAddress, bytes });
+      }
+      await sleep(STEP_PAUSE_MS);
+      if (this.#isClosed) return;
+    }
+    try {
+      await fs.writeFile(keyFilePath(this.folder, number), encodeKeyFile(records), {
+        mode: FILE_MODE,
+      });
+    } catch (error) {
+      this.discard(number);
+      throw error;
+    }
+    if (files.isCorrupt(number)) this.discard(number);
+    else this.#present.add(number);
+  }
+}
+
+function* stepsOf(addresses: readonly ChunkAddress[]): Generator<ChunkAddress[]> {
+  let start = 0;
+  let bytes = 0;
+  for (const [at, { length }] of addresses.entries()) {
+    bytes += length;
+    if (bytes < STEP_BYTES && at < addresses.length - 1) continue;
+    yield addresses.slice(start, at + 1);
+    [start, bytes] = [at + 1, 0];
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Decides whether the main thread reads a chunk itself. From the page cache that takes a few
+ * microseconds, less than handing it to the thread pool. From the disk it would hold up the member,
+ * and only the time that a read takes tells the two apart.
+ */
+
+/** A read that takes longer than this, plus the time per byte, has waited for the disk. */
+const CACHED_MS = 0.05;
+const CACHED_MS_PER_BYTE = 2e-6;
+/** After a wait, the pool reads for this multiple of it: the main thread loses at most 1 %. */
+const PAUSE_FACTOR = 100;
+/** Unused allowance that is kept, so that a single short delay starts no pause. */
+const CREDIT_MS = 100;
+const PAUSE_MS_MAX = 10_000;
+/** Time in one turn of the event loop after which further reads go to the pool. */
+const TURN_MS_MAX = 2;
+
+export class ReadPace {
+  #coldUntilMs = -Infinity;
+  /** Time of the first call of {@link mayBlock} in this turn. */
+  #turnStartMs: number | undefined;
+
+  /** Whether recent reads have waited for the disk. */
+  isCold(nowMs: number): boolean {
+    return nowMs < this.#coldUntilMs;
+  }
+
+  /** Whether a read that could go to the thread pool should run on the main thread. */
+  mayBlock(nowMs: number): boolean {
+    if (this.isCold(nowMs)) return false;
+    if (this.#turnStartMs === undefined) {
+      this.#turnStartMs = nowMs;
+      setImmediate(() => {
+        this.#turnStartMs = undefined;
+      });
+    }
+    return nowMs - this.#turnStartMs < TURN_MS_MAX;
+  }
+
+  /** Notes that the main thread has read `bytes` between these times. */
+  observe(bytes: number, startMs: number, endMs: number): void {
+    const ms = endMs - startMs;
+    if (ms <= CACHED_MS + bytes * CACHED_MS_PER_BYTE) return;
+    const untilMs = Math.max(this.#coldUntilMs, endMs - CREDIT_MS) + PAUSE_FACTOR * ms;
+    this.#coldUntilMs = Math.min(untilMs, endMs + PAUSE_MS_MAX);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Reads the limits of this process's cgroup, v2 or v1: a container's, or a systemd unit's. A limit
+ * of an ancestor applies too, so the lowest one on the path to the root is the result.
+ */
+
+/** Returns the content of a file, or the empty string if it cannot be read. */
+export type ReadText = (path: string) => string;
+
+const ROOT = '/sys/fs/cgroup';
+/** cgroup v1 writes "no limit" as a number near 2^63. */
+const UNLIMITED_BYTES = 2 ** 60;
+
+/** Each is Infinity if it is not set. */
+export interface CgroupMemory {
+  /** Above this, the kernel kills the process. */
+  readonly maxBytes: number;
+  /** Above this, the kernel throttles it: systemd's `MemoryHigh`. */
+  readonly highBytes: number;
+}
+
+export function cgroupMemory(read: ReadText): CgroupMemory {
+  const lowestOf = (controller: string, file: string): number =>
+    lowest(directoriesOf(controller, read), (directory) => Number(read(`${directory}/${file}`)));
+  return {
+    maxBytes: Math.min(lowestOf('', 'memory.max'), lowestOf('memory', 'memory.limit_in_bytes')),
+    highBytes: lowestOf('', 'memory.high'),
+  };
+}
+
+/** The CPU quota as a number of CPUs, possibly fractional; Infinity if there is none. */
+export function cgroupCpus(read: ReadText): number {
+  const v2 = lowest(directoriesOf('', read), (directory) => {
+    const [quota, period] = read(`${directory}/cpu.max`).split(/\s+/);
+    return Number(quota) / Number(period);
+  });
+  const v1 = lowest(
+    directoriesOf('cpu', read),
+    (directory) =>
+      Number(read(`${directory}/cpu.cfs_quota_us`)) /
+      Number(read(`${directory}/cpu.cfs_period_us`)),
+  );
+  return Math.min(v2, v1);
+}
+
+/** Ignores what means "no limit": a missing file, `max`, -1, and v1's huge number. */
+function lowest(directories: readonly string[], limitOf: (directory: string) => number): number {
+  return Math.min(...directories.map(limitOf).filter((one) => one > 0 && one < UNLIMITED_BYTES));
+}
+
+/**
+ * The directories of the cgroup and its ancestors, for a v1 controller or, with '', for v2. The
+ * root is always among them: a container may have its own cgroup mounted there.
+ */
+function directoriesOf(controller: string, read: ReadText): string[] {
+  const path = read('/proc/self/cgroup')
+    .split('\n')
+    .map((line) => /^\d+:([^:]*):(.*)$/.exec(line))
+    .find((fields) => fields?.[1]?.split(',').includes(controller) === true)?.[2];
+  const directories = [controller === '' ? ROOT : `${ROOT}/${controller}`];
+  for (const name of path?.split('/') ?? []) {
+    if (name !== '' && name !== '..') directories.push(`${directories.at(-1)}/${name}`);
+  }
+  return directories;
+}

@@ -1,0 +1,43 @@
+/** The memory budget, its shares, and how much of them is in use: `etcd_ts_memory_*`. */
+import { type MemoryPlan, namedShares } from '../config/memory-plan.ts';
+import type { Member } from '../member/member.ts';
+import { gauge, type NumberSeries, type SeriesGroup } from './series.ts';
+
+export function memorySeries(
+  plan: MemoryPlan,
+  member: Pick<Member, 'store' | 'raft'>,
+): SeriesGroup {
+  return {
+    series: [
+      gauge(
+        'etcd_ts_memory_budget_bytes',
+        'The memory budget, from which the sizes of caches and buffers are derived.',
+        () => plan.budgetBytes,
+      ),
+      byConsumer(
+        'etcd_ts_memory_share_bytes',
+        'The share of the memory budget of a consumer.',
+        () => namedShares(plan.shares),
+      ),
+      byConsumer('etcd_ts_memory_used_bytes', 'The memory that a consumer holds.', () => {
+        const { index, valueCache, writeBuffer, ranges } = member.store.memoryBytes;
+        return [
+          ['key_index', index],
+          ['value_cache', valueCache],
+          ['raft_log', member.raft.logBytes],
+          ['write_buffer', writeBuffer],
+          ['ranges', ranges],
+        ];
+      }),
+    ],
+  };
+}
+
+function byConsumer(name: string, help: string, read: () => [string, number][]): NumberSeries {
+  return {
+    type: 'gauge',
+    name,
+    help,
+    read: () => read().map(([consumer, value]) => ({ labels: { consumer }, value })),
+  };
+}

@@ -1,0 +1,37 @@
+/**
+ * Limits V8's young generation, which on Node 24 grows to more than 100 MB under load. Dead buffers
+ * are freed only when it is collected, so its size also decides how many of them pile up.
+ *
+ * `--max-semi-space-size` is read when a heap is created, and for the main thread that is before
+ * any of our code runs. So growth is switched off whenever the limit has been reached.
+ */
+import { PerformanceObserver } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+
+const MIB = 1024 * 1024;
+
+/** `bytes` is for both halves of the young generation together. To be called once. */
+export function limitYoungGeneration(bytes: number): void {
+  let mayGrow = true;
+  const check = (): void => {
+    // V8 doubles the size, and shrinks it again in an idle process.
+    const fits = 4 * semiSpaceBytes() <= bytes;
+    if (fits !== mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
+    mayGrow = fits;
+  };
+  new PerformanceObserver(check).observe({ entryTypes: ['gc'] });
+  check();
+}
+
+/**
+ * Gives threads that start from now on a young generation of `bytes` from the beginning. V8's flags
+ * hold for all threads, so theirs could not grow while the main thread's is at its limit.
+ */
+export function presizeYoungGenerations(bytes: number): void {
+  setFlagsFromString(`--min-semi-space-size=${Math.ceil(bytes / 2 / MIB)}`);
+}
+
+function semiSpaceBytes(): number {
+  const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
+  return space === undefined ? 0 : space.space_used_size + space.space_available_size;
+}

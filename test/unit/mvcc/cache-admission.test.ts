@@ -1,0 +1,123 @@
+/** Which values get into the cache, and that a prefetch keeps apply from blocking. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { NEEDED_VALUES_MAX, type NeededValues } from '../../../src/mvcc/txn/needed-values.ts';
+import { WRITTEN_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
+import { CompareTarget } from '../../../src/pb/index.ts';
+import {
+  b,
+  compareOf,
+  deleteOf,
+  putOf,
+  putOp,
+  rangeOf,
+  rangeOp,
+  rowsOf,
+  txnOf,
+  txnOp,
+} from '../../support/mvcc/requests.ts';
+import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+
+const CACHE_BYTES = 128 * 1024;
+const LONG = 'v'.repeat(WRITTEN_BYTES_MAX);
+const key = (number: number): string => `k${10_000 + number}`;
+
+/** A restarted store with more values than its cache holds. Key N has revision N + 2. */
+async function restarted(t: TestContext, keys = 200, value = LONG) {
+  const harness = await StoreHarness.open({ valueBytesMax: CACHE_BYTES });
+  for (let number = 0; number < keys; number++) harness.put(key(number), value);
+  await harness.now.buffer.flush();
+  await harness.restart();
+  t.after(() => harness.close());
+  const { index, values, backend } = harness.now;
+  const isCached = (number: number) => values.lengthOf(index.find(b(key(number)))) !== undefined;
+  const { mock: blocking } = t.mock.method(backend, 'getSync');
+  return { harness, store: harness.store, values, isCached, blocking };
+}
+
+describe('MVCC-I11 the cache holds the hot set', () => {
+  it('a restart, a list and long writes -> fill a quarter at most, and evict nothing', async (t) => {
+    const { harness, store, values, isCached } = await restarted(t);
+    const offered = values.values;
+    assert.ok(offered > 0 && values.bytesUsed <= CACHE_BYTES / 4 + 1024);
+    await store.range(rangeOf(key(150)));
+    assert.equal(rowsOf(await store.range(rangeOf('k', 'l'))).length, 200);
+    for (let number = 200; number < 400; number++) harness.put(key(number), LONG);
+    assert.deepEqual([values.values, isCached(150)], [offered + 1, true]);
+  });
+
+  it('a short write, or a long one to a cached key -> cached', async (t) => {
+    const { harness, store, isCached } = await restarted(t);
+    await store.range(rangeOf(key(150)));
+    harness.put(key(150), `${LONG}!`);
+    harness.put(key(151), 'short');
+    harness.put(key(152), `${LONG}!`);
+    assert.deepEqual([150, 151, 152].map(isCached), [true, true, false]);
+  });
+
+  it('a key is written or deleted while its value is being read -> the old one is not cached', async (t) => {
+    const { harness, store, isCached } = await restarted(t);
+    const reads = [150, 151].map(async (number) => store.range(rangeOf(key(number))));
+    harness.put(key(150), `new ${LONG}`);
+    harness.delete(key(151));
+    await Promise.all(reads);
+    assert.deepEqual([150, 151].map(isCached), [false, false]);
+    assert.match(rowsOf(await store.range(rangeOf(key(150)))).join(), /new v/);
+  });
+});
+
+describe('MVCC-I12 prefetch', () => {
+  const isAt = (number: number, modRevision: number) =>
+    compareOf(key(number), { target: CompareTarget.MOD, modRevision });
+
+  it('prev_kv of watchers and requests, compares and ranges -> apply does not block', async (t) => {
+    const { harness, store, blocking } = await restarted(t);
+    harness.now.sink.interests.set(key(101), 'none');
+    const txn = txnOf(
+      [
+        putOp(key(100), 'watched'),
+        putOp(key(101), 'asked', { prevKv: true }),
+        txnOp([rangeOp(key(110), key(113))]),
+      ],
+      [],
+      [compareOf(key(102), { target: CompareTarget.VALUE, value: b(LONG) })],
+    );
+    const deleteRange = deleteOf(key(120), key(123));
+    await store.prefetch((needed) => {
+      needed.txn(txn);
+      needed.deleteRange(deleteRange);
+      needed.deleteKeys([b(key(130))]);
+    });
+    harness.apply({ txn });
+    harness.apply({ deleteRange });
+    harness.apply({ deleteKeys: [b(key(130))] });
+    assert.deepEqual([blocking.callCount(), store.currentRevision], [0, 204]);
+    harness.put(key(140), 'not announced');
+    assert.equal(blocking.callCount(), 1);
+  });
+
+  it('nobody needs the old value -> nothing is read', async (t) => {
+    const { harness, store } = await restarted(t);
+    harness.now.sink.interests.set(key(100), 'event');
+    const update = (revision: number) => (needed: NeededValues) => {
+      needed.put(putOf(key(100)));
+      needed.txn(txnOf([putOp(key(100))], [rangeOp(key(100))], [isAt(100, revision)]));
+    };
+    assert.equal(store.prefetch(update(102)), undefined);
+    // The compare will fail, and Kubernetes then reads the key.
+    const fetching = store.prefetch(update(101));
+    assert.notEqual(fetching, undefined);
+    await fetching;
+  });
+
+  it('a huge delete -> at most NEEDED_VALUES_MAX keys are listed, and a part of the cache filled', async (t) => {
+    const { store, values } = await restarted(t, NEEDED_VALUES_MAX + 500, 'v'.repeat(40));
+    const before = values.values;
+    await store.prefetch((needed) => {
+      needed.deleteRange(deleteOf('k', 'l'));
+      needed.put(putOf(key(NEEDED_VALUES_MAX + 100)));
+      assert.equal(needed.slots.size, NEEDED_VALUES_MAX);
+    });
+    assert.ok(values.values > before && values.bytesUsed < 0.75 * CACHE_BYTES);
+  });
+});

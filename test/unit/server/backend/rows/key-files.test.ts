@@ -1,0 +1,213 @@
+/** Key files: what a start reads, and that no state of them changes its result. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Bucket } from '../../../../../src/base/ports/backend.ts';
+import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { revisionKey } from '../../../../../src/mvcc/index.ts';
+import { KeyValue } from '../../../../../src/pb/index.ts';
+import {
+  PackedBackend,
+  type PackedBackendOptions,
+} from '../../../../../src/server/backend/rows/packed-backend.ts';
+
+const BATCHES = 5;
+const BATCH_ROWS = 20;
+
+function open(folder: string, options: PackedBackendOptions = {}): Promise<PackedBackend> {
+  const usual = { rowFileBytes: 1, unsafeNoFsync: true, freeBytes: () => 2 ** 40 };
+  return PackedBackend.open(folder, 'existing', { ...usual, ...options });
+}
+
+const MEMBER = { onKeyFileError: assert.ifError };
+
+/** A store as a release without key files leaves it, with a row file for each batch. */
+async function stored(t: TestContext, valueBytes = (_revision: number) => 5000): Promise<string> {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
+  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+  const backend = await PackedBackend.open(folder, 'create', {
+    rowFileBytes: 1,
+    unsafeNoFsync: true,
+  });
+  for (let first = 0; first < BATCHES * BATCH_ROWS; first += BATCH_ROWS) {
+    const batch = backend.batch();
+    for (let main = first + 2; main < first + 2 + BATCH_ROWS; main++) {
+      const counters = {
+        createRevision: main,
+        modRevision: main,
+        version: 1,
+        lease: BigInt(-main),
+      };
+      const value = new Uint8Array(randomBytes(valueBytes(main)));
+      batch.put(
+        Bucket.key,
+        revisionKey(main, 0),
+        KeyValue.encode({ ...counters, key: utf8Bytes(`k${main}`), value }),
+      );
+    }
+    await batch.commit();
+  }
+  await backend.close();
+  return folder;
+}
+
+async function withKeyFiles(t: TestContext, valueBytes?: (revision: number) => number) {
+  const folder = await stored(t, valueBytes);
+  const backend = await open(folder, MEMBER);
+  await backend.writeKeyFiles();
+  await backend.close();
+  return folder;
+}
+
+const keyFiles = (folder: string) =>
+  fs
+    .readdirSync(folder)
+    .filter((name) => name.endsWith('.keys'))
+    .sort();
+
+/** Asserts that a scan of keys agrees with a scan of rows. Returns how many values it left out. */
+async function omittedValues(backend: PackedBackend): Promise<number> {
+  const all = async (cursor: ReturnType<PackedBackend['scanKeys']>) => {
+    const rows = [];
+    for (let some = await cursor.next(7); some.length > 0; some = await cursor.next(7))
+      rows.push(...some);
+    await cursor.close();
+    const facts = rows.map(({ key, value, omittedBytes = 0 }) => {
+      return {
+        ...KeyValue.decode(value),
+        value: undefined,
+        at: key,
+        bytes: value.length + omittedBytes,
+      };
+    });
+    return { facts, omitted: rows.filter(({ omittedBytes }) => omittedBytes !== undefined).length };
+  };
+  const keys = await all(backend.scanKeys());
+  assert.deepEqual(keys.facts, (await all(backend.scan({ bucket: Bucket.key }))).facts);
+  return keys.omitted;
+}
+
+function flip(path: string, at: number): void {
+  const bytes = fs.readFileSync(path);
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 0x10, at);
+  fs.writeFileSync(path, bytes);
+}
+
+describe('key files', () => {
+  it('ROWS-I8: data without them -> a member writes them, and they do not count as its size', async (t) => {
+    const folder = await stored(t);
+    const backend = await open(folder, MEMBER);
+    const sizeBytes = await backend.sizeBytes();
+    assert.equal(await omittedValues(backend), 0);
+    await backend.writeKeyFiles();
+    assert.deepEqual(keyFiles(folder), ['1.keys', '2.keys', '3.keys', '4.keys']);
+    assert.equal(await omittedValues(backend), 4 * BATCH_ROWS);
+    assert.equal(await backend.sizeBytes(), sizeBytes);
+    await backend.close();
+  });
+
+  it('ROWS-I8: short values, alone or between long ones -> their chunks are read whole', async (t) => {
+    const backend = await open(
+      await withKeyFiles(t, (main) => (main < 22 || main % 5 > 0 ? 50 : 9000)),
+    );
+    const omitted = await omittedValues(backend);
+    assert.ok(omitted > 0 && omitted < 3 * BATCH_ROWS, `${omitted} rows`);
+    await backend.close();
+  });
+
+  it('ROWS-I8: one is corrupt, cut off, empty or of other data -> the same rows', async (t) => {
+    const [folder, other] = [await withKeyFiles(t), await withKeyFiles(t)];
+    const path = join(folder, '2.keys');
+    const intact = fs.readFileSync(path);
+    const changes = [
+      ...[0, 4, 8, 12, 16, 21, 24, 30, intact.length - 1].map((at) => () => flip(path, at)),
+      ...[0, 10, 40, intact.length - 1].map((length) => () => fs.truncateSync(path, length)),
+      () => fs.copyFileSync(join(other, '2.keys'), path),
+      () => fs.copyFileSync(join(folder, '3.keys'), path),
+    ];
+    for (const [at, change] of changes.entries()) {
+      fs.writeFileSync(path, intact);
+      change();
+      const backend = await open(folder, MEMBER);
+      assert.ok((await omittedValues(backend)) < 4 * BATCH_ROWS, `change ${at}`);
+      await backend.writeKeyFiles();
+      assert.equal(await omittedValues(backend), 4 * BATCH_ROWS, `rewritten after change ${at}`);
+      await backend.close();
+    }
+  });
+
+  it('ROWS-I8: rows are removed and moved -> the same rows, and no key file without its row file', async (t) => {
+    for (const freeBytes of [2 ** 40, 2 ** 26]) {
+      const folder = await withKeyFiles(t);
+      const backend = await open(folder, { ...MEMBER, freeBytes: () => freeBytes });
+      const batch = backend.batch();
+      for (let main = 2; main < 70; main++) {
+        if (main < 22 || main % 3 === 0) batch.remove(Bucket.key, revisionKey(main, 0));
+      }
+      await batch.commit();
+      assert.ok((await omittedValues(backend)) > 0);
+      await backend.compact({});
+      await backend.writeKeyFiles();
+      await omittedValues(backend);
+      await backend.close();
+      for (const name of keyFiles(folder))
+        assert.ok(fs.existsSync(join(folder, name.replace('keys', 'rows'))), name);
+    }
+  });
+
+  it('ROWS-I3: a corrupt value -> a start passes it once; after a read has met it, none does', async (t) => {
+    const folder = await withKeyFiles(t);
+    flip(join(folder, '2.rows'), 3000);
+    const scanKeys = async (backend: PackedBackend): Promise<void> => {
+      const cursor = backend.scanKeys();
+      try {
+        while ((await cursor.next(1000)).length > 0);
+      } finally {
+        await cursor.close();
+      }
+    };
+    const backend = await open(folder, MEMBER);
+    await scanKeys(backend);
+    await assert.rejects(backend.getMany(Bucket.key, [revisionKey(22, 0)]), {
+      code: 'BACKEND_CORRUPT',
+    });
+    await backend.writeKeyFiles();
+    await backend.close();
+    const again = await open(folder, MEMBER);
+    await assert.rejects(scanKeys(again), { code: 'BACKEND_CORRUPT' });
+    await again.close();
+  });
+
+  it('an orphan -> a member removes it, a tool changes nothing', async (t) => {
+    const folder = await stored(t);
+    fs.writeFileSync(join(folder, '99.keys'), '');
+    const tool = await open(folder);
+    await tool.writeKeyFiles();
+    await tool.close();
+    assert.deepEqual(keyFiles(folder), ['99.keys']);
+    await (await open(folder, MEMBER)).close();
+    assert.deepEqual(keyFiles(folder), []);
+  });
+
+  it('little space -> none is written; a failure -> reported once, and commits continue', async (t) => {
+    const folder = await stored(t);
+    const tight = await open(folder, { ...MEMBER, freeBytes: () => 2 ** 26 });
+    await tight.writeKeyFiles();
+    await tight.close();
+    assert.deepEqual(keyFiles(folder), []);
+    const errors: unknown[] = [];
+    const backend = await open(folder, { onKeyFileError: (error) => errors.push(error) });
+    fs.mkdirSync(join(folder, '1.keys'));
+    for (const main of [500, 501]) {
+      const batch = backend.batch();
+      batch.put(Bucket.key, revisionKey(main, 0), new Uint8Array());
+      await batch.commit();
+      await backend.writeKeyFiles();
+    }
+    assert.match(errors.join('\n'), /^[^\n]*EISDIR[^\n]*$/);
+    await backend.close();
+  });
+});

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ReadPace } from '../../../../../src/server/backend/rows/read-pace.ts';
+
+describe('read pace', () => {
+  it('reads from the page cache, long ones too, and one short delay -> not cold', () => {
+    const pace = new ReadPace();
+    for (let ms = 0; ms < 1000; ms++) pace.observe(8192, ms, ms + 0.01);
+    pace.observe(1_000_000, 1000, 1001);
+    pace.observe(8192, 1001, 1001.5);
+    assert.equal(pace.isCold(1002), false);
+  });
+
+  it('every read waits for the disk -> the main thread waits for 1 % of the time', () => {
+    for (const readMs of [0.1, 1, 20]) {
+      const pace = new ReadPace();
+      let waitedMs = 0;
+      for (let ms = 0; ms < 100_000; ms += 1) {
+        if (pace.isCold(ms)) continue;
+        pace.observe(8192, ms, ms + readMs);
+        waitedMs += readMs;
+      }
+      assert.ok(waitedMs > 900 && waitedMs < 1100, `${waitedMs} ms with reads of ${readMs}`);
+    }
+  });
+
+  it('a long turn -> further reads go to the pool until the next one', async () => {
+    const pace = new ReadPace();
+    assert.deepEqual(
+      [10, 11, 13].map((ms) => pace.mayBlock(ms)),
+      [true, true, false],
+    );
+    await nextTurn();
+    assert.equal(pace.mayBlock(14), true);
+  });
+});

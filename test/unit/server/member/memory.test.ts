@@ -1,0 +1,123 @@
+/** A member within its memory budget: the raft log, prefetches, the key index, and the scrub. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { BackendError } from '../../../../src/base/ports/backend.ts';
+import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { KeyValue, PutResponse } from '../../../../src/pb/index.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../src/server/config/memory-plan.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import { assertEqual, writeMany } from '../../../support/server/installs.ts';
+import { MemberPair } from '../../../support/server/member-pair.ts';
+import { answered, put, written } from '../../../support/server/requests.ts';
+
+const LOG_BYTES = 64_000;
+const value = utf8Bytes('v'.repeat(1000));
+
+function pairOf(): Promise<MemberPair> {
+  const counts = { snapshotCount: 10_000, snapshotCatchupEntries: 5000 };
+  const snapshots = { ...counts, logBytesMax: LOG_BYTES, maxWals: 2, maxSnapshots: 2 };
+  return MemberPair.start(1, { snapshots });
+}
+
+describe('NODE-I24 the raft log in memory', () => {
+  it('nobody lags -> about a quarter of logBytesMax stays, on both members', async () => {
+    const pair = await pairOf();
+    for (let round = 0; round < 30; round++) {
+      await writeMany(pair, 5, { value });
+      await pair.caughtUp();
+      for (const { member } of [pair.leader, pair.follower]) {
+        assert.ok(member.raft.logBytes < 0.4 * LOG_BYTES, `${member.raft.logBytes} bytes`);
+      }
+    }
+    assert.ok(pair.follower.member.raft.logBytes > 0.2 * LOG_BYTES);
+    const saved = pair.leader.logger.lines.filter(({ message }) => message === 'saved snapshot');
+    assert.equal(saved.length, 2, 'trimming does not delay snapshots');
+  });
+
+  it('a follower lags by less than four times logBytesMax -> it needs no snapshot', async () => {
+    const pair = await pairOf();
+    pair.isCut = true;
+    await writeMany(pair, 200, { value });
+    pair.isCut = false;
+    await assertEqual(pair);
+    await writeMany(pair, 5, { value });
+    assert.equal(pair.snapshotsSent, 0);
+    assert.ok(pair.leader.member.raft.logBytes < 0.4 * LOG_BYTES);
+  });
+
+  it('it lags by more -> the leader stops keeping entries for it', async () => {
+    const pair = await pairOf();
+    pair.isCut = true;
+    await writeMany(pair, 300, { value });
+    assert.ok(pair.leader.member.raft.logBytes < 0.4 * LOG_BYTES);
+    pair.isCut = false;
+    await assertEqual(pair);
+    assert.equal(pair.snapshotsSent, 1);
+  });
+});
+
+describe('member: values on the disk', () => {
+  it('MVCC-I12: a cold backend -> prev_kv is read before apply; a warm one -> during it', async (t) => {
+    const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 65_536 };
+    const sim = new SimMember(1, { memory: { ...MEMORY_PLAN_DEFAULT, shares } });
+    await sim.start();
+    for (let at = 0; at < 200; at++) await written(sim, `k${at}`, `${at} `.padEnd(200, '.'));
+    await sim.stop();
+    await sim.start();
+    const { mock } = t.mock.method(sim.backend, 'getSync');
+    const replace = async (from: number): Promise<void> => {
+      const calls = [0, 1, 2].map((at) => put(sim, `k${from + at}`, 'new', { prevKv: true }));
+      for (const [at, call] of calls.entries()) {
+        const { prevKv = new Uint8Array() } = await answered(sim, call, PutResponse);
+        assert.ok(Buffer.from(KeyValue.decode(prevKv).value).includes(`${from + at} ..`));
+      }
+    };
+    await replace(150);
+    assert.equal(mock.callCount(), 0);
+    sim.backend.isCold = false;
+    await replace(160);
+    assert.equal(mock.callCount(), 3);
+  });
+
+  it('the scrub meets a corrupt row -> it logs that and counts it, and the member keeps serving', async (t) => {
+    const sim = new SimMember(1, { scrubIntervalMs: 1000 });
+    await sim.start();
+    await written(sim, 'a', '1');
+    const { passes } = sim.member.tasks.scrub;
+    await sim.until(() => passes.intact === 1);
+    const next = () => Promise.reject(new BackendError('BACKEND_CORRUPT', 'bad checksum'));
+    t.mock.method(sim.backend, 'scan', () => ({ next, close: async () => undefined }));
+    await sim.until(() => passes.failed === 1);
+    await written(sim, 'a', '2');
+    assert.deepEqual(sim.fatals, []);
+    assert.ok(sim.logLines.some(({ message }) => message === 'scrub failed to read stored data'));
+  });
+});
+
+describe('member: the key index and the budget', () => {
+  it('too large for a hard limit -> the start fails with advice, and the data stays', async () => {
+    const first = new SimMember(1);
+    await first.start();
+    await written(first, 'a', '1');
+    await first.stop();
+    const memory = { ...MEMORY_PLAN_DEFAULT, indexBytesMax: 1000 };
+    await assert.rejects(new SimMember(2, { memory }, first.disks).start(), {
+      code: 'SERVER_START_REFUSED',
+      message: /key index does not fit into the memory budget.*raise the memory limit/,
+    });
+    await first.start();
+    assert.equal(first.member.store.keyCount, 1);
+  });
+
+  it('it takes much of the budget -> one warning', async () => {
+    const sim = new SimMember(1, {
+      memory: { ...MEMORY_PLAN_DEFAULT, source: 'cgroup', budgetBytes: 500_000 },
+    });
+    const warnings = () => sim.logLines.filter(({ message }) => message.includes('key index'));
+    await sim.start();
+    assert.equal(warnings().length, 0);
+    await written(sim, 'a', '1');
+    await sim.pass(20_000);
+    assert.equal(warnings().length, 1);
+  });
+});
