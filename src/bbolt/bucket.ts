@@ -11,7 +11,7 @@ export const BATCH_BYTES_MAX: number = 1 << 20;
 
 /**
  * A row of a bucket. Key and value are views of buffers that are written no more: they last, and
- * keep a page alive.
+ * keep some pages alive.
  */
 export interface BboltRow {
   readonly key: Uint8Array;

@@ -8,6 +8,7 @@ import {
   readPageHeader,
 } from './page-format.ts';
 import { type PageSource, readExactly } from './page-source.ts';
+import { ReadAhead } from './read-ahead.ts';
 import { TreeNode } from './tree-node.ts';
 
 /**
@@ -32,9 +33,12 @@ export interface PageRun {
 
 export class PageReader {
   readonly #options: PageReaderOptions;
+  readonly #reads: ReadAhead;
 
   constructor(options: PageReaderOptions) {
+    const { source, pageBytes, pages } = options;
     this.#options = options;
+    this.#reads = new ReadAhead(source, pageBytes, pages * pageBytes);
   }
 
   /** The tree node at page `id`. Throws BboltError when there is none. */
@@ -52,18 +56,18 @@ export class PageReader {
       name: `page ${id}`,
       header,
       length,
-      head: headBytes <= pageBytes ? page : readExactly(source, start, headBytes),
+      head: headBytes <= pageBytes ? page : this.#reads.read(start, headBytes),
       read: (offset, bytes) => readExactly(source, start + offset, bytes),
     });
   }
 
   /** First page of the run at `id`, its header checked: the run lies within the file. */
   run(id: number): PageRun {
-    const { source, pageBytes, pages } = this.#options;
+    const { pageBytes, pages } = this.#options;
     if (id < META_PAGES || id >= pages) {
       throw new BboltError('BBOLT_PAGE_ID', `page ${id} of ${pages}`);
     }
-    const page = readExactly(source, id * pageBytes, pageBytes);
+    const page = this.#reads.read(id * pageBytes, pageBytes);
     const header = readPageHeader(page);
     if (header.id !== id) {
       throw new BboltError('BBOLT_PAGE_HEADER', `page ${id} says it is page ${header.id}`);

@@ -15,6 +15,8 @@ export interface NodeOutput {
 
 /** Part of a page that is filled: room for a little growth, as etcd leaves it in bucket `key`. */
 const FILL = 0.9;
+/** The most pages to which a leaf grows in order to save padding. */
+const PACKED_LEAF_PAGES = 16;
 /** bbolt's own minimum: it would take a branch with one child apart. */
 const BRANCH_CHILDREN_MIN = 2;
 
@@ -26,6 +28,7 @@ interface BranchLevel {
 
 export class TreeWriter {
   readonly #output: NodeOutput;
+  readonly #pageBytes: number;
   readonly #fillBytes: number;
   readonly #kind: DraftKind;
   #leaf: NodeDraft;
@@ -34,6 +37,7 @@ export class TreeWriter {
 
   constructor(options: { output: NodeOutput; pageBytes: number; kind: 'rows' | 'buckets' }) {
     this.#output = options.output;
+    this.#pageBytes = options.pageBytes;
     this.#fillBytes = Math.floor(options.pageBytes * FILL);
     this.#kind = options.kind;
     this.#leaf = new NodeDraft(options.kind);
@@ -41,8 +45,7 @@ export class TreeWriter {
 
   /** Adds a row. Keeps the buffers until the row's leaf is written. */
   put(key: Uint8Array, value: Uint8Array): void {
-    const isFull = this.#leaf.bytesWith(key.length, value.length) > this.#fillBytes;
-    if (isFull && this.#leaf.count > 0) {
+    if (this.#leaf.count > 0 && !this.#takes(this.#leaf.bytesWith(key.length, value.length))) {
       this.#addChild(0, this.#leaf.firstKey, this.#output.write(this.#leaf));
       this.#leaf = new NodeDraft(this.#kind);
     }
@@ -66,6 +69,18 @@ export class TreeWriter {
       page = this.#output.write(node);
     }
     return page;
+  }
+
+  /**
+   * Whether the leaf takes a row that brings it to `bytes`. A leaf of several pages does as long as
+   * much of it is padding: alone, a value of 4 kB would take twice its size.
+   */
+  #takes(bytes: number): boolean {
+    if (bytes <= this.#fillBytes) return true;
+    const used = this.#leaf.bytes;
+    const allocated = Math.ceil(used / this.#pageBytes) * this.#pageBytes;
+    const isPadded = used > this.#pageBytes && used < FILL * allocated;
+    return isPadded && bytes <= PACKED_LEAF_PAGES * this.#pageBytes;
   }
 
   #addChild(level: number, firstKey: Uint8Array, child: number): void {

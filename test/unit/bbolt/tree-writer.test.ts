@@ -58,10 +58,18 @@ describe('tree writer', () => {
     );
   });
 
-  it('BBOLT-I6 a row larger than a page has a leaf of its own', () => {
+  it('BBOLT-I6 a row larger than a page begins a leaf, whose padding takes further rows', () => {
     const rows = [10, 5000, 20, 30, 100_000].map((valueBytes, n) => ({ key: `${n}`, valueBytes }));
     const counts = nodesOf(rows).map((node) => `${node.kind} ${node.count}`);
-    assert.deepEqual(counts, ['rows 1', 'rows 1', 'rows 2', 'rows 1', 'branch 4']);
+    assert.deepEqual(counts, ['rows 1', 'rows 3', 'rows 1', 'branch 3']);
+  });
+
+  it('BBOLT-I6 values of any length above a page -> little padding', () => {
+    for (const valueBytes of [4096, 5000, 6000, 8192, 10_000, 16_384, 55_000, 200_000]) {
+      const nodes = nodesOf(numbered(200, valueBytes));
+      const pages = nodes.reduce((sum, { bytes }) => sum + Math.ceil(bytes / PAGE_BYTES), 0);
+      assert.ok(pages * PAGE_BYTES < 1.15 * 200 * valueBytes, `${pages} pages for ${valueBytes}`);
+    }
   });
 
   it('BBOLT-I6 no branch has one child only, however many leaves there are', () => {

@@ -16,9 +16,9 @@ const ADDRESS_BYTES = 16;
 /** An address as LevelDB has it: file, offset, length and CRC, each in 32 bits, little-endian. */
 export function addressBytes({ file, offset, length, crc }: ChunkAddress): Uint8Array {
   const bytes = new Uint8Array(ADDRESS_BYTES);
-  const view = new DataView(bytes.buffer);
+  // No DataView: asking a small array for its buffer makes V8 allocate one outside the heap.
   for (const [at, number] of [file, offset, length, crc].entries()) {
-    view.setUint32(4 * at, number, true);
+    for (let byte = 0; byte < 4; byte++) bytes[4 * at + byte] = number >>> (8 * byte);
   }
   return bytes;
 }

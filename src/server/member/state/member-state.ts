@@ -158,7 +158,7 @@ function restoreStore(
       meta,
       onProgress: (progress) => {
         report(progress);
-        checkIndexSize(index, indexBytesMax);
+        if (former === undefined) checkIndexSize(index, indexBytesMax);
       },
     },
   );

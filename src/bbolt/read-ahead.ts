@@ -1,0 +1,45 @@
+/**
+ * Reads a file with fewer system calls and buffers where its pages are read in order, as the leaves
+ * of a freshly written file are. Reads elsewhere cost no more than without it.
+ */
+import { EMPTY_BYTES } from '../base/bytes.ts';
+import { type PageSource, readExactly } from './page-source.ts';
+
+export const READ_AHEAD_BYTES_MAX: number = 128 * 1024;
+
+export class ReadAhead {
+  readonly #source: PageSource;
+  readonly #pageBytes: number;
+  readonly #endBytes: number;
+  #window: Uint8Array = EMPTY_BYTES;
+  #start = 0;
+  /** The end of the last read outside the window. */
+  #lastEnd = -1;
+
+  /** Nothing is read ahead beyond `endBytes`. */
+  constructor(source: PageSource, pageBytes: number, endBytes: number) {
+    this.#source = source;
+    this.#pageBytes = pageBytes;
+    this.#endBytes = Math.min(endBytes, source.sizeBytes());
+  }
+
+  /** As `readExactly`, but the result may be a view of a larger buffer, which never changes. */
+  read(position: number, length: number): Uint8Array {
+    const offset = position - this.#start;
+    const { length: windowBytes } = this.#window;
+    if (offset >= 0 && offset + length <= windowBytes) {
+      return this.#window.subarray(offset, offset + length);
+    }
+    // A branch lies between the leaves, and was read before them.
+    const continuesWindow = offset >= 0 && offset <= windowBytes + this.#pageBytes;
+    if (!continuesWindow && position !== this.#lastEnd) {
+      this.#lastEnd = position + length;
+      return readExactly(this.#source, position, length);
+    }
+    const wanted = Math.min(2 * (continuesWindow ? windowBytes : length), READ_AHEAD_BYTES_MAX);
+    const bytes = Math.max(length, Math.min(wanted, this.#endBytes - position));
+    this.#window = readExactly(this.#source, position, bytes);
+    this.#start = position;
+    return this.#window.subarray(0, length);
+  }
+}
