@@ -152,6 +152,10 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
 
 /** Of ours that etcd has not: event loop and heap, as Node's usual client has them. */
 export const OWN: Readonly<Record<string, SeriesShape>> = {
+  etcd_ts_memory_budget_bytes: ['gauge'],
+  etcd_ts_memory_share_bytes: ['gauge', 'consumer'],
+  etcd_ts_memory_used_bytes: ['gauge', 'consumer'],
+  etcd_ts_scrub_passes_total: ['counter', 'result'],
   nodejs_eventloop_lag_max_seconds: ['gauge'],
   nodejs_eventloop_lag_mean_seconds: ['gauge'],
   nodejs_eventloop_lag_min_seconds: ['gauge'],
