@@ -184,6 +184,15 @@ export class KeyIndex {
     return this.#columns.page(slot).version(rowOf(slot));
   }
 
+  /** Length of a live key's encoded KeyValue, as the writer has set it. */
+  rowBytes(slot: Slot): number {
+    return this.#columns.page(slot).rowBytes(rowOf(slot));
+  }
+
+  setRowBytes(slot: Slot, bytes: number): void {
+    this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
+  }
+
   /** An owned copy of the key, or of its first `bytesMax` bytes. */
   key(slot: Slot, bytesMax: number = Number.POSITIVE_INFINITY): Uint8Array {
     const ref = this.#keyRef(slot);

@@ -87,7 +87,8 @@ class RowRestorer {
     this.#gaps.accept(at.main);
     this.#rows++;
     this.#revision = at.main;
-    this.#rowBytes += row.key.length + row.value.length + (row.omittedBytes ?? 0);
+    const valueBytes = row.value.length + (row.omittedBytes ?? 0);
+    this.#rowBytes += row.key.length + valueBytes;
     const kv = decodeRow(row, at);
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
     if (kv.key.length === 0) return;
@@ -99,6 +100,7 @@ class RowRestorer {
       createMain: kv.createRevision,
       version: kv.version,
     });
+    this.#ports.index.setRowBytes(slot, valueBytes);
     if (at.tombstone || row.omittedBytes !== undefined) this.#ports.values.remove(slot);
     else this.#ports.values.offer(slot, row.value);
     this.#attach(kv);

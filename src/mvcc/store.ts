@@ -364,9 +364,9 @@ export class Store implements History {
   }
 
   /** One step of a scrub; see `verifyRows`. */
-  async verifyRows(from: Uint8Array): Promise<VerifiedRows | undefined> {
+  async verifyRows(from: Uint8Array, last: Revision): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
-    return this.#tracked(verifyRows(this.#ports.backend, from));
+    return this.#tracked(verifyRows(this.#ports.backend, from, last));
   }
 
   /** Makes {@link close} wait for `read`. */

@@ -62,7 +62,7 @@ export class StoredValues {
    */
   keep(miss: Miss, encoded: Uint8Array, isHot: boolean): void {
     const { index, values } = this.#ports;
-    if (!isNewest(index, miss.slot, miss) || values.lengthOf(miss.slot) !== undefined) return;
+    if (!isNewest(index, miss.slot, miss) || values.has(miss.slot)) return;
     if (isHot) values.set(miss.slot, encoded);
     else values.offer(miss.slot, encoded);
   }

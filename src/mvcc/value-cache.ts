@@ -34,10 +34,10 @@ const BYTES_MAX = 2 ** 33;
 /** Slabs in which referenced values are spared in one eviction; the next one is emptied. */
 export const SPARED_SLABS_MAX = 8;
 
-/** The part of the cache that offered values may fill. A small store is thus wholly in memory. */
+/** The part of the cache that long offered values may fill, so that a small store is all in memory. */
 const OFFERED_SHARE = 1 / 4;
-/** A miss costs about the same for any length, so longer values have to be read to be kept. */
-export const WRITTEN_BYTES_MAX = 2048;
+/** A miss costs the read of a whole chunk, so values up to this length gain most for their bytes. */
+export const SHORT_BYTES_MAX = 2048;
 
 const PAGE_SHIFT = 12;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
@@ -103,9 +103,14 @@ export class ValueCache {
     return isLasting(copy) ? copy : undefined;
   }
 
-  /** As {@link set} while the cache is nearly empty; otherwise the slot has no value afterwards. */
+  /**
+   * As {@link set} if that evicts nothing and, for a long value, the cache is nearly empty. Otherwise
+   * the slot has no value afterwards.
+   */
   offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
-    if (this.#slabs.closedBytes + encoded.length <= OFFERED_SHARE * this.bytesMax) {
+    const { length } = encoded;
+    const isNearlyEmpty = this.#slabs.closedBytes + length <= OFFERED_SHARE * this.bytesMax;
+    if ((length <= SHORT_BYTES_MAX || isNearlyEmpty) && this.#fits(length)) {
       return this.set(slot, encoded);
     }
     this.remove(slot);
@@ -114,7 +119,7 @@ export class ValueCache {
 
   /** Takes the value of a put: as {@link set} if it is short or its key is cached, else as offered. */
   written(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
-    const isKept = encoded.length <= WRITTEN_BYTES_MAX || this.lengthOf(slot) !== undefined;
+    const isKept = encoded.length <= SHORT_BYTES_MAX || this.has(slot);
     return isKept ? this.set(slot, encoded) : this.offer(slot, encoded);
   }
 
@@ -128,10 +133,9 @@ export class ValueCache {
     return this.#slabs.view(ref);
   }
 
-  /** Bytes of the slot's value, which counts as no use of it; undefined on a miss. */
-  lengthOf(slot: Slot): number | undefined {
-    const ref = this.#pages[slot >>> PAGE_SHIFT]?.ref[slot & ROW_MASK] ?? NO_REF;
-    return ref === NO_REF ? undefined : this.#slabs.length(ref);
+  /** Whether the slot has a value, which counts as no use of it. */
+  has(slot: Slot): boolean {
+    return (this.#pages[slot >>> PAGE_SHIFT]?.ref[slot & ROW_MASK] ?? NO_REF) !== NO_REF;
   }
 
   remove(slot: Slot): void {

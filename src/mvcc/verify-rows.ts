@@ -1,6 +1,8 @@
 /** One step of a scrub: reads rows of bucket `key`, so that the backend verifies their checksums. */
 import { keySuccessor } from '../base/bytes.ts';
+import type { Revision } from '../base/ids.ts';
 import { type Backend, Bucket } from '../base/ports/backend.ts';
+import { revisionKey } from './backend/revision-key.ts';
 
 const STEP_ROWS = 2000;
 
@@ -10,18 +12,19 @@ export interface VerifiedRows {
   readonly next: Uint8Array;
 }
 
-/** Undefined if there is no row at or after `from`. Rejects with BackendError. */
+/** Undefined if there is no row from `from` up to revision `last`. Rejects with BackendError. */
 export async function verifyRows(
   backend: Backend,
   from: Uint8Array,
+  last: Revision,
 ): Promise<VerifiedRows | undefined> {
   // A cursor for each step: an open one keeps removed rows on the disk.
-  const cursor = backend.scan({ bucket: Bucket.key, from });
+  const cursor = backend.scan({ bucket: Bucket.key, from, to: revisionKey(last + 1, 0) });
   try {
     const rows = await cursor.next(STEP_ROWS);
     const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-    const last = rows.at(-1);
-    return last && { bytes, next: keySuccessor(last.key) };
+    const row = rows.at(-1);
+    return row && { bytes, next: keySuccessor(row.key) };
   } finally {
     await cursor.close();
   }

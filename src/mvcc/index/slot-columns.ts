@@ -11,7 +11,7 @@ const PAGE_SHIFT = 12;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
 /** Slots share a 32-bit word with one flag bit in the leaves of the tree. */
 const SLOTS_MAX = 2 ** 31;
-/** Bytes of a slot's record: three numbers and five words; a sixth one is free. */
+/** Bytes of a slot's record: three numbers and six words. */
 const SLOT_BYTES = 48;
 const SLOT_NUMBERS = SLOT_BYTES / 8;
 const SLOT_WORDS = SLOT_BYTES / 4;
@@ -92,6 +92,15 @@ export class SlotPage extends RecordPage {
 
   setHash(row: number, hash: number): void {
     this.words[row * SLOT_WORDS + 10] = hash;
+  }
+
+  /** Length of the newest encoded KeyValue. */
+  rowBytes(row: number): number {
+    return this.words[row * SLOT_WORDS + 11] as number;
+  }
+
+  setRowBytes(row: number, bytes: number): void {
+    this.words[row * SLOT_WORDS + 11] = bytes;
   }
 }
 

@@ -12,6 +12,8 @@ import { SliceQueue } from './slice-queue.ts';
 
 /** Rows of the first fetch of a range. Later ones grow as long as they stay small in bytes. */
 const FETCH_ROWS_FIRST = 16;
+/** Reads of a single key that may be in progress beyond the budget, so that no list delays them. */
+const POINT_READS_AHEAD = 32;
 
 export interface RangeReaderParts {
   readonly revisions: RevisionState;
@@ -29,6 +31,7 @@ export class RangeReader {
   readonly #slices: SliceQueue;
   /** Ranges that have yielded their turn and are not answered yet. */
   readonly #open = new Set<RangeQuery>();
+  #pointReads = 0;
 
   constructor(
     ports: StorePorts,
@@ -51,6 +54,10 @@ export class RangeReader {
     const ticket = this.#budget.enter();
     if (ticket === undefined) {
       return new MvccError('MVCC_TOO_MANY_READS', 'too many ranges wait for the disk');
+    }
+    if (query.request.rangeEnd.length === 0 && this.#pointReads < POINT_READS_AHEAD) {
+      this.#pointReads++;
+      return this.#readOn(scan, query, ticket).finally(() => this.#pointReads--);
     }
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
     if (this.#budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, ticket);

@@ -77,6 +77,7 @@ export class WriteTxn {
       value: next.value,
       lease,
     });
+    index.setRowBytes(slot, kv.length);
     const lasting = values.written(slot, kv);
     const row = { main: this.#main, sub, tombstone: false, kv: lasting ?? kv };
     buffer.putRevision(row, lasting !== undefined);

@@ -65,7 +65,7 @@ export function planMemory({ flagBytes, cgroup, goMemLimit = '' }: MemoryLimits)
     }
     return { plan: planOf(flagBytes, 'flag', flagBytes), notices };
   }
-  const goBytes = ['', 'off'].includes(goMemLimit) ? Infinity : readByteSize(goMemLimit);
+  const goBytes = ['', '0', 'off'].includes(goMemLimit) ? Infinity : readByteSize(goMemLimit);
   if (goBytes === undefined) {
     notices.push(warning('ignoring GOMEMLIMIT: not a size such as 512MiB', { value: goMemLimit }));
   }
@@ -79,8 +79,8 @@ export function planMemory({ flagBytes, cgroup, goMemLimit = '' }: MemoryLimits)
 export const MEMORY_PLAN_DEFAULT: MemoryPlan = planOf(MEMORY_BUDGET_DEFAULT, 'default', Infinity);
 
 function planOf(budgetBytes: number, source: MemoryPlan['source'], hardBytes: number): MemoryPlan {
-  const share = (divisor: number, minMib: number, maxMib: number): number =>
-    Math.floor(Math.min(Math.max(budgetBytes / divisor, minMib * MIB), maxMib * MIB));
+  const share = (divisor: number, minMib: number, maxMib: number, of = budgetBytes): number =>
+    Math.floor(Math.min(Math.max(of / divisor, minMib * MIB), maxMib * MIB));
   return {
     budgetBytes,
     source,
@@ -90,9 +90,10 @@ function planOf(budgetBytes: number, source: MemoryPlan['source'], hardBytes: nu
       writeBuffer: share(256, 2, 8),
       sharedRows: 2 ** Math.floor(Math.log2(share(32, 4, 64))),
       ranges: share(8, 16, 256),
-      clientBuffers: share(budgetBytes < MEMORY_BUDGET_DEFAULT ? 4 : 2, 32, 1024),
-      requestQueue: share(8, 16, 256),
-      backupBuffer: share(16, 16, 128),
+      // At these limits work is rejected or lost, which only a hard limit justifies.
+      clientBuffers: share(2, 64, 1024, hardBytes),
+      requestQueue: share(8, 16, 256, hardBytes),
+      backupBuffer: share(16, 16, 128, hardBytes),
       youngGeneration: share(256, 8, 32),
     },
     connectionThreadsMax: Math.floor(budgetBytes / BUDGET_BYTES_PER_THREAD),

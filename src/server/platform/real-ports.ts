@@ -16,7 +16,12 @@ export const realScheduler: Scheduler = {
     setImmediate(task);
   },
   after(delayMs: number, task: () => void): Timer {
-    const timer = setTimeout(task, checkedDelayMs(delayMs));
+    let timer: NodeJS.Timeout;
+    const wait = (ms: number): void => {
+      const next = ms > TIMER_DELAY_MS_MAX ? () => wait(ms - TIMER_DELAY_MS_MAX) : task;
+      timer = setTimeout(next, checkedDelayMs(Math.min(ms, TIMER_DELAY_MS_MAX)));
+    };
+    wait(delayMs);
     return { cancel: () => clearTimeout(timer) };
   },
   every(periodMs: number, task: () => void): Timer {

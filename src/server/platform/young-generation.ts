@@ -16,7 +16,8 @@ export function limitYoungGeneration(bytes: number): void {
   const check = (): void => {
     // V8 doubles the size, and shrinks it again in an idle process.
     const fits = 4 * semiSpaceBytes() <= bytes;
-    if (fits !== mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
+    // Repeated while it is off: in Node 20 and 22, the start of any thread switches it on again.
+    if (!fits || !mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
     mayGrow = fits;
   };
   new PerformanceObserver(check).observe({ entryTypes: ['gc'] });

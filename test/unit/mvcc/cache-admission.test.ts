@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { NEEDED_VALUES_MAX, type NeededValues } from '../../../src/mvcc/txn/needed-values.ts';
-import { WRITTEN_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
+import { SHORT_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
 import { CompareTarget } from '../../../src/pb/index.ts';
 import {
   b,
@@ -19,7 +19,7 @@ import {
 import { StoreHarness } from '../../support/mvcc/store-harness.ts';
 
 const CACHE_BYTES = 128 * 1024;
-const LONG = 'v'.repeat(WRITTEN_BYTES_MAX);
+const LONG = 'v'.repeat(SHORT_BYTES_MAX);
 const key = (number: number): string => `k${10_000 + number}`;
 
 /** A restarted store with more values than its cache holds. Key N has revision N + 2. */
@@ -30,7 +30,7 @@ async function restarted(t: TestContext, keys = 200, value = LONG) {
   await harness.restart();
   t.after(() => harness.close());
   const { index, values, backend } = harness.now;
-  const isCached = (number: number) => values.lengthOf(index.find(b(key(number)))) !== undefined;
+  const isCached = (number: number) => values.has(index.find(b(key(number))));
   const { mock: blocking } = t.mock.method(backend, 'getSync');
   return { harness, store: harness.store, values, isCached, blocking };
 }
@@ -44,6 +44,15 @@ describe('MVCC-I11 the cache holds the hot set', () => {
     assert.equal(rowsOf(await store.range(rangeOf('k', 'l'))).length, 200);
     for (let number = 200; number < 400; number++) harness.put(key(number), LONG);
     assert.deepEqual([values.values, isCached(150)], [offered + 1, true]);
+  });
+
+  it('short values -> a restart and a list take free space only', async (t) => {
+    const { store, values, isCached } = await restarted(t, 1000, 'v'.repeat(200));
+    assert.ok(values.bytesUsed > 0.9 * CACHE_BYTES);
+    const cached = () => Array.from({ length: 1000 }, (_, number) => isCached(number));
+    const before = cached();
+    await store.range(rangeOf('k', 'l'));
+    assert.deepEqual(cached(), before);
   });
 
   it('a short write, or a long one to a cached key -> cached', async (t) => {
@@ -112,12 +121,13 @@ describe('MVCC-I12 prefetch', () => {
 
   it('a huge delete -> at most NEEDED_VALUES_MAX keys are listed, and a part of the cache filled', async (t) => {
     const { store, values } = await restarted(t, NEEDED_VALUES_MAX + 500, 'v'.repeat(40));
-    const before = values.values;
+    const { mock } = t.mock.method(values, 'set');
     await store.prefetch((needed) => {
       needed.deleteRange(deleteOf('k', 'l'));
       needed.put(putOf(key(NEEDED_VALUES_MAX + 100)));
       assert.equal(needed.slots.size, NEEDED_VALUES_MAX);
     });
-    assert.ok(values.values > before && values.bytesUsed < 0.75 * CACHE_BYTES);
+    const bytes = mock.calls.reduce((sum, call) => sum + call.arguments[1].length, 0);
+    assert.ok(bytes >= CACHE_BYTES / 4 && bytes < CACHE_BYTES / 3, `${bytes} bytes`);
   });
 });

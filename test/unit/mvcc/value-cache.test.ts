@@ -40,7 +40,7 @@ describe('value cache', () => {
   });
 
   it('set: gives the copy of a long value, which lasts, and no other', () => {
-    const cache = new ValueCache({ bytesMax: 1_000_000 });
+    const cache = new ValueCache({ bytesMax: 1 << 20 });
     const long = value(1, 40_000);
     const copy = cache.set(1, long);
     assert.deepEqual([copy, cache.set(2, value(2, 20_000))], [long, undefined]);

@@ -49,6 +49,7 @@ export class KeyFiles {
   readonly #present = new Set<number>();
   #writing: Promise<void> | undefined;
   #retryAtMs = -Infinity;
+  #pauses = 0;
   #isClosed = false;
 
   constructor(folder: string, ports: KeyFilesPorts) {
@@ -92,14 +93,30 @@ export class KeyFiles {
     return this.#writing;
   }
 
+  /** Runs `work` while no key file is being written: that keeps space from being freed. */
+  async pausedDuring(work: () => Promise<void>): Promise<void> {
+    this.#pauses++;
+    try {
+      await this.#writing;
+      await work();
+    } finally {
+      this.#pauses--;
+      void this.update();
+    }
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writing;
   }
 
+  get #mayWrite(): boolean {
+    return !this.#isClosed && this.#pauses === 0;
+  }
+
   async #writeMissing(): Promise<void> {
     const { files, space } = this.#ports;
-    while (!this.#isClosed) {
+    while (this.#mayWrite) {
       const number = files.closedFiles.find((one) => !this.has(one) && !files.isCorrupt(one));
       if (number === undefined) return;
       if (!space.hasPlenty(0)) {
@@ -122,7 +139,7 @@ export class KeyFiles {
         if (bytes !== undefined) records.push({ address: step[at] as ChunkAddress, bytes });
       }
       await sleep(STEP_PAUSE_MS);
-      if (this.#isClosed) return;
+      if (!this.#mayWrite) return;
     }
     try {
       await fs.writeFile(keyFilePath(this.folder, number), encodeKeyFile(records), {

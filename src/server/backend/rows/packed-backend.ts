@@ -164,7 +164,7 @@ export class PackedBackend implements Backend, Lender {
   async compact(span: BackendSpan): Promise<void> {
     this.#assertUsable();
     const packed = packedPart(span);
-    if (packed !== undefined) await this.#rows.compact(packed);
+    if (packed !== undefined) await this.#keyFiles.pausedDuring(() => this.#rows.compact(packed));
     // LevelDB rejects all later writes if it runs out of space while it merges tables.
     if (this.#space.availableBytes(0) < 0) throw this.#space.noSpaceError(0);
     await this.#entries.compact(span);

@@ -20,6 +20,7 @@ import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts
 import { type Page, PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
+import { PARALLEL_READS } from './extent-reader.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { floorEntry } from './packed-cursor.ts';
 import { isReclaimError } from './reclaim-error.ts';
@@ -165,7 +166,6 @@ export class PackedRows {
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     const address = this.#addressFor(key, this.#directory.size);
-    // A copy, since the chunk is kept for the next read.
     return address && valueIn(this.#ports.files.readSync(address), key)?.slice();
   }
 
@@ -197,16 +197,32 @@ export class PackedRows {
     return values.map((value) => value ?? inView[next++]);
   }
 
+  /** Values are copies: a view would keep its whole chunk in memory, which no budget counts. */
   async #valuesAt(
     keys: readonly Uint8Array[],
     addresses: readonly (ChunkAddress | undefined)[],
   ): Promise<(Uint8Array | undefined)[]> {
     const { files } = this.#ports;
-    const chunks = await files.readEach(addresses, files.pace);
-    return keys.map((key, at) => {
-      const chunk = chunks[at];
-      return chunk === undefined ? undefined : valueIn(chunk, key);
-    });
+    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
+    const take = (at: number, chunk: Uint8Array): void => {
+      values[at] = valueIn(chunk, keys[at] as Uint8Array)?.slice();
+    };
+    const wanted = addresses
+      .map((address, at) => address && { address, at })
+      .filter((one) => one !== undefined)
+      .sort((a, b) => a.address.file - b.address.file || a.address.offset - b.address.offset);
+    for (let next = 0; next < wanted.length; ) {
+      if (files.pace.mayBlock(performance.now())) {
+        const { address, at } = wanted[next++] as (typeof wanted)[number];
+        take(at, files.readSync(address));
+        continue;
+      }
+      const some = wanted.slice(next, next + PARALLEL_READS);
+      const chunks = await files.readEach(some.map(({ address }) => address));
+      for (const [i, { at }] of some.entries()) take(at, chunks[i] as Uint8Array);
+      next += some.length;
+    }
+    return values;
   }
 
   /** The key of the chunk that has `key` in that view; undefined if chunks were replaced since. */

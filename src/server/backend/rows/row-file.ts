@@ -83,11 +83,11 @@ export class RowFile {
     });
   }
 
-  /** As {@link read}, but synchronously. Tells `pace` how long that took. */
-  readSync(offset: number, length: number, pace: ReadPace): Uint8Array {
+  /** As {@link read}, but synchronously and into `bytes`. Tells `pace` how long that took. */
+  readSync(offset: number, bytes: Uint8Array, pace: ReadPace): Uint8Array {
     this.#assertOpen();
     try {
-      const bytes = new Uint8Array(length);
+      const { length } = bytes;
       const startMs = performance.now();
       let at = 0;
       while (at < length) {

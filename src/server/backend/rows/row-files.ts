@@ -18,6 +18,8 @@ import { RowFile, type RowFileMode } from './row-file.ts';
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size from which a file gets no more chunks; the last batch may take it beyond that. */
 const FILE_BYTES = 64 * 1024 * 1024;
+/** Chunks up to this size are read synchronously into one reused buffer. */
+const SCRATCH_BYTES = 256 * 1024;
 
 export interface RowFilesOptions {
   /** Leaves out all syncs: a crash of the machine may then undo writes. */
@@ -53,6 +55,7 @@ export class RowFiles {
   #last = 0;
   /** Settles when the removals and truncations that have begun are done. */
   #freeing: Promise<void> = Promise.resolve();
+  readonly #scratch = new Uint8Array(SCRATCH_BYTES);
   #lastRead: { readonly address: ChunkAddress; readonly chunk: Uint8Array } | undefined;
 
   constructor(folder: string, options: RowFilesOptions) {
@@ -185,18 +188,16 @@ export class RowFiles {
 
   /**
    * Reads the chunks at these addresses, in any order; an address may be there twice. Gives
-   * undefined where there is no address. Rejects with BACKEND_CORRUPT. With `pace`, the main thread
-   * reads what the page cache has.
+   * undefined where there is no address. Rejects with BACKEND_CORRUPT.
    */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
-    pace?: ReadPace,
   ): Promise<(Uint8Array | undefined)[]> {
     const sorted = addresses
       .filter((address) => address !== undefined)
       .sort((a, b) => a.file - b.file || a.offset - b.offset);
     const distinct = sorted.filter((address, at) => !isSame(address, sorted[at - 1]));
-    const chunks = await this.read(distinct, pace);
+    const chunks = await this.read(distinct);
     const byPlace = new Map(distinct.map((address, at) => [placeOf(address), chunks[at]]));
     return addresses.map((address) =>
       address === undefined ? undefined : byPlace.get(placeOf(address)),
@@ -207,22 +208,29 @@ export class RowFiles {
    * Reads the chunks at these addresses, those that are neighbours at once. Rejects with
    * BACKEND_CORRUPT when a checksum is wrong.
    */
-  async read(addresses: readonly ChunkAddress[], pace?: ReadPace): Promise<Uint8Array[]> {
+  async read(addresses: readonly ChunkAddress[]): Promise<Uint8Array[]> {
     const files = new Map<number, RowFile>();
     for (const { file: number } of addresses) {
       if (files.has(number)) continue;
       files.set(number, (this.#files.get(number) ?? (await this.#add(number, 'read'))).file);
     }
-    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile, pace);
+    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile);
     return addresses.map((address, at) => this.#checked(address, chunks[at] as Uint8Array));
   }
 
-  /** Keeps the last chunk: the rows that one entry reads were often written together. */
+  /**
+   * The chunk as a view that is valid until the next call. Reading it again costs nothing: rows that
+   * are read together were often written together.
+   */
   readSync(address: ChunkAddress): Uint8Array {
     const last = this.#lastRead;
     if (last?.address.crc === address.crc && isSame(address, last.address)) return last.chunk;
     const { file } = defined(this.#files.get(address.file), 'a chunk that counts is in a file');
-    const chunk = this.#checked(address, file.readSync(address.offset, address.length, this.pace));
+    const { offset, length } = address;
+    const target =
+      length > SCRATCH_BYTES ? new Uint8Array(length) : this.#scratch.subarray(0, length);
+    this.#lastRead = undefined;
+    const chunk = this.#checked(address, file.readSync(offset, target, this.pace));
     this.#lastRead = { address, chunk };
     return chunk;
   }

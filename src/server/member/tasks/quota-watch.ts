@@ -68,11 +68,7 @@ export class QuotaWatch {
     const { member, logger } = this.#ports;
     const { store, size, quota } = member;
     const prefixes = new LargestPrefixes();
-    try {
-      await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
-    } catch (error) {
-      logger.warn('cannot tell which keys take the space', { error });
-    }
+    await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
     if (this.#ports.periodic.isStopped) return;
     logger.warn(`database size has reached ${mark} % of the quota`, {
       ...sizeFields(size, quota.bytes),

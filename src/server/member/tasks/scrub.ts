@@ -14,7 +14,7 @@ const DELAY_MS = 60_000;
 const BYTES_PER_MS = 4000;
 
 export interface ScrubPorts {
-  readonly member: { readonly store: Pick<MemberView['store'], 'verifyRows'> };
+  readonly member: { readonly store: Pick<MemberView['store'], 'verifyRows' | 'currentRevision'> };
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
@@ -29,6 +29,8 @@ export class Scrub implements PeriodicTask {
   readonly #ports: ScrubPorts;
   /** The row key at which the next step begins; undefined during the delay after a start. */
   #from: Uint8Array | undefined;
+  /** A pass ends at the revision at which it began, since writes may be faster than it is. */
+  #lastRevision = 0;
 
   constructor(passIntervalMs: number, ports: ScrubPorts) {
     this.intervalMs = Math.min(DELAY_MS, passIntervalMs);
@@ -45,8 +47,9 @@ export class Scrub implements PeriodicTask {
     const from = this.#from;
     this.#from ??= EMPTY_BYTES;
     if (from === undefined) return;
+    if (from.length === 0) this.#lastRevision = member.store.currentRevision;
     try {
-      const step = await member.store.verifyRows(from);
+      const step = await member.store.verifyRows(from, this.#lastRevision);
       if (step === undefined) return this.#endPass('intact');
       this.#from = step.next;
       this.intervalMs = Math.ceil(step.bytes / BYTES_PER_MS);
@@ -54,7 +57,7 @@ export class Scrub implements PeriodicTask {
       // Not fatal here: no request has needed the row, and the member still serves all others.
       if (!(error instanceof BackendError)) throw error;
       if (error.code === 'BACKEND_CLOSED') return;
-      const hint = 'replace this member, or restart it with --auto-repair-interval';
+      const hint = 'check the disk, and replace this member';
       logger.error('scrub failed to read stored data', { error, hint });
       this.#endPass('failed');
     }

@@ -58,10 +58,10 @@ describe('NODE-I24 the raft log in memory', () => {
 
 describe('member: values on the disk', () => {
   it('MVCC-I12: a cold backend -> prev_kv is read before apply; a warm one -> during it', async (t) => {
-    const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 65_536 };
+    const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 131_072 };
     const sim = new SimMember(1, { memory: { ...MEMORY_PLAN_DEFAULT, shares } });
     await sim.start();
-    for (let at = 0; at < 200; at++) await written(sim, `k${at}`, `${at} `.padEnd(200, '.'));
+    for (let at = 0; at < 200; at++) await written(sim, `k${at}`, `${at} `.padEnd(3000, '.'));
     await sim.stop();
     await sim.start();
     const { mock } = t.mock.method(sim.backend, 'getSync');

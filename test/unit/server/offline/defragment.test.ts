@@ -60,11 +60,11 @@ describe('defragment', () => {
       path: DB,
       'current-db-size-bytes-diff': found.length - ORIGINAL.length,
       'current-db-size-bytes': found.length,
-      'current-db-size': '184 kB',
+      'current-db-size': '176 kB',
       'current-db-size-in-use-bytes-diff':
         found.length - Number(before?.['current-db-size-in-use-bytes']),
       'current-db-size-in-use-bytes': found.length,
-      'current-db-size-in-use': '184 kB',
+      'current-db-size-in-use': '176 kB',
       took: '7ms',
     });
   });

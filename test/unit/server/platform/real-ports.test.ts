@@ -60,11 +60,15 @@ describe('real scheduler', () => {
     assert.deepEqual(runs, { after: 1, every: 3, cancelled: 0 });
   });
 
-  test('a delay beyond TIMER_DELAY_MS_MAX -> assertion', () => {
-    const plan = (delayMs: number) => realScheduler.after(delayMs, () => undefined);
-    plan(TIMER_DELAY_MS_MAX).cancel();
-    assert.throws(() => plan(TIMER_DELAY_MS_MAX + 1), { name: 'InvariantError' });
-    assert.throws(() => plan(-1), { name: 'InvariantError' });
+  test('a delay beyond TIMER_DELAY_MS_MAX -> kept in full; a negative one -> assertion', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const task = t.mock.fn();
+    realScheduler.after(TIMER_DELAY_MS_MAX + 10, task);
+    t.mock.timers.tick(TIMER_DELAY_MS_MAX);
+    assert.equal(task.mock.callCount(), 0);
+    t.mock.timers.tick(10);
+    assert.equal(task.mock.callCount(), 1);
+    assert.throws(() => realScheduler.after(-1, task), { name: 'InvariantError' });
   });
 
   test('a period beyond TIMER_DELAY_MS_MAX -> that one, and not at once', async () => {

@@ -150,6 +150,7 @@ describe('key files', () => {
       await batch.commit();
       assert.ok((await omittedValues(backend)) > 0);
       await backend.compact({});
+      assert.ok(backend.garbageBytes < 5000, 'a key file being written delays no defragmentation');
       await backend.writeKeyFiles();
       await omittedValues(backend);
       await backend.close();

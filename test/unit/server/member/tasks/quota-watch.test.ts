@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BackendError } from '../../../../../src/base/ports/backend.ts';
 import {
   QuotaWatch,
   type QuotaWatchPorts,
@@ -20,7 +19,6 @@ interface Trial {
   walks: number;
   /** Resolves when a walk may end. */
   walkEnd: Promise<void>;
-  fails: boolean;
 }
 
 function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
@@ -33,7 +31,6 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
     keys: [],
     walks: 0,
     walkEnd: Promise.resolve(),
-    fails: false,
     ...start,
   };
   const member = {
@@ -46,7 +43,6 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
       async walkKeySizes(visit: (key: Uint8Array, bytes: number) => void): Promise<boolean> {
         trial.walks++;
         await trial.walkEnd;
-        if (trial.fails) throw new BackendError('BACKEND_IO', 'broken');
         for (const [key, bytes] of trial.keys) visit(Buffer.from(key), bytes);
         return true;
       },
@@ -207,17 +203,6 @@ describe('quota-watch: what', () => {
     assert.equal(
       await hintOf({ ...large, rowBytes: 800_000, keys: [['a', 200_000]] }),
       'compact, then defragment: 75 % of the data is history (see --auto-compaction-retention)',
-    );
-  });
-
-  it('the disk fails under the walk -> said, and warned without prefixes', async () => {
-    const { watch, periodic, logger, pass } = setUp({ ...large, fails: true });
-    watch.start();
-    await pass(1);
-    periodic.stop();
-    assert.deepEqual(
-      logger.lines.map(({ message }) => message),
-      ['cannot tell which keys take the space', 'database size has reached 80 % of the quota'],
     );
   });
 });
