@@ -55,10 +55,13 @@ describe('partitions', { skip: networkSkipReason() }, () => {
   async function heal(): Promise<void> {
     network.heal();
     for (const one of cluster.members) {
-      await until(`${one.endpoint} has two active peers`, async () => {
-        const page = await (await fetch(`http://${one.endpoint}/metrics`)).text();
-        return page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length === 2;
-      });
+      await until(
+        () => `${one.endpoint} has two active peers:\n${one.log.slice(-5000)}`,
+        async () => {
+          const page = await (await fetch(`http://${one.endpoint}/metrics`)).text();
+          return page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length === 2;
+        },
+      );
       await one.untilServing();
     }
   }

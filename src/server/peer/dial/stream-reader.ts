@@ -164,6 +164,9 @@ export class StreamReader {
     answer.on('data', (chunk: Buffer) => {
       if (this.#isStopped) return;
       idle.touch();
+      // A post from before a partition healed can fail after the streams are back. Nothing else
+      // would activate the peer then, as no further stream is dialled.
+      status.activate();
       counters.receivedBytes += chunk.length;
       const messages = decoded(decoder, chunk);
       if (messages instanceof PeerError) answer.destroy(messages);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { Entry, Message, MessageType } from '../../../../src/pb/index.ts';
@@ -253,6 +253,29 @@ describe('http peer transport', () => {
       return streams === 4;
     }, 'dialled again');
     assert.ok(established() >= 1);
+  });
+
+  it('a post fails after the streams are back -> active again with their next bytes (PEER-I9)', async () => {
+    const posts: IncomingMessage[] = [];
+    const streams = new Map<string | undefined, ServerResponse>();
+    const url = await strange((request, response) => {
+      if (request.method === 'POST') posts.push(request);
+      else if (request.url?.startsWith('/raft/stream/') === true) {
+        response.writeHead(200, { 'X-Server-Version': '3.6.0' }).flushHeaders();
+        streams.set(request.url.split('/')[3], response);
+      }
+    });
+    const a = await start(A);
+    a.transport.addPeer(B, [url]);
+    a.transport.send([message(MessageType.MsgHeartbeat, A, B)]);
+    const established = () =>
+      a.logger.lines.filter((line) => line.message.startsWith('established'));
+    await until(() => posts.length === 1 && established().length === 2, 'a post and both streams');
+    posts[0]?.socket.destroy();
+    await until(() => a.transport.activeSince(B) === undefined, 'the post fails');
+    // The heartbeat of a stream of appends.
+    streams.get('msgapp')?.write(Uint8Array.of(0));
+    await until(() => a.transport.activeSince(B) !== undefined, 'the peer is active');
   });
 
   it('bytes that are no message -> the stream ends with a reason', async () => {
