@@ -11,7 +11,7 @@ import { writeStateInThread } from './backend/database-thread.ts';
 import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { takeSnapshotInThread } from './backend/snapshot-thread.ts';
-import { type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
+import { keptStates, type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
 import { checkRecipients } from './backup/archive/encryption.ts';
 import { entriesBeforeSnapshot } from './backup/archive/stored-entries.ts';
 import type { DialTls } from './client/peer-agents.ts';
@@ -254,6 +254,7 @@ export class Server {
         logger,
         openBackend: (path) => openStateDir(path, files, openLevel),
         stageBackend: (path) => stageState(path, files, openLevel),
+        keptStates: (path) => keptStates(path, files, openLevel),
         leftovers: (path) => leftoverLogs(path, files),
         locks: linuxFileLocks,
         yieldTurn: () => new Promise((resume) => realScheduler.defer(resume)),

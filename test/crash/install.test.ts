@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import type { SnapshotFormat } from '../../src/base/ports/peer-transport.ts';
 import { PowerLossError } from '../sim/memory-file-system.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import type { SimDisks } from '../sim/sim-disks.ts';
@@ -34,13 +35,30 @@ function isTidy({ files }: SimDisks): boolean {
   return !hasSnapshot && files.list(KV).filter((name) => /^\d+$/.test(name)).length === 1;
 }
 
-describe("crash: the leader's state is being put in place", () => {
+describe("crash: the leader's state is installed from a bbolt file", () => installTests('bbolt'));
+describe("crash: the leader's state is installed from a row stream", () => installTests('rows'));
+
+async function resume(format: SnapshotFormat): Promise<MemberPair> {
+  const pair = await MemberPair.resume(left);
+  pair.format = format;
+  return pair;
+}
+
+/** The positions in {@link calls} of the calls that store a snapshot while it arrives. */
+function arrivalCalls(format: SnapshotFormat): number[] {
+  const all = [...calls.keys()];
+  if (format === 'bbolt') return all.filter((at) => calls[at]?.includes('tmp-image'));
+  const marked = calls.findIndex((call) => call.includes(`${KV}/2/snapshot-`));
+  return all.filter((at) => at <= marked + 2 && calls[at]?.includes(`${KV}/2`));
+}
+
+function installTests(format: SnapshotFormat): void {
   before(async () => {
     const pair = await lagging();
     await pair.follower.stop();
     await pair.leader.stop();
     left = { leader: pair.leader.disks, follower: pair.follower.disks };
-    const probe = await MemberPair.resume(left);
+    const probe = await resume(format);
     const { files } = probe.follower.disks;
     const first = files.calls;
     await install(probe);
@@ -55,7 +73,7 @@ describe("crash: the leader's state is being put in place", () => {
     );
     const found = new Map<string, number>();
     for (let count = 0; count < calls.length; count++) {
-      const pair = await MemberPair.resume(left);
+      const pair = await resume(format);
       const { follower } = pair;
       follower.disks.files.losePowerAfter(count);
       await assert.rejects(install(pair), PowerLossError, `call ${count}`);
@@ -70,27 +88,25 @@ describe("crash: the leader's state is being put in place", () => {
   });
 
   it('INSTALL-I11: no room, or an error, while it arrives -> the member goes on, and gets it again', async () => {
-    let arriving = 0;
-    for (const [at, call] of calls.entries()) {
-      if (!/tmp-image/.test(call)) continue;
-      arriving++;
+    const arriving = arrivalCalls(format);
+    for (const at of arriving) {
       for (const code of ['FILE_NO_SPACE', 'FILE_IO'] as const) {
-        const pair = await MemberPair.resume(left);
+        const pair = await resume(format);
         const { follower } = pair;
         follower.disks.files.failCall(at + 1, code);
         await install(pair);
-        assert.deepEqual(follower.disks.files.refused, [call]);
+        assert.deepEqual(follower.disks.files.refused, [calls[at]]);
         await writeMany(pair, 3);
         await assertEqual(pair);
       }
     }
-    assert.ok(arriving > 3, calls.join('\n'));
+    assert.ok(arriving.length > 3, calls.join('\n'));
   });
 
   it('INSTALL-I11: any call fails -> fatal, or nothing lost; the next start goes on', async () => {
     let fatals = 0;
     for (let nth = 1; nth <= calls.length; nth++) {
-      const pair = await MemberPair.resume(left);
+      const pair = await resume(format);
       const { follower } = pair;
       follower.disks.files.failCall(nth, 'FILE_IO');
       // A failed cleanup is left to the next start.
@@ -111,7 +127,7 @@ describe("crash: the leader's state is being put in place", () => {
     }
     assert.ok(fatals > 10, String(fatals));
   });
-});
+}
 
 function isCaughtUp({ leader, follower }: MemberPair): boolean {
   return (

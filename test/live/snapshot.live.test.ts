@@ -3,6 +3,7 @@
  * restores the file, and a real etcd that starts on it has the same state. And the reverse: what
  * real etcd has saved is taken in, and given out again as the same.
  */
+
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, mkdirSync, rmSync, statSync } from 'node:fs';
@@ -42,6 +43,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { NO_KEPT_STATES } from '../support/server/start-ports.ts';
 import { snapshotForEtcd } from '../support/snapshot-for-etcd.ts';
 import { until } from '../support/until.ts';
 
@@ -95,7 +97,7 @@ async function inAndOut(from: string, to: string, folder: string): Promise<void>
   const files = new NodeFileSystem();
   const [snap, kv] = [join(folder, 'snap'), join(folder, 'kv')];
   mkdirSync(snap, { recursive: true });
-  const received = new ReceivedSnapshots(snap, files);
+  const received = new ReceivedSnapshots(snap, files, NO_KEPT_STATES);
   const saved = received.openFile(from);
   const place = placeOf(saved.facts);
   saved.close();

@@ -11,7 +11,7 @@ import type { ServiceTable } from '../../src/grpc/index.ts';
 import { OpenCalls } from '../../src/server/api/open-calls.ts';
 import { Member } from '../../src/server/member/member.ts';
 import type { MemberOptions, MemberPorts } from '../../src/server/member/member-options.ts';
-import type { StagedState } from '../../src/server/snapshot/ports.ts';
+import type { ReadyState } from '../../src/server/snapshot/ports.ts';
 import {
   type OpenedStorage,
   openStorage,
@@ -135,7 +135,11 @@ export class MemberProcess {
         files: disks.files,
         logger,
         openBackend: async (folder) => this.#held(await disks.openBackend(folder)),
-        stageBackend: (folder) => this.#stage(folder),
+        stageBackend: async (folder) => this.#heldOnceAdopted(await disks.stageBackend(folder)),
+        keptStates: (folder) => {
+          const kept = disks.keptStates(folder);
+          return { ...kept, open: async (index) => this.#heldOnceAdopted(await kept.open(index)) };
+        },
       },
     );
   }
@@ -175,8 +179,7 @@ export class MemberProcess {
   }
 
   /** A state beside the one that is open; its commits take time once it is the member's. */
-  async #stage(folder: string): Promise<StagedState> {
-    const staged = await this.#ports.disks.stageBackend(folder);
+  #heldOnceAdopted<State extends ReadyState>(staged: State): State {
     const adopt = (): void => {
       staged.adopt();
       this.#held(staged.backend as MemoryBackend);

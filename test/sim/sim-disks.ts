@@ -5,8 +5,13 @@
 import { defined } from '../../src/base/assert.ts';
 import { BackendError } from '../../src/base/ports/backend.ts';
 import type { Random } from '../../src/base/ports/random.ts';
-import { type OpenBackend, openStateDir, stageState } from '../../src/server/backend/state-dir.ts';
-import type { StagedState } from '../../src/server/snapshot/ports.ts';
+import {
+  keptStates,
+  type OpenBackend,
+  openStateDir,
+  stageState,
+} from '../../src/server/backend/state-dir.ts';
+import type { KeptStates, StagedState } from '../../src/server/snapshot/ports.ts';
 import { MemoryBackend, MemoryBackendDisk } from './memory-backend.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
 
@@ -35,7 +40,15 @@ export class SimDisks {
 
   /** Begins a state beside the one that is open in `path`. */
   stageBackend(path: string): Promise<StagedState> {
-    return stageState(path, this.files, this.openFolder);
+    return stageState(path, this.files, (folder, mode) => {
+      // The number may be that of a state that was discarded.
+      this.#backends.delete(folder);
+      return this.openFolder(folder, mode);
+    });
+  }
+
+  keptStates(path: string): KeptStates {
+    return keptStates(path, this.files, this.openFolder);
   }
 
   /** Opens the backend in a numbered folder of the state directory. */

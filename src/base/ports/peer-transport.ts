@@ -55,18 +55,21 @@ export interface PeerEvents<Message> {
   becameActive(id: MemberId): void;
 }
 
+/** `bbolt`: etcd's database file. `rows`: the row stream, which only etcd-ts members accept. */
+export type SnapshotFormat = 'bbolt' | 'rows';
+
 /** Where the database that goes with a snapshot message comes from and goes to. */
 export interface SnapshotExchange<Message> {
   /**
    * Called when a snapshot message is about to leave. What is sent in its place may be newer.
    * Rejects when there is none; the message then counts as lost.
    */
-  open(message: Message): Promise<OutgoingSnapshot<Message>>;
+  open(message: Message, format: SnapshotFormat): Promise<OutgoingSnapshot<Message>>;
   /**
    * Saves the database that came with `message`; resolves when it is on disk. The message itself
    * is delivered after that. `body` throws when the sender breaks off, and then nothing is kept.
    */
-  save(message: Message, body: AsyncIterable<Uint8Array>): Promise<void>;
+  save(message: Message, body: AsyncIterable<Uint8Array>, format: SnapshotFormat): Promise<void>;
 }
 
 export interface OutgoingSnapshot<Message> {

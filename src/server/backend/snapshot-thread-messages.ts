@@ -1,6 +1,7 @@
 /** The messages between {@link ThreadSnapshot} and its thread. */
 import type { ResourceLimits } from 'node:worker_threads';
 import type { BackendErrorCode } from '../../base/ports/backend.ts';
+import type { SnapshotFormat } from '../../base/ports/peer-transport.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import type { SnapshotErrorCode } from '../snapshot/snapshot-error.ts';
 import type { SnapshotFacts } from '../snapshot/snapshot-facts.ts';
@@ -21,6 +22,7 @@ export const SNAPSHOT_THREAD_LIMITS: ResourceLimits = {
 export interface SnapshotThreadData {
   /** The folder of the backend, which the main thread has open. */
   readonly folder: string;
+  readonly format: SnapshotFormat;
 }
 
 /**

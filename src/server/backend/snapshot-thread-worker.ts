@@ -16,7 +16,7 @@ import {
 
 type Store = ReadOnlyStore<SnapshotThreadMessage>;
 
-const { folder } = workerData as SnapshotThreadData;
+const { folder, format } = workerData as SnapshotThreadData;
 lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
 void run();
 
@@ -25,7 +25,8 @@ async function run(): Promise<void> {
   const store = new ReadOnlyStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
   store.send({ kind: 'started' });
   try {
-    await give(await BackendSnapshot.open({ backend, yieldTurn: () => Promise.resolve() }), store);
+    const ports = { backend, yieldTurn: () => Promise.resolve() };
+    await give(await BackendSnapshot.open(ports, format), store);
   } catch (error) {
     fail(error, store);
   }

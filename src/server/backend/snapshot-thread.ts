@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { assert, defined } from '../../base/assert.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import type { SnapshotFormat } from '../../base/ports/peer-transport.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
@@ -26,11 +27,11 @@ type Opened = Extract<SnapshotThreadMessage, { kind: 'opened' }>;
 
 /** Makes each snapshot in a thread of its own, or on the main thread if that cannot start. */
 export function takeSnapshotInThread(logger: Logger): TakeSnapshot {
-  return (backend) =>
-    ThreadSnapshot.open(backend).catch((error: unknown) => {
+  return (backend, format) =>
+    ThreadSnapshot.open(backend, format).catch((error: unknown) => {
       if (!(error instanceof ThreadStartError)) throw error;
       logger.warn('making a snapshot on the main thread', { error });
-      return BackendSnapshot.open({ backend, yieldTurn: () => setImmediate() });
+      return BackendSnapshot.open({ backend, yieldTurn: () => setImmediate() }, format);
     });
 }
 
@@ -40,9 +41,15 @@ export class ThreadSnapshot implements StateSnapshot {
   readonly membership: Membership;
   readonly sizeBytes: number;
   readonly #thread: Thread;
+  readonly #chunkBytes: number;
   #digest: Uint8Array | undefined;
 
-  private constructor(thread: Thread, { facts, membership, sizeBytes }: Opened) {
+  private constructor(
+    thread: Thread,
+    { facts, membership, sizeBytes }: Opened,
+    chunkBytes: number,
+  ) {
+    this.#chunkBytes = chunkBytes;
     this.#thread = thread;
     this.facts = facts;
     this.membership = membership;
@@ -50,15 +57,28 @@ export class ThreadSnapshot implements StateSnapshot {
   }
 
   /** Begins a snapshot of the backend as it is now, as TakeSnapshot asks for. */
-  static async open(this: void, backend: Backend): Promise<ThreadSnapshot> {
+  static async open(
+    this: void,
+    backend: Backend,
+    format: SnapshotFormat = 'bbolt',
+  ): Promise<ThreadSnapshot> {
     assert(backend instanceof PackedBackend, 'a thread can open what is a folder');
-    const options = { script: SCRIPT, name: 'snapshot', data: {}, limits: SNAPSHOT_THREAD_LIMITS };
+    const options = {
+      script: SCRIPT,
+      name: 'snapshot',
+      data: { format },
+      limits: SNAPSHOT_THREAD_LIMITS,
+    };
     const thread: Thread = new BackendReaderThread(backend, options);
     try {
       assert((await thread.receive()).kind === 'started', 'a thread reports its start first');
       const opened = checked(await thread.receive());
       assert(opened.kind === 'opened', 'a thread opens the snapshot first');
-      return new ThreadSnapshot(thread, opened);
+      return new ThreadSnapshot(
+        thread,
+        opened,
+        format === 'rows' ? PART_BYTES : SNAPSHOT_CHUNK_BYTES,
+      );
     } catch (error) {
       await thread.recall();
       throw error;
@@ -80,8 +100,8 @@ export class ThreadSnapshot implements StateSnapshot {
       }
       assert(message.kind === 'part', 'parts follow until the end');
       const { bytes } = message;
-      for (let at = 0; at < bytes.length; at += SNAPSHOT_CHUNK_BYTES) {
-        yield bytes.subarray(at, at + SNAPSHOT_CHUNK_BYTES);
+      for (let at = 0; at < bytes.length; at += this.#chunkBytes) {
+        yield bytes.subarray(at, at + this.#chunkBytes);
       }
       // A short part is the last one: no more buffers are needed, and the former may be in use.
       const isRead = former !== undefined && bytes.length === PART_BYTES;

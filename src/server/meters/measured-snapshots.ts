@@ -1,7 +1,7 @@
 /** Measures the snapshots that go to other members and come from them. */
 import type { OutgoingSnapshot, SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
-import type { CreateFile } from '../snapshot/ports.ts';
+import type { CreateFile, StageState } from '../snapshot/ports.ts';
 import type { MemberMeters } from './member-meters.ts';
 import type { OperationMeters } from './operation-meters.ts';
 
@@ -10,8 +10,8 @@ export function measuredExchange(
   meters: Pick<MemberMeters, 'snapshots' | 'receivedSnapshots'>,
 ): SnapshotExchange<Message> {
   return {
-    open: async (message) => measuredOutgoing(await exchange.open(message), meters.snapshots),
-    save: (message, body) => meters.receivedSnapshots.measured(() => exchange.save(message, body)),
+    open: async (...args) => measuredOutgoing(await exchange.open(...args), meters.snapshots),
+    save: (...args) => meters.receivedSnapshots.measured(() => exchange.save(...args)),
   };
 }
 
@@ -45,5 +45,13 @@ export function measuredSyncs(createFile: CreateFile, syncs: OperationMeters): C
       sync: () => syncs.measured(() => file.sync()),
       close: () => file.close(),
     };
+  };
+}
+
+/** Stages states whose last sync is measured, if they are received as a row stream. */
+export function measuredKeeps(stage: StageState, syncs: OperationMeters): StageState {
+  return async () => {
+    const staged = await stage();
+    return { ...staged, keep: (index) => syncs.measured(() => staged.keep(index)) };
   };
 }

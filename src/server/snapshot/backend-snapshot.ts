@@ -2,10 +2,13 @@
 import { createHash } from 'node:crypto';
 import { assert, defined } from '../../base/assert.ts';
 import { type Backend, type BackendView, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
+import type { SnapshotFormat } from '../../base/ports/peer-transport.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { type BboltPlan, BboltWriter } from '../../bbolt/index.ts';
 import { type Membership, storedMembership } from '../cluster/stored-membership.ts';
+import { backendSource } from './backend-source.ts';
 import { freshChunk, inChunks, type NewChunk } from './chunks.ts';
+import { encodeRows, RowChecksum } from './row-stream.ts';
 import { FACT_KEYS, readFacts, type SnapshotFacts } from './snapshot-facts.ts';
 import { SNAPSHOT_CHUNK_BYTES, type StateSnapshot } from './state-snapshot.ts';
 
@@ -22,12 +25,12 @@ export interface BackendSnapshotPorts {
   readonly yieldTurn: () => Promise<void>;
 }
 
-/** A pinned state, and the layout of its file. */
+/** A pinned state, and the layout of its bbolt file; undefined for a row stream. */
 interface Pinned {
   readonly view: BackendView;
   readonly facts: SnapshotFacts;
   readonly membership: Membership;
-  readonly plan: BboltPlan;
+  readonly plan: BboltPlan | undefined;
 }
 
 export class BackendSnapshot implements StateSnapshot {
@@ -36,7 +39,7 @@ export class BackendSnapshot implements StateSnapshot {
   readonly sizeBytes: number;
   readonly #ports: BackendSnapshotPorts;
   readonly #view: BackendView;
-  readonly #plan: BboltPlan;
+  readonly #plan: BboltPlan | undefined;
   #digest: Uint8Array | undefined;
   #isClosed = false;
 
@@ -46,17 +49,20 @@ export class BackendSnapshot implements StateSnapshot {
     this.#plan = plan;
     this.facts = facts;
     this.membership = membership;
-    this.sizeBytes = plan.pages * plan.pageBytes;
+    this.sizeBytes = plan === undefined ? 0 : plan.pages * plan.pageBytes;
   }
 
-  /** Pins the state of the backend and measures it; see `TakeSnapshot`. */
-  static async open(ports: BackendSnapshotPorts): Promise<BackendSnapshot> {
+  /** Pins the state of the backend, and measures it for a bbolt file; see `TakeSnapshot`. */
+  static async open(
+    ports: BackendSnapshotPorts,
+    format: SnapshotFormat = 'bbolt',
+  ): Promise<BackendSnapshot> {
     const { backend } = ports;
     const view = backend.view();
     try {
       const facts = readFacts(await backend.getMany(Bucket.meta, FACT_KEYS, view));
       const membership = await storedMembership(backend, view);
-      const plan = await measured(ports, view);
+      const plan = format === 'bbolt' ? await measured(ports, view) : undefined;
       return new BackendSnapshot(ports, { view, facts, membership, plan });
     } catch (error) {
       await view.close();
@@ -73,8 +79,12 @@ export class BackendSnapshot implements StateSnapshot {
     newChunk: NewChunk = freshChunk,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     assert(!this.#isClosed, 'a snapshot is read before it is closed');
-    const digest = createHash('sha256');
-    const bytes = written(this.#ports, this.#view, this.#plan);
+    const [ports, view, plan] = [this.#ports, this.#view, this.#plan];
+    const digest = plan === undefined ? new RowChecksum() : createHash('sha256');
+    const bytes =
+      plan === undefined
+        ? encodeRows(backendSource(ports.backend, view), ports.yieldTurn)
+        : written(ports, view, plan);
     for await (const chunk of inChunks(bytes, chunkBytes, newChunk)) {
       digest.update(chunk);
       yield chunk;

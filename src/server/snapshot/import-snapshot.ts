@@ -44,24 +44,68 @@ export async function importSnapshot(
   place: SnapshotMetadata,
   { backend, yieldTurn, membership, onProgress }: ImportPorts,
 ): Promise<void> {
-  const buffer = new WriteBuffer(EMPTY_STATE, backend);
+  const importer = new SnapshotImporter(backend);
   let imported = 0;
   for (const [name, bucket] of NAMED_BUCKETS) {
     for (const rows of slices(file.bucket(utf8Bytes(name)))) {
-      for (const row of rows) {
-        const isReplaced = membership !== undefined && isMembershipRow(bucket, row.key);
-        if (!isReplaced) putRow(buffer, bucket, row);
+      for (const { key, value, isBucket } of rows) {
+        if (isBucket) throw new SnapshotError('SNAPSHOT_BAD_ROW', 'a bucket inside one of etcd');
+        const isReplaced = membership !== undefined && isMembershipRow(bucket, key);
+        if (!isReplaced) importer.put(bucket, key, value);
       }
       imported += rows.length;
-      onProgress?.({ rows: imported, bytes: buffer.bytesWritten });
-      if (buffer.isFull) await buffer.flush();
+      onProgress?.({ rows: imported, bytes: importer.bytes });
+      await importer.commitIfFull();
       await yieldTurn();
     }
   }
-  if (membership !== undefined) writeMembership(buffer, membership);
-  buffer.setApplied(place.index, place.term);
-  buffer.setConfState(confStateJson(place.confState));
-  await buffer.flush();
+  if (membership !== undefined) writeMembership(importer.buffer, membership);
+  await importer.finish(place);
+}
+
+/** Fills an empty backend. One batch is filled while the previous one is being written. */
+export class SnapshotImporter {
+  readonly buffer: WriteBuffer;
+  readonly #beforeCommit: ((bytes: number) => void) | undefined;
+  #committing: Promise<void> = Promise.resolve();
+
+  /** `beforeCommit` is given the size of each batch, and may throw to abort the import. */
+  constructor(backend: Backend, beforeCommit?: (bytes: number) => void) {
+    this.buffer = new WriteBuffer(EMPTY_STATE, backend);
+    this.#beforeCommit = beforeCommit;
+  }
+
+  get bytes(): number {
+    return this.buffer.bytesWritten;
+  }
+
+  /** Copies the row. */
+  put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
+    if (bucket === Bucket.meta && PLACE_KEYS.some((own) => equalBytes(own, key))) return;
+    this.buffer.put(bucket, key, value);
+  }
+
+  /** To be awaited between slices of rows. Rejects if an earlier batch has failed. */
+  async commitIfFull(): Promise<void> {
+    if (this.buffer.isFull) await this.#startCommit();
+  }
+
+  /** Marks the state as complete up to `place`; resolves when it is on disk. */
+  async finish(place: SnapshotMetadata): Promise<void> {
+    await this.#committing;
+    this.buffer.setApplied(place.index, place.term);
+    this.buffer.setConfState(confStateJson(place.confState));
+    await this.#startCommit();
+    await this.#committing;
+  }
+
+  async #startCommit(): Promise<void> {
+    await this.#committing;
+    this.#beforeCommit?.(this.buffer.bytes);
+    this.#committing = this.buffer.flush();
+    // The next call reports a failure; an aborted import makes no such call.
+    this.#committing.catch(() => undefined);
+  }
 }
 
 /**
@@ -74,10 +118,4 @@ function* slices(bucket: BboltBucket | undefined): Generator<BboltRow[], void, u
   for (let rows = cursor.next(SLICE_ROWS); rows.length > 0; rows = cursor.next(SLICE_ROWS)) {
     yield rows;
   }
-}
-
-function putRow(buffer: WriteBuffer, bucket: Bucket, { key, value, isBucket }: BboltRow): void {
-  if (isBucket) throw new SnapshotError('SNAPSHOT_BAD_ROW', 'a bucket inside one of etcd');
-  if (bucket === Bucket.meta && PLACE_KEYS.some((own) => equalBytes(own, key))) return;
-  buffer.put(bucket, key, value);
 }

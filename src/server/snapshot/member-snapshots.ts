@@ -4,23 +4,31 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
-import type { OutgoingSnapshot, SnapshotExchange } from '../../base/ports/peer-transport.ts';
+import type {
+  OutgoingSnapshot,
+  SnapshotExchange,
+  SnapshotFormat,
+} from '../../base/ports/peer-transport.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { Message, SnapshotMetadata } from '../../pb/index.ts';
+import { ServerError } from '../cluster/server-error.ts';
 import { v2StoreJson } from '../cluster/v2-store-json.ts';
+import { type ReceiveRowsPorts, receiveRows } from './receive-rows.ts';
 import { type ReceiveSnapshotPorts, receiveSnapshot } from './receive-snapshot.ts';
 import { placeOf } from './snapshot-facts.ts';
 import type { StateSnapshot } from './state-snapshot.ts';
 
-export interface SnapshotExchangePorts extends ReceiveSnapshotPorts {
+export interface SnapshotExchangePorts extends ReceiveSnapshotPorts, ReceiveRowsPorts {
   /** Pins this member's state. */
-  readonly stateSnapshot: () => Promise<StateSnapshot>;
+  readonly stateSnapshot: (format: SnapshotFormat) => Promise<StateSnapshot>;
   /** The last entry that this member has applied. */
   readonly appliedIndex: () => LogIndex;
 }
 
 export class MemberSnapshotExchange implements SnapshotExchange<Message> {
   readonly #ports: SnapshotExchangePorts;
+  readonly #stopping = new AbortController();
+  readonly #receiving = new Set<Promise<void>>();
 
   constructor(ports: SnapshotExchangePorts) {
     this.#ports = ports;
@@ -29,14 +37,14 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
   /**
    * Sends the state as it is now, which may be newer than the message asks for, and says so in it.
    */
-  async open(message: Message): Promise<OutgoingSnapshot<Message>> {
-    const state = await this.#ports.stateSnapshot();
+  async open(message: Message, format: SnapshotFormat): Promise<OutgoingSnapshot<Message>> {
+    const state = await this.#ports.stateSnapshot(format);
     try {
       const metadata = placeOf(state.facts);
       const data = utf8Bytes(v2StoreJson(state.membership));
       return {
         message: { ...message, snapshot: { data, metadata } },
-        body: state.chunks(),
+        body: format === 'rows' ? withDigest(state) : state.chunks(),
         close: () => state.close(),
       };
     } catch (error) {
@@ -45,10 +53,52 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
     }
   }
 
-  async save(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+  async save(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    format: SnapshotFormat,
+  ): Promise<void> {
+    const { signal } = this.#stopping;
+    signal.throwIfAborted();
     // Removes former snapshots that are installed, or that raft had no use for: they would pile up.
     this.#ports.received.removeThrough(this.#ports.appliedIndex());
-    await receiveSnapshot(metadataOf(message), body, this.#ports);
+    if (format === 'bbolt') return receiveSnapshot(metadataOf(message), body, this.#ports);
+    const receiving = receiveRows(metadataOf(message), untilAborted(body, signal), this.#ports);
+    this.#receiving.add(receiving);
+    await receiving.finally(() => this.#receiving.delete(receiving));
+  }
+
+  /**
+   * Aborts the row streams that are arriving, and resolves when their backends are closed. Those
+   * must not outlive the current backend, whose lock protects their directories.
+   */
+  async stop(): Promise<void> {
+    this.#stopping.abort(new ServerError('SERVER_STOPPED', 'server stopped'));
+    await Promise.allSettled(this.#receiving);
+  }
+}
+
+async function* withDigest(state: StateSnapshot): AsyncGenerator<Uint8Array, void, undefined> {
+  yield* state.chunks();
+  yield state.digest();
+}
+
+/** Throws the signal's reason as soon as it is aborted, even while the sender is silent. */
+async function* untilAborted(
+  body: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const chunks = body[Symbol.asyncIterator]();
+  for (;;) {
+    signal.throwIfAborted();
+    let abort = (): void => undefined;
+    const next = await new Promise<IteratorResult<Uint8Array>>((resolve, reject) => {
+      abort = () => reject(signal.reason as Error);
+      signal.addEventListener('abort', abort);
+      chunks.next().then(resolve, reject);
+    }).finally(() => signal.removeEventListener('abort', abort));
+    if (next.done === true) return;
+    yield next.value;
   }
 }
 

@@ -2,6 +2,7 @@
  * The parts of the machine that taking in a snapshot needs: a file, and a state beside the current
  * one.
  */
+import type { LogIndex } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
 
 /**
@@ -26,6 +27,12 @@ export interface StagedState {
    * backend from then on.
    */
   readonly backend: Backend;
+  readonly directory: string;
+  /**
+   * Closes the backend, which is complete up to entry `index`, and makes it one of the
+   * {@link KeptStates}; durable when it resolves. Only `discard` may follow, if it rejects.
+   */
+  keep(index: LogIndex): Promise<void>;
   /**
    * Makes this the state that the next start opens; durable when it returns. When it throws, the
    * next start may open either of the two: the member must stop.
@@ -42,6 +49,19 @@ export interface StagedState {
 
 /** Begins a state beside the current one, whose lock must be held. */
 export type StageState = () => Promise<StagedState>;
+
+/** A state that is ready to be adopted. */
+export type ReadyState = Pick<StagedState, 'backend' | 'adopt' | 'removeFormer'>;
+
+/** Complete states beside the current one that wait to be installed. They survive a restart. */
+export interface KeptStates {
+  /** Whether there is one that ends with entry `index`. */
+  has(index: LogIndex): boolean;
+  /** Opens that state, one at a time; `removeThrough` then spares it. Rejects with BackendError. */
+  open(index: LogIndex): Promise<ReadyState>;
+  /** Removes the states that end with entry `index` or before. */
+  removeThrough(index: LogIndex): void;
+}
 
 export interface StateWriting {
   /** Path of the file, which is not there yet. */

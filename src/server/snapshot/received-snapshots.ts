@@ -1,9 +1,10 @@
 /**
  * Snapshots from other members, as files in the snapshot folder with the names that real etcd gives
- * them. A file that has such a name is whole, sound and on disk.
+ * them, or as kept states if they came as a row stream. Either is complete, checked and on disk.
  */
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { KeptStates } from './ports.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { type OpenedSnapshot, openSnapshot } from './snapshot-file.ts';
 
@@ -13,22 +14,24 @@ const TEMPORARY_PREFIX = 'tmp-image-';
 
 /** The snapshots in one folder. Methods throw FileError. */
 export class ReceivedSnapshots {
+  readonly states: KeptStates;
   readonly #directory: string;
   readonly #files: FileSystem;
   #temporaries = 0;
 
   /** `directory` is the existing folder `member/snap`. */
-  constructor(directory: string, files: FileSystem) {
+  constructor(directory: string, files: FileSystem, states: KeptStates) {
+    this.states = states;
     this.#directory = directory;
     this.#files = files;
   }
 
   has(index: LogIndex): boolean {
-    return this.#files.stat(this.#path(index)) !== undefined;
+    return this.#files.stat(this.#path(index)) !== undefined || this.states.has(index);
   }
 
   /**
-   * Opens the snapshot that ends with entry `index`; to be closed. Throws BboltError and
+   * Opens the file that ends with entry `index`; to be closed. Throws BboltError and
    * SnapshotError, too.
    */
   open(index: LogIndex): OpenedSnapshot {
@@ -77,10 +80,11 @@ export class ReceivedSnapshots {
    */
   removeThrough(index: LogIndex): void {
     this.#remove((name) => indexOf(name) <= index);
+    this.states.removeThrough(index);
   }
 
-  /** Removes every snapshot, and what a crash left unfinished. Only a start may do so. */
-  removeAll(): void {
+  /** Removes every file, and what a crash left unfinished. Only a start may do so. */
+  removeFiles(): void {
     this.#remove((name) => SNAPSHOT_NAME.test(name) || name.startsWith(TEMPORARY_PREFIX));
   }
 

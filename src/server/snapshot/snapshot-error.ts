@@ -1,15 +1,17 @@
-/** Errors of snapshots that are sound bbolt files, but not what a member can use. */
+/** Errors of snapshots that a member cannot use. A corrupt bbolt file is a BboltError. */
 import { CodedError } from '../../base/coded-error.ts';
 
 /**
  * - `SNAPSHOT_NO_INDEX`: it does not say which entry it ends with
  * - `SNAPSHOT_BAD_ROW`: a row that every member needs cannot be decoded
+ * - `SNAPSHOT_BAD_STREAM`: a row stream is malformed, truncated or fails its checksum
  * - `SNAPSHOT_OTHER_INDEX`: it ends with another entry than its message says
  * - `SNAPSHOT_NO_CONF_STATE`: it does not say who votes, or in which term it ends
  */
 export type SnapshotErrorCode =
   | 'SNAPSHOT_NO_INDEX'
   | 'SNAPSHOT_BAD_ROW'
+  | 'SNAPSHOT_BAD_STREAM'
   | 'SNAPSHOT_OTHER_INDEX'
   | 'SNAPSHOT_NO_CONF_STATE';
 

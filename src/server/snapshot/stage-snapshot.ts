@@ -2,12 +2,13 @@
  * Imports a received snapshot as a new state beside the member's current one. The caller decides
  * when it takes the place of that; README.md has the order.
  */
+import { Bucket } from '../../base/ports/backend.ts';
 import { type BackendMeta, loadMeta } from '../../mvcc/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
 import { importSnapshot } from './import-snapshot.ts';
-import type { StagedState, StageState } from './ports.ts';
+import type { ReadyState, StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
-import { placeOfReceived } from './snapshot-facts.ts';
+import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
 
 export interface StageSnapshotPorts {
   readonly received: ReceivedSnapshots;
@@ -15,20 +16,21 @@ export interface StageSnapshotPorts {
   readonly yieldTurn: () => Promise<void>;
 }
 
-export interface StagedSnapshot extends StagedState {
+export interface StagedSnapshot extends ReadyState {
   /** The last entry in the state, with its term and voters: raft goes on behind it. */
   readonly place: SnapshotMetadata;
   readonly meta: BackendMeta;
 }
 
 /**
- * Imports the snapshot that was received with a message for `claimed`. When it rejects, with
- * BboltError, SnapshotError, BackendError or FileError, nothing of the new state is left.
+ * Opens or imports the snapshot that was received with a message for `claimed`. When it rejects,
+ * with BboltError, SnapshotError, BackendError or FileError, only what was received is left.
  */
 export async function stageSnapshot(
   claimed: SnapshotMetadata,
   { received, stage, yieldTurn }: StageSnapshotPorts,
 ): Promise<StagedSnapshot> {
+  if (received.states.has(claimed.index)) return openKept(claimed, received);
   const snapshot = received.open(claimed.index);
   try {
     const place = placeOfReceived(snapshot.facts, claimed);
@@ -42,5 +44,19 @@ export async function stageSnapshot(
     }
   } finally {
     snapshot.close();
+  }
+}
+
+async function openKept(
+  claimed: SnapshotMetadata,
+  { states }: ReceivedSnapshots,
+): Promise<StagedSnapshot> {
+  const kept = await states.open(claimed.index);
+  try {
+    const facts = readFacts(await kept.backend.getMany(Bucket.meta, FACT_KEYS));
+    return { ...kept, place: placeOfReceived(facts, claimed), meta: await loadMeta(kept.backend) };
+  } catch (error) {
+    await kept.backend.close();
+    throw error;
   }
 }

@@ -32,7 +32,7 @@ import {
 } from '../../wal/index.ts';
 import { parseConfState } from '../apply/conf-state-json.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { StagedState, StageState } from '../snapshot/ports.ts';
+import type { KeptStates, StagedState, StageState } from '../snapshot/ports.ts';
 import { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
 import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
 import { mkdirDurable } from './durable-mkdir.ts';
@@ -76,6 +76,8 @@ export interface StoragePorts {
   openBackend(folder: string): Promise<Backend>;
   /** Begins a state beside the one that is open in that folder. */
   stageBackend(folder: string): Promise<StagedState>;
+  /** The states beside that one which wait to be installed. */
+  keptStates(folder: string): KeptStates;
   /** Finds files of the backend under a folder that are newer than the rest of it, before it is opened. */
   readonly leftovers?: (folder: string) => LeftoverFiles | undefined;
   readonly locks: FileLocks;
@@ -148,7 +150,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     }
     const where = { ...segments, directory: walDirectory };
     const snapshot = newestSnapshot(paths, ports);
-    const received = new ReceivedSnapshots(snapshotDirectory, files);
+    const received = new ReceivedSnapshots(snapshotDirectory, files, ports.keptStates(kvDirectory));
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
     const current = { backend, meta: found };
     const wal = {
@@ -164,7 +166,8 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     const last = log.snapshotId.index + log.opened.entries.length;
     const kept = keptDatabase({ former, choice }, { memberDir, walEnd: last }, ports);
     // Snapshots that an etcd has left may still be of use to it, and go with its database.
-    if (kept === undefined) received.removeAll();
+    if (kept === undefined) received.removeFiles();
+    received.states.removeThrough(Infinity);
     const identity = logIdentity(log.opened.metadata);
     return {
       backend,

@@ -1,4 +1,5 @@
 /** Takes a database in as a member does that of its leader, down to the state in memory. */
+
 import type { SnapshotMetadata } from '../../../src/pb/index.ts';
 import { receiveSnapshot } from '../../../src/server/snapshot/receive-snapshot.ts';
 import { ReceivedSnapshots } from '../../../src/server/snapshot/received-snapshots.ts';
@@ -6,6 +7,7 @@ import { stageSnapshot } from '../../../src/server/snapshot/stage-snapshot.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
 import { inParts, memoryGrowingFiles, noPause } from '../../support/server/snapshots.ts';
+import { NO_KEPT_STATES } from '../../support/server/start-ports.ts';
 import { type DataFiles, databaseOf } from './data-files.ts';
 import { expect, refusalOf } from './file-finding.ts';
 import { useState } from './use-state.ts';
@@ -19,7 +21,7 @@ export async function takeInSnapshot(files: DataFiles, claimed: SnapshotMetadata
   const disks = new SimDisks(new MemoryFileSystem());
   disks.files.makeDirectory(SNAP);
   await (await disks.openBackend(KV)).close();
-  const received = new ReceivedSnapshots(SNAP, disks.files);
+  const received = new ReceivedSnapshots(SNAP, disks.files, NO_KEPT_STATES);
   try {
     await receiveSnapshot(claimed, inParts(databaseOf(files), PART_BYTES), {
       received,

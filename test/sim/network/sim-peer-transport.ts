@@ -7,6 +7,7 @@ import type {
   PeerEvents,
   PeerTransport,
   SnapshotExchange,
+  SnapshotFormat,
 } from '../../../src/base/ports/peer-transport.ts';
 import type { Timer } from '../../../src/base/ports/scheduler.ts';
 import { Message, MessageType } from '../../../src/pb/index.ts';
@@ -135,11 +136,15 @@ export class SimPeerTransport implements PeerTransport<Message> {
   }
 
   /** The snapshot that a member begins to send; `done` says whether it was saved. */
-  takeSnapshot(message: Message, done: (isSaved: boolean) => void): IncomingSnapshot | undefined {
+  takeSnapshot(
+    message: Message,
+    format: SnapshotFormat,
+    done: (isSaved: boolean) => void,
+  ): IncomingSnapshot | undefined {
     const { host, events, snapshots, isRemoved, onSaveError } = this.#ports;
     if (this.#isStopped || isRemoved(message.from) || message.to !== this.#id) return undefined;
     const incoming = new IncomingSnapshot(host);
-    snapshots.save(message, incoming.body()).then(
+    snapshots.save(message, incoming.body(), format).then(
       () => {
         host.time.defer(() => {
           if (!this.#isStopped) events.received([message]);

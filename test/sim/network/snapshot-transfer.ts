@@ -1,5 +1,5 @@
 /** A snapshot on its way between two simulated members, part by part, as slow as the network. */
-import type { SnapshotExchange } from '../../../src/base/ports/peer-transport.ts';
+import type { SnapshotExchange, SnapshotFormat } from '../../../src/base/ports/peer-transport.ts';
 import { Message } from '../../../src/pb/index.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
 
@@ -74,10 +74,12 @@ export async function sendSnapshot(
   snapshots: SnapshotExchange<Message>,
   route: SnapshotRoute,
 ): Promise<boolean> {
-  const outgoing = await snapshots.open(message).catch(() => undefined);
+  // Either format, without a draw that would shift the rest of the run.
+  const format = (message.snapshot?.metadata.index ?? 0) % 3 === 0 ? 'bbolt' : 'rows';
+  const outgoing = await snapshots.open(message, format).catch(() => undefined);
   if (outgoing === undefined) return false;
   try {
-    return await new OutgoingTransfer(route).send(outgoing.message, outgoing.body);
+    return await new OutgoingTransfer(route).send(outgoing.message, outgoing.body, format);
   } catch {
     return false;
   } finally {
@@ -99,12 +101,16 @@ class OutgoingTransfer {
     this.#fromLife = route.from.time.life;
   }
 
-  async send(message: Message, body: AsyncIterable<Uint8Array>): Promise<boolean> {
+  async send(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    format: SnapshotFormat,
+  ): Promise<boolean> {
     const { network, to } = this.#route;
     const bytes = Message.encode(message);
     const tell = (isSaved: boolean): void => this.#tell(isSaved);
     const isBegun = await this.#round(() => {
-      this.#incoming = to.transport?.takeSnapshot(Message.decode(bytes), tell);
+      this.#incoming = to.transport?.takeSnapshot(Message.decode(bytes), format, tell);
       this.#toLife = to.time.life;
     });
     if (!isBegun || this.#incoming === undefined) return false;

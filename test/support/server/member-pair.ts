@@ -9,7 +9,7 @@ import { defined } from '../../../src/base/assert.ts';
 import type { MemberId } from '../../../src/base/ids.ts';
 import type { Clock } from '../../../src/base/ports/clock.ts';
 import { FileError } from '../../../src/base/ports/file-system.ts';
-import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
+import type { PeerTransport, SnapshotFormat } from '../../../src/base/ports/peer-transport.ts';
 import type { Random } from '../../../src/base/ports/random.ts';
 import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
 import type { ServiceTable } from '../../../src/grpc/index.ts';
@@ -169,10 +169,20 @@ export class PairMember {
           logger,
           openBackend: async (folder) => this.#held(await disks.openBackend(folder)),
           stageBackend: async (folder) => {
-            await this.beforeStage();
+            if (this.#pair.format === 'bbolt') await this.beforeStage();
             const staged = await disks.stageBackend(folder);
             this.#held(staged.backend as MemoryBackend);
             return staged;
+          },
+          keptStates: (folder) => {
+            const kept = disks.keptStates(folder);
+            const open = async (index: number) => {
+              await this.beforeStage();
+              const state = await kept.open(index);
+              this.#held(state.backend as MemoryBackend);
+              return state;
+            };
+            return { ...kept, open };
           },
         },
       ),
@@ -317,6 +327,8 @@ export class MemberPair {
   isCut = false;
   /** Called when a snapshot has left as raft has it; the state that goes with it waits for it. */
   beforeArrival: () => Promise<void> = () => Promise.resolve();
+  /** The format in which the next snapshot is sent. */
+  format: SnapshotFormat = 'rows';
   /** Whether a snapshot is on its way. */
   isSending = false;
   /** Snapshots that were sent whole. */
@@ -431,12 +443,12 @@ export class MemberPair {
     const target = to.ends;
     if (this.isCut || source === undefined || target === undefined) return sent(false);
     try {
-      const outgoing = await source.open(asked);
+      const outgoing = await source.open(asked, this.format);
       this.isSending = true;
       await this.beforeArrival();
       const { message, body } = outgoing;
       try {
-        await Promise.race([target.snapshots.save(message, body), to.connectionLost]);
+        await Promise.race([target.snapshots.save(message, body, this.format), to.connectionLost]);
       } finally {
         await outgoing.close();
       }

@@ -1,6 +1,8 @@
 /** States and snapshots of them, small enough for memory. */
+
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { type Backend, Bucket, NAMED_BUCKETS } from '../../../src/base/ports/backend.ts';
+import type { SnapshotFormat } from '../../../src/base/ports/peer-transport.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { WriteBuffer } from '../../../src/mvcc/index.ts';
 import { ConfState, type SnapshotMetadata } from '../../../src/pb/index.ts';
@@ -57,9 +59,12 @@ export async function filledState(rows: number, valueBytes = 20): Promise<Filled
   return { backend, buffer };
 }
 
-export async function snapshotOf({ backend, buffer }: FilledState): Promise<BackendSnapshot> {
+export async function snapshotOf(
+  { backend, buffer }: FilledState,
+  format: SnapshotFormat = 'bbolt',
+): Promise<BackendSnapshot> {
   await buffer.flush();
-  return BackendSnapshot.open({ backend, yieldTurn: noPause });
+  return BackendSnapshot.open({ backend, yieldTurn: noPause }, format);
 }
 
 /** All bytes of a snapshot, which is closed. */

@@ -39,6 +39,14 @@ export function rowsOf(chunk: Uint8Array): BackendRow[] {
   return rows;
 }
 
+export function rowCount(chunk: Uint8Array): number {
+  let rows = 0;
+  for (let at = 0; at < chunk.length; rows++) {
+    at += HEAD_BYTES + (chunk[at] as number) + valueLength(chunk, at);
+  }
+  return rows;
+}
+
 /** The value of `key` as a view of the chunk, undefined when it is not there. */
 export function valueIn(chunk: Uint8Array, key: Uint8Array): Uint8Array | undefined {
   for (let at = 0; at < chunk.length; ) {

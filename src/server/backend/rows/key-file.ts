@@ -12,7 +12,7 @@ import { crc32 } from 'node:zlib';
 import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
 import type { KeyRow } from '../../../base/ports/backend.ts';
 import { KeyValue, WireError } from '../../../pb/index.ts';
-import { rowBytes, rowsOf, writeRow } from './chunk.ts';
+import { rowBytes, rowCount, rowsOf, writeRow } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 
 const MAGIC = 0x3179_656b; // "key1"
@@ -31,10 +31,9 @@ export interface KeyRecord {
 
 /** The record of a chunk; undefined if it would save too little, or a row is not a KeyValue. */
 export function recordOf(chunk: Uint8Array): Uint8Array | undefined {
-  const rows = rowsOf(chunk);
-  if (chunk.length < rows.length * ROW_BYTES_MIN) return undefined;
+  if (chunk.length < rowCount(chunk) * ROW_BYTES_MIN) return undefined;
   try {
-    const short = rows.map(({ key, value }) => ({ key, value: withoutValue(value) }));
+    const short = rowsOf(chunk).map(({ key, value }) => ({ key, value: withoutValue(value) }));
     const length = short.reduce((sum, { key, value }) => sum + rowBytes(key, value), 0);
     if (length > RECORD_SHARE * chunk.length) return undefined;
     const record = Buffer.allocUnsafe(length);

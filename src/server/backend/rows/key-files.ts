@@ -47,6 +47,11 @@ export class KeyFiles {
   readonly #ports: KeyFilesPorts;
   /** The row files that have a key file. */
   readonly #present = new Set<number>();
+  /**
+   * The records of the row files that this process has filled from their first byte, by number: the
+   * last one, and the one before it until its key file is written. Other row files are read again.
+   */
+  readonly #collected = new Map<number, KeyRecord[]>();
   #writing: Promise<void> | undefined;
   #retryAtMs = -Infinity;
   #pauses = 0;
@@ -69,6 +74,17 @@ export class KeyFiles {
 
   has(number: number): boolean {
     return this.#present.has(number);
+  }
+
+  /** To be called with each chunk that is appended to a row file. */
+  appended(address: ChunkAddress, chunk: Uint8Array): void {
+    if (this.#ports.onKeyFileError === undefined) return;
+    const { file, offset } = address;
+    if (offset === 0 && !this.#collected.has(file)) this.#collected.set(file, []);
+    this.#collected.delete(file - 2);
+    const records = this.#collected.get(file);
+    const bytes = records && recordOf(chunk);
+    if (bytes !== undefined) records?.push({ address, bytes });
   }
 
   /** Removes a key file that is of no use, so that it is written again. */
@@ -130,17 +146,13 @@ export class KeyFiles {
   }
 
   async #write(number: number): Promise<void> {
-    const { directory, files } = this.#ports;
-    const records: KeyRecord[] = [];
-    const addresses = directory.lastChunksOf(number).map((chunk) => directory.addressAt(chunk));
-    for (const step of stepsOf(addresses.reverse())) {
-      for (const [at, chunk] of (await files.read(step)).entries()) {
-        const bytes = recordOf(chunk);
-        if (bytes !== undefined) records.push({ address: step[at] as ChunkAddress, bytes });
-      }
-      await sleep(STEP_PAUSE_MS);
-      if (!this.#mayWrite) return;
-    }
+    const { files } = this.#ports;
+    const collected = this.#collected.get(number);
+    this.#collected.delete(number);
+    const records =
+      collected?.sort((a, b) => a.address.offset - b.address.offset) ??
+      (await this.#readRecords(number));
+    if (records === undefined) return;
     try {
       await fs.writeFile(keyFilePath(this.folder, number), encodeKeyFile(records), {
         mode: FILE_MODE,
@@ -151,6 +163,22 @@ export class KeyFiles {
     }
     if (files.isCorrupt(number)) this.discard(number);
     else this.#present.add(number);
+  }
+
+  /** Undefined if writing was paused meanwhile. */
+  async #readRecords(number: number): Promise<KeyRecord[] | undefined> {
+    const { directory, files } = this.#ports;
+    const records: KeyRecord[] = [];
+    const addresses = directory.lastChunksOf(number).map((chunk) => directory.addressAt(chunk));
+    for (const step of stepsOf(addresses.reverse())) {
+      for (const [at, chunk] of (await files.read(step)).entries()) {
+        const bytes = recordOf(chunk);
+        if (bytes !== undefined) records.push({ address: step[at] as ChunkAddress, bytes });
+      }
+      await sleep(STEP_PAUSE_MS);
+      if (!this.#mayWrite) return undefined;
+    }
+    return records;
   }
 }
 

@@ -73,8 +73,16 @@ export class PackedBackend implements Backend, Lender {
     });
     this.#entries = entries;
     this.#files = files;
-    this.#rows = new PackedRows({ bucket: PACKED, entries, files, directory, meters, space });
     this.#keyFiles = new KeyFiles(folder, { directory, files, space, onKeyFileError });
+    this.#rows = new PackedRows({
+      bucket: PACKED,
+      entries,
+      files,
+      directory,
+      meters,
+      space,
+      onAppended: (address, chunk) => this.#keyFiles.appended(address, chunk),
+    });
     this.#space = space;
     this.#isShared = isShared;
   }

@@ -37,6 +37,8 @@ export interface PackedRowsPorts {
   readonly files: RowFiles;
   readonly directory: ChunkDirectory;
   readonly space: BackendSpace;
+  /** Called with each chunk that was appended to a row file, as a view valid during the call. */
+  readonly onAppended: (address: ChunkAddress, chunk: Uint8Array) => void;
   /** Measures commits. */
   readonly meters: BackendMeters;
 }
@@ -352,8 +354,10 @@ export class PackedRows {
       if (page === undefined) return address;
       const pageOffset = offsets.get(page);
       assert(pageOffset !== undefined, 'each chunk lies in a page that is written');
-      const crc = crc32(page.bytes.subarray(start, end));
-      return { file, offset: pageOffset + start, length: end - start, crc };
+      const chunk = page.bytes.subarray(start, end);
+      const written = { file, offset: pageOffset + start, length: end - start, crc: crc32(chunk) };
+      this.#ports.onAppended(written, chunk);
+      return written;
     });
   }
 }

@@ -6,12 +6,12 @@
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
+import type { SnapshotExchange, SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import type { Entry, Message } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { measuredExchange, measuredSyncs } from '../../meters/measured-snapshots.ts';
+import { measuredExchange, measuredKeeps, measuredSyncs } from '../../meters/measured-snapshots.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import { MemberSnapshotExchange } from '../../snapshot/member-snapshots.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
@@ -49,6 +49,8 @@ export interface StateTransfer {
    * none.
    */
   readonly installer: MemberSnapshotInstaller | undefined;
+  /** Resolves when no snapshot is being imported or installed any more. */
+  stop(): Promise<unknown>;
 }
 
 /** How a member's state is closed. */
@@ -81,7 +83,7 @@ export class CurrentState {
     this.snapshots = stateTransfer(ports.snapshotStorage, {
       ...ports,
       meters,
-      stateSnapshot: () => (ports.isWrong() ? refuse() : this.snapshot()),
+      stateSnapshot: (format) => (ports.isWrong() ? refuse() : this.#machine.snapshot(format)),
       appliedIndex: () => ports.raft.appliedIndex,
       restore: (staged) => restore(staged, this.#machine.state),
       replace: (next, index) => this.#replace(next, index),
@@ -94,7 +96,7 @@ export class CurrentState {
 
   /** A snapshot with everything that is applied by now. The caller must close it. */
   snapshot(): Promise<StateSnapshot> {
-    return this.#machine.snapshot();
+    return this.#machine.snapshot('bbolt');
   }
 
   /** Gives the space of removed rows back to the disk; resolves when that is done. */
@@ -118,7 +120,7 @@ export class CurrentState {
 
   /** Closes the files of the state and of the log; rejects when they could not be written. */
   async close({ flushes, writeDbAtStopTimeoutMs }: Closing): Promise<void> {
-    await this.snapshots.installer?.stop();
+    await this.snapshots.stop();
     await this.#copies.halt();
     const [written] = await Promise.allSettled([this.#machine.end({ flushes })]);
     const isWhole = flushes && written.status === 'fulfilled';
@@ -158,7 +160,7 @@ export class CurrentState {
 interface StateTransferPorts extends Pick<SnapshotInstallerPorts, 'restore' | 'replace' | 'fatal'> {
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  readonly stateSnapshot: () => Promise<StateSnapshot>;
+  readonly stateSnapshot: (format: SnapshotFormat) => Promise<StateSnapshot>;
   readonly appliedIndex: () => LogIndex;
   readonly meters: MemberMeters;
 }
@@ -167,7 +169,9 @@ function stateTransfer(
   snapshotStorage: SnapshotStorage | undefined,
   ports: StateTransferPorts,
 ): StateTransfer {
-  if (snapshotStorage === undefined) return { exchange: NO_SNAPSHOTS, installer: undefined };
+  if (snapshotStorage === undefined) {
+    return { exchange: NO_SNAPSHOTS, installer: undefined, stop: () => Promise.resolve() };
+  }
   const { scheduler, meters } = ports;
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   const createFile = measuredSyncs(snapshotStorage.createFile, meters.receivedSnapshotSyncs);
@@ -175,11 +179,14 @@ function stateTransfer(
     ...ports,
     ...snapshotStorage,
     createFile,
+    stage: measuredKeeps(snapshotStorage.stage, meters.receivedSnapshotSyncs),
     yieldTurn,
   });
+  const installer = new MemberSnapshotInstaller({ ...ports, ...snapshotStorage });
   return {
     exchange: measuredExchange(exchange, meters),
-    installer: new MemberSnapshotInstaller({ ...ports, ...snapshotStorage }),
+    installer,
+    stop: () => Promise.all([exchange.stop(), installer.stop()]),
   };
 }
 

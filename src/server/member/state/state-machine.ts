@@ -5,6 +5,7 @@
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { Entry } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
@@ -121,13 +122,13 @@ export class StateMachine implements EntrySink {
   }
 
   /** A snapshot with everything that is applied by now. The caller must close it. */
-  async snapshot(): Promise<StateSnapshot> {
+  async snapshot(format: SnapshotFormat): Promise<StateSnapshot> {
     const { backend, buffer } = this.state;
     const { scheduler, takeSnapshot } = this.#ports;
     await buffer.flush();
-    if (takeSnapshot !== undefined) return takeSnapshot(backend);
+    if (takeSnapshot !== undefined) return takeSnapshot(backend, format);
     const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
-    return BackendSnapshot.open({ backend, yieldTurn });
+    return BackendSnapshot.open({ backend, yieldTurn }, format);
   }
 
   /** Measures how much of the disk the state takes, if that may have changed. */

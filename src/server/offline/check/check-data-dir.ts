@@ -7,6 +7,7 @@
 import { CodedError } from '../../../base/coded-error.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
+import { keptStates } from '../../backend/state-dir.ts';
 import { checkServerVersion, checkStorageVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
 import { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
@@ -139,7 +140,8 @@ async function checkFit(
   const { paths, ports, findings } = context;
   const { consistentIndex: index, term, members } = rows;
   const { snapshot, lastIndex: last } = log;
-  const received = new ReceivedSnapshots(paths.snapshots, ports.files);
+  const kept = keptStates(paths.kv, ports.files, ports.openBackend);
+  const received = new ReceivedSnapshots(paths.snapshots, ports.files, kept);
   if (index < snapshot.index && received.has(snapshot.index)) {
     await checkReceived(received, snapshot.index, context);
   } else {
@@ -166,6 +168,11 @@ async function checkReceived(
 ): Promise<void> {
   const where = `${paths.snapshots}, snapshot of entry ${index}`;
   await findings.of(where, async () => {
+    if (received.states.has(index)) {
+      const { backend } = await received.states.open(index);
+      await loadMeta(backend).finally(() => backend.close());
+      return;
+    }
     const opened = received.open(index);
     try {
       if (opened.facts.index !== index)

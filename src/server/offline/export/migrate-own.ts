@@ -18,7 +18,7 @@ import {
   validSnapshots,
 } from '../../../wal/index.ts';
 import { leftoverLogs } from '../../backend/leftover-logs.ts';
-import { openStateDir, stageState } from '../../backend/state-dir.ts';
+import { keptStates, openStateDir, stageState } from '../../backend/state-dir.ts';
 import { type Membership, storedMembership } from '../../cluster/stored-membership.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 import { isLower, parseVersion, type Version, versionText } from '../../cluster/versions.ts';
@@ -108,6 +108,7 @@ export function openOwn(
       ...ports,
       openBackend: (folder) => openStateDir(folder, files, openBackend),
       leftovers: (folder) => leftoverLogs(folder, files),
+      keptStates: (folder) => keptStates(folder, files, openBackend),
       stageBackend: (folder) => stageState(folder, files, openBackend),
     },
   );

@@ -38,13 +38,24 @@ export function preconditionError(text: string): PeerError {
 
 /** Resolves when the peer has taken what was posted; rejects in any other case. */
 export async function posted(request: ClientRequest): Promise<void> {
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const answer = await responseTo(request);
+  checkPosted(answer, await answerText(answer));
+}
+
+/** The status of the response, whose body is discarded. Rejects when the connection breaks. */
+export async function responseStatus(request: ClientRequest): Promise<number | undefined> {
+  const answer = await responseTo(request);
+  await answerText(answer);
+  return answer.statusCode;
+}
+
+function responseTo(request: ClientRequest): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
     request.once('response', resolve);
     // Not `once`: an `error` event without a listener would throw. After the answer, its reader
     // reports what goes wrong.
     request.on('error', reject);
   });
-  checkPosted(answer, await answerText(answer));
 }
 
 function checkPosted(answer: IncomingMessage, text: string): void {

@@ -4,21 +4,25 @@
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
-import type { OutgoingSnapshot } from '../../../base/ports/peer-transport.ts';
+import type { OutgoingSnapshot, SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import type { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
+import type { MemberUrl } from '../../config/member-url.ts';
 import { IdleTimer } from '../idle-timer.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
 import { FrameBuffer } from '../wire/frame-buffer.ts';
 import { messageEncoder } from '../wire/message-stream.ts';
-import { posted } from './answer.ts';
+import { SNAPSHOT_PATH } from '../wire/snapshot-paths.ts';
+import { posted, responseStatus } from './answer.ts';
+import type { PeerRequest } from './peer-client.ts';
 import type { UrlPicker } from './url-picker.ts';
 
 /** Snapshots on the way to one peer; a further one counts as lost. Raft sends one at a time. */
 export const SNAPSHOTS_SENDING_MAX = 2;
 /** A snapshot is given up when the peer has read nothing of its body for so long. */
 export const SNAPSHOT_STALL_MS = 30_000;
+const NEGOTIATION_TIMEOUT_MS = 5000;
 
 export class SnapshotSender {
   readonly #peer: PeerView;
@@ -75,11 +79,13 @@ export class SnapshotSender {
 
   /** Sends one snapshot; resolves with the length of the body when the peer has saved it. */
   async #transfer(asked: Message, stop: AbortSignal): Promise<number> {
-    const snapshot = await this.#context.snapshots.open(asked);
+    const url = this.#picker.pick();
+    const format = await this.#negotiate(url, stop);
+    const snapshot = await this.#context.snapshots.open(asked, format);
     try {
       const fields = this.#fields(snapshot.message);
-      this.#context.logger.info('sending database snapshot', fields);
-      const bytes = await this.#post(snapshot, stop);
+      this.#context.logger.info('sending database snapshot', { ...fields, format });
+      const bytes = await this.#post(snapshot, { url, format }, stop);
       const size = { bytes, size: humanBytes(bytes) };
       this.#context.logger.info('sent database snapshot', { ...fields, ...size });
       return bytes;
@@ -88,18 +94,38 @@ export class SnapshotSender {
     }
   }
 
-  async #post(snapshot: OutgoingSnapshot<Message>, stop: AbortSignal): Promise<number> {
+  /** The row stream if the peer accepts it. etcd and older versions of etcd-ts do not. */
+  async #negotiate(url: MemberUrl, stop: AbortSignal): Promise<SnapshotFormat> {
+    const request = this.#open({ url, method: 'GET', path: SNAPSHOT_PATH.rows }, stop);
+    const stalled = new IdleTimer(this.#context, NEGOTIATION_TIMEOUT_MS, () => {
+      request.destroy(new PeerError('PEER_UNREACHABLE', 'read timed out'));
+    });
+    try {
+      return (await responseStatus(request.end())) === 204 ? 'rows' : 'bbolt';
+    } catch (error) {
+      this.#picker.unreachable(url);
+      throw error;
+    } finally {
+      stalled.cancel();
+      request.destroy();
+    }
+  }
+
+  #open(target: Pick<PeerRequest, 'url' | 'method' | 'path'>, stop: AbortSignal): ClientRequest {
     stop.throwIfAborted();
     const { client, identity } = this.#context;
-    const url = this.#picker.pick();
-    const request = client.open({
-      url,
-      method: 'POST',
-      path: '/raft/snapshot',
-      headers: { ...requestHeaders(identity), 'Content-Type': 'application/octet-stream' },
-      connection: 'stream',
-    });
+    const headers = { ...requestHeaders(identity), 'Content-Type': 'application/octet-stream' };
+    const request = client.open({ ...target, headers, connection: 'stream' });
     stop.addEventListener('abort', () => void request.destroy());
+    return request;
+  }
+
+  async #post(
+    snapshot: OutgoingSnapshot<Message>,
+    { url, format }: { readonly url: MemberUrl; readonly format: SnapshotFormat },
+    stop: AbortSignal,
+  ): Promise<number> {
+    const request = this.#open({ url, method: 'POST', path: SNAPSHOT_PATH[format] }, stop);
     const answered = posted(request);
     const written = this.#write(snapshot, request);
     try {

@@ -5,6 +5,7 @@ import { reasonOf } from '../../../base/error-text.ts';
 import { allowMethod, answerVersion, sendText } from '../../http/answers.ts';
 import { requestUrl } from '../../http/routes.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
+import { SNAPSHOT_PATH } from '../wire/snapshot-paths.ts';
 import { serveExtensionRpc } from './extension-rpc.ts';
 import { answerHashKv } from './hash-kv.ts';
 import { answerLeaseKeepAlive, answerLeaseTimeToLive } from './leases.ts';
@@ -17,7 +18,8 @@ type PeerCallHandler = (call: PeerCall) => Promise<void> | void;
 
 const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallHandler>([
   ['/raft', answerMessage],
-  ['/raft/snapshot', answerSnapshot],
+  [SNAPSHOT_PATH.bbolt, (call) => answerSnapshot(call, 'bbolt')],
+  [SNAPSHOT_PATH.rows, (call) => answerSnapshot(call, 'rows')],
   ['/raft/probing', answerProbe],
   ['/members', answerMembers],
   ['/members/hashkv', answerHashKv],

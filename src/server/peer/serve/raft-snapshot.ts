@@ -1,8 +1,7 @@
-/**
- * `POST /raft/snapshot`: takes a snapshot message and, behind it, the database that belongs to it.
- */
+/** Receives a snapshot message and, after it, the database that belongs to it. */
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
+import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import { type Message, MessageType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import { allowMethod, sendText } from '../../http/answers.ts';
@@ -27,8 +26,12 @@ interface ReceivedHead {
   readonly rest: Uint8Array;
 }
 
-export async function answerSnapshot(call: PeerCall): Promise<void> {
+export async function answerSnapshot(call: PeerCall, format: SnapshotFormat): Promise<void> {
   const { request, response, transport } = call;
+  if (format === 'rows' && request.method === 'GET') {
+    response.writeHead(204).end();
+    return;
+  }
   const unknown = transport.meters.unknownSender;
   if (!allowMethod(request, response, 'POST') || !isOfOurCluster(call)) {
     unknown.snapshotsReceived.failed++;
@@ -53,7 +56,7 @@ export async function answerSnapshot(call: PeerCall): Promise<void> {
   } else {
     counters.snapshotsReceived.underWay++;
     try {
-      await save(call, message, restOfBody(head.rest, chunks, counters));
+      await save(call, message, restOfBody(head.rest, chunks, counters), format);
     } finally {
       counters.snapshotsReceived.underWay--;
     }
@@ -96,6 +99,7 @@ async function save(
   call: PeerCall,
   message: Message,
   body: AsyncGenerator<Uint8Array, void, undefined>,
+  format: SnapshotFormat,
 ): Promise<void> {
   const { response, transport, snapshots, clock, logger } = call;
   const counters = transport.countersOf(message.from);
@@ -103,7 +107,7 @@ async function save(
   const bytesBefore = counters.receivedBytes;
   logger.info('receiving database snapshot', fieldsOf(call, message));
   try {
-    await snapshots.save(message, body);
+    await snapshots.save(message, body, format);
   } catch (error) {
     const reason = reasonOf(error);
     counters.snapshotsReceived.failed++;

@@ -31,13 +31,13 @@ describe('measured snapshots', () => {
       },
       meters,
     );
-    const outgoing = await exchange.open(MESSAGE);
+    const outgoing = await exchange.open(MESSAGE, 'bbolt');
     assert.equal(meters.snapshots.running, 1);
     nowMs += 2000;
     await outgoing.close();
     assert.equal(meters.snapshots.running, 0);
     assert.equal(meters.snapshots.seconds.sum, 2);
-    await exchange.save(MESSAGE, body());
+    await exchange.save(MESSAGE, body(), 'bbolt');
     assert.equal(meters.receivedSnapshots.seconds.sum, 0.3);
   });
 

@@ -43,21 +43,23 @@ function end(state: FilledState, appliedIndex = 0): End {
   const files = new MemoryFileSystem();
   files.makeDirectory('/snap');
   files.makeDirectory('/kv');
-  const received = new ReceivedSnapshots('/snap', files);
+  const disks = new SimDisks(files);
+  const received = new ReceivedSnapshots('/snap', files, disks.keptStates('/kv'));
   const exchange = new MemberSnapshotExchange({
     received,
     createFile: memoryGrowingFiles(files),
+    stage: () => disks.stageBackend('/kv'),
     yieldTurn: noPause,
     stateSnapshot: () => snapshotOf(state),
     appliedIndex: () => appliedIndex,
   });
-  return { exchange, received, disks: new SimDisks(files) };
+  return { exchange, received, disks };
 }
 
 describe('state exchange', () => {
   it('IMAGE-I9: what leaves is the state as it is now; its message and the v2 store say the same', async () => {
     const state = await filledState(50);
-    const outgoing = await end(state).exchange.open(ASKED);
+    const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
     const { snapshot, ...rest } = outgoing.message;
     const { snapshot: _asked, ...expected } = ASKED;
     assert.deepEqual(rest, expected);
@@ -73,9 +75,9 @@ describe('state exchange', () => {
 
   it('from one member to another -> the same state', async () => {
     const state = await filledState(2000);
-    const outgoing = await end(state).exchange.open(ASKED);
+    const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
     const receiver = end(await filledState(0));
-    await receiver.exchange.save(outgoing.message, outgoing.body);
+    await receiver.exchange.save(outgoing.message, outgoing.body, 'bbolt');
     await outgoing.close();
     const current = await receiver.disks.openBackend('/kv');
     const staged = await stageSnapshot(PLACE, {
@@ -84,7 +86,7 @@ describe('state exchange', () => {
       yieldTurn: noPause,
     });
     assert.deepEqual(await namedRows(staged.backend), await namedRows(state.backend));
-    await staged.discard();
+    await staged.backend.close();
     await current.close();
   });
 
@@ -92,15 +94,15 @@ describe('state exchange', () => {
     const state = await filledState(5);
     const receiver = end(state, PLACE.index);
     const take = async (): Promise<void> => {
-      const outgoing = await end(state).exchange.open(ASKED);
-      await receiver.exchange.save(outgoing.message, outgoing.body);
+      const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
+      await receiver.exchange.save(outgoing.message, outgoing.body, 'bbolt');
       await outgoing.close();
     };
     await take();
     assert.equal(receiver.received.has(PLACE.index), true);
     const other = { ...PLACE, index: 31 };
     const message = Message.create({ ...ASKED, snapshot: Snapshot.create({ metadata: other }) });
-    await assert.rejects(receiver.exchange.save(message, inParts(new Uint8Array(), 1)));
+    await assert.rejects(receiver.exchange.save(message, inParts(new Uint8Array(), 1), 'bbolt'));
     assert.deepEqual(receiver.disks.files.list('/snap'), []);
   });
 
@@ -111,7 +113,7 @@ describe('state exchange', () => {
       const batch = backend.batch();
       batch.remove(Bucket.meta, MetaKey[missing]);
       await batch.commit();
-      await assert.rejects(end({ backend, buffer }).exchange.open(ASKED), SnapshotError);
+      await assert.rejects(end({ backend, buffer }).exchange.open(ASKED, 'bbolt'), SnapshotError);
       assert.equal(backend.openViews, 0);
     });
   }
@@ -139,7 +141,7 @@ describe('state exchange', () => {
       const taken = await snapshotOf(state);
       const receiver = end(state);
       const message = Message.create({ ...ASKED, snapshot: Snapshot.create({ metadata: PLACE }) });
-      await receiver.exchange.save(message, taken.chunks());
+      await receiver.exchange.save(message, taken.chunks(), 'bbolt');
       await taken.close();
       const staged = await stageSnapshot(PLACE, {
         received: receiver.received,

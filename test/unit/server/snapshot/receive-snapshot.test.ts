@@ -20,6 +20,7 @@ import {
   PLACE,
   snapshotBytes,
 } from '../../../support/server/snapshots.ts';
+import { NO_KEPT_STATES } from '../../../support/server/start-ports.ts';
 
 const SNAP = '/member/snap';
 const NAME = '000000000000001e.snap.db';
@@ -39,7 +40,7 @@ function machine(): MemoryFileSystem {
 }
 
 const snapshotsOn = (files: MemoryFileSystem): ReceivedSnapshots =>
-  new ReceivedSnapshots(SNAP, files);
+  new ReceivedSnapshots(SNAP, files, NO_KEPT_STATES);
 
 function save(
   files: MemoryFileSystem,
@@ -112,7 +113,7 @@ describe('save a snapshot', () => {
       const files = machine();
       files.failCall(nth, 'FILE_NO_SPACE');
       await assert.rejects(save(files), FileError);
-      snapshotsOn(files).removeAll();
+      snapshotsOn(files).removeFiles();
       assert.deepEqual(files.list(SNAP), [], `call ${nth}`);
     }
   });
@@ -136,7 +137,7 @@ describe('save a snapshot', () => {
       } else {
         assert.ok(count < calls, 'what was answered is there');
       }
-      snapshots.removeAll();
+      snapshots.removeFiles();
       assert.deepEqual(left.list(SNAP), []);
     }
     assert.ok(kept > 0);
@@ -146,7 +147,7 @@ describe('save a snapshot', () => {
     const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-image-'));
     t.after(() => rmSync(folder, { recursive: true }));
     for (const unsafeNoFsync of [false, true]) {
-      const received = new ReceivedSnapshots(folder, new NodeFileSystem());
+      const received = new ReceivedSnapshots(folder, new NodeFileSystem(), NO_KEPT_STATES);
       const ports = { received, createFile: growingFiles({ unsafeNoFsync }), yieldTurn: noPause };
       await receiveSnapshot(PLACE, inParts(bytes, PART_BYTES), ports);
       assert.deepEqual(readdirSync(folder), [NAME]);

@@ -22,6 +22,7 @@ import {
   PLACE,
   snapshotBytes,
 } from '../../../support/server/snapshots.ts';
+import { NO_KEPT_STATES } from '../../../support/server/start-ports.ts';
 
 const SNAP = '/member/snap';
 const KV = '/member/kv';
@@ -61,7 +62,7 @@ class Machine {
   }
 
   get received(): ReceivedSnapshots {
-    return new ReceivedSnapshots(SNAP, this.disks.files);
+    return new ReceivedSnapshots(SNAP, this.disks.files, NO_KEPT_STATES);
   }
 
   stage(yieldTurn = noPause): Promise<StagedSnapshot> {
@@ -130,7 +131,7 @@ describe('stage a snapshot', () => {
   it('discarded -> nothing of it is left, and the next one gets the same place', async () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
-    await (await machine.stage()).discard();
+    await (await machine.disks.stageBackend(KV)).discard();
     assert.deepEqual(machine.disks.files.list(KV), ['1', 'current']);
     await current.close();
     await machine.install();

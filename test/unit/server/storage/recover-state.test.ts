@@ -8,6 +8,7 @@ import { SeededRandom } from '../../../sim/seeded-random.ts';
 import type { SimDisks } from '../../../sim/sim-disks.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { answered, written } from '../../../support/server/requests.ts';
+import { NO_KEPT_STATES } from '../../../support/server/start-ports.ts';
 
 const SNAP = '/data/member/snap';
 const KV = '/data/member/kv';
@@ -130,7 +131,7 @@ describe('recover state: a start after a crash while a snapshot was being instal
     file.truncate(8192);
     await assert.rejects(new SimMember(2, {}, disks).start());
     assert.equal(
-      new ReceivedSnapshots(SNAP, disks.files).has(Number.parseInt(name ?? '', 16)),
+      new ReceivedSnapshots(SNAP, disks.files, NO_KEPT_STATES).has(Number.parseInt(name ?? '', 16)),
       true,
     );
     assert.deepEqual(disks.files.list(KV), ['1', 'current']);

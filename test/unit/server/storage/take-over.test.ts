@@ -298,6 +298,7 @@ describe("take over: a real etcd's data directory", () => {
           logger,
           openBackend: () => assert.fail('not opened'),
           stageBackend: () => assert.fail('not staged'),
+          keptStates: () => assert.fail('not opened'),
           yieldTurn: () => Promise.resolve(),
           locks: {
             lockedByOthers: (paths) => {

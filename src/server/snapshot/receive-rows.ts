@@ -1,0 +1,65 @@
+/** Receives a row stream from another member straight into a new backend. */
+import { equalBytes } from '../../base/bytes.ts';
+import { type Backend, Bucket } from '../../base/ports/backend.ts';
+import type { SnapshotMetadata } from '../../pb/index.ts';
+import { SnapshotImporter } from './import-snapshot.ts';
+import type { StageState } from './ports.ts';
+import type { ReceivedSnapshots } from './received-snapshots.ts';
+import { RowStreamDecoder } from './row-stream.ts';
+import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
+
+export interface ReceiveRowsPorts {
+  readonly received: ReceivedSnapshots;
+  readonly stage: StageState;
+  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
+  readonly yieldTurn: () => Promise<void>;
+}
+
+/**
+ * Imports the stream in `body`, whose message says `claimed`. When this resolves, the new backend
+ * is on disk and waits to be installed. Nothing of it is left when this rejects: with what `body`
+ * throws, FileError, BackendError or SnapshotError.
+ */
+export async function receiveRows(
+  claimed: SnapshotMetadata,
+  body: AsyncIterable<Uint8Array>,
+  { received, stage, checkSpace, yieldTurn }: ReceiveRowsPorts,
+): Promise<void> {
+  const staged = await stage();
+  try {
+    const beforeCommit = (bytes: number): void => checkSpace?.(staged.directory, bytes);
+    await importRows(claimed, body, { backend: staged.backend, beforeCommit, yieldTurn });
+    // The snapshot that is there may be in use, and has the same rows.
+    if (!received.has(claimed.index)) return await staged.keep(claimed.index);
+  } catch (error) {
+    await staged.discard();
+    throw error;
+  }
+  await staged.discard();
+}
+
+async function importRows(
+  claimed: SnapshotMetadata,
+  body: AsyncIterable<Uint8Array>,
+  ports: {
+    readonly backend: Backend;
+    readonly beforeCommit: (bytes: number) => void;
+    readonly yieldTurn: () => Promise<void>;
+  },
+): Promise<void> {
+  const importer = new SnapshotImporter(ports.backend, ports.beforeCommit);
+  const facts: (Uint8Array | undefined)[] = FACT_KEYS.map(() => undefined);
+  const decoder = new RowStreamDecoder((bucket, key, value) => {
+    const fact = bucket === Bucket.meta ? FACT_KEYS.findIndex((one) => equalBytes(one, key)) : -1;
+    if (fact >= 0) facts[fact] = Uint8Array.from(value);
+    importer.put(bucket, key, value);
+  });
+  for await (const chunk of body) {
+    decoder.push(chunk);
+    await importer.commitIfFull();
+    await ports.yieldTurn();
+  }
+  decoder.end();
+  await importer.finish(placeOfReceived(readFacts(facts), claimed));
+}

@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { FileError } from '../../../../src/base/ports/file-system.ts';
+import { Message, MessageType, Snapshot } from '../../../../src/pb/index.ts';
+import { MemberSnapshotExchange } from '../../../../src/server/snapshot/member-snapshots.ts';
+import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
+import {
+  RowStreamDecoder,
+  STREAM_ROW_BYTES_MAX,
+} from '../../../../src/server/snapshot/row-stream.ts';
+import { stageSnapshot } from '../../../../src/server/snapshot/stage-snapshot.ts';
+import { SimDisks } from '../../../sim/sim-disks.ts';
+import {
+  type FilledState,
+  filledState,
+  inParts,
+  memoryGrowingFiles,
+  namedRows,
+  noPause,
+  PLACE,
+  snapshotOf,
+} from '../../../support/server/snapshots.ts';
+
+const KV = '/kv';
+const EMPTY = ['1', 'current'];
+const messageFor = (metadata = PLACE) =>
+  Message.create({ type: MessageType.MsgSnap, snapshot: Snapshot.create({ metadata }) });
+
+async function member(state: FilledState, checkSpace?: (path: string, bytes: number) => void) {
+  const disks = new SimDisks();
+  disks.files.makeDirectory('/snap');
+  const current = await disks.openBackend(KV);
+  const received = new ReceivedSnapshots('/snap', disks.files, disks.keptStates(KV));
+  const ports = { received, stage: () => disks.stageBackend(KV), yieldTurn: noPause };
+  const exchange = new MemberSnapshotExchange({
+    ...ports,
+    checkSpace,
+    createFile: memoryGrowingFiles(disks.files),
+    stateSnapshot: (format) => snapshotOf(state, format),
+    appliedIndex: () => 0,
+  });
+  const save = (bytes: Uint8Array, partBytes = 1000) =>
+    exchange.save(messageFor(), inParts(bytes, partBytes), 'rows');
+  const list = () => disks.files.list(KV);
+  return {
+    disks,
+    current,
+    received,
+    exchange,
+    save,
+    list,
+    open: () => stageSnapshot(PLACE, ports),
+  };
+}
+
+async function streamOf(state: FilledState): Promise<Uint8Array> {
+  const outgoing = await (await member(state)).exchange.open(messageFor(), 'rows');
+  const chunks = [];
+  for await (const chunk of outgoing.body) chunks.push(chunk.slice());
+  await outgoing.close();
+  return new Uint8Array(Buffer.concat(chunks));
+}
+
+describe('a snapshot as a row stream', () => {
+  for (const [rows, valueBytes, partBytes] of [
+    [30, 20, 1],
+    [30, 0, 7],
+    [12_000, 20, 65_536],
+    [12, 1_500_000, 65_536],
+  ] as const) {
+    it(`IMAGE-I6: ${rows} values of ${valueBytes} bytes, in parts of ${partBytes} -> the same rows`, async () => {
+      const state = await filledState(rows, valueBytes);
+      const receiver = await member(state);
+      await receiver.save(await streamOf(state), partBytes);
+      assert.deepEqual(receiver.disks.files.list('/snap'), []);
+      const staged = await receiver.open();
+      assert.deepEqual(staged.place, PLACE);
+      assert.deepEqual(await namedRows(staged.backend), await namedRows(state.backend));
+    });
+  }
+
+  it('IMAGE-I12: cut or changed at any byte, or with more bytes -> rejected, and nothing is left', async () => {
+    const state = await filledState(3);
+    const bytes = await streamOf(state);
+    const receiver = await member(state);
+    const corrupt = [...bytes.keys()].flatMap((at) => [
+      bytes.subarray(0, at),
+      bytes.with(at, (bytes[at] as number) ^ 0x10),
+    ]);
+    for (const stream of [...corrupt, Buffer.concat([bytes, Buffer.alloc(1)])]) {
+      await assert.rejects(receiver.save(stream), { code: 'SNAPSHOT_BAD_STREAM' });
+      assert.deepEqual(receiver.list(), EMPTY);
+    }
+  });
+
+  it('IMAGE-I12: for another entry than its message says -> rejected, and nothing is left', async () => {
+    const state = await filledState(3);
+    const receiver = await member(state);
+    const other = messageFor({ ...PLACE, index: PLACE.index + 1 });
+    const saving = receiver.exchange.save(other, inParts(await streamOf(state), 100), 'rows');
+    await assert.rejects(saving, { code: 'SNAPSHOT_OTHER_INDEX' });
+    assert.deepEqual(receiver.list(), EMPTY);
+  });
+
+  it('a row above STREAM_ROW_BYTES_MAX -> rejected at its head', () => {
+    const head = Buffer.from([Bucket.lease, 8, 0, 0, 0, 0, 0, 0, 0]);
+    head.writeUInt32LE(STREAM_ROW_BYTES_MAX, 5);
+    const decoder = new RowStreamDecoder(() => assert.fail('no row'));
+    assert.throws(() => decoder.push(head), /a row of 1073741832 bytes/);
+  });
+
+  it('no space for a batch -> rejected before it is written', async () => {
+    const state = await filledState(12, 1_500_000);
+    const asked: number[] = [];
+    const receiver = await member(state, (path, bytes) => {
+      if (asked.push(bytes) === 2) throw new FileError('FILE_NO_SPACE', { path, message: 'full' });
+    });
+    await assert.rejects(receiver.save(await streamOf(state), 65_536), { code: 'FILE_NO_SPACE' });
+    assert.ok(
+      asked.every((bytes) => bytes > 8_000_000 && bytes < 10_000_000),
+      asked.join(),
+    );
+    assert.deepEqual(receiver.list(), EMPTY);
+  });
+
+  it('the member stops while the sender is silent -> aborted, and nothing is left', async () => {
+    const state = await filledState(3);
+    const receiver = await member(state);
+    let stopped: Promise<void> | undefined;
+    async function* silent() {
+      yield (await streamOf(state)).subarray(0, 50);
+      stopped = receiver.exchange.stop().then(() => assert.deepEqual(receiver.list(), EMPTY));
+      await new Promise(() => undefined);
+    }
+    const saving = receiver.exchange.save(messageFor(), silent(), 'rows');
+    await assert.rejects(saving, { code: 'SERVER_STOPPED' });
+    await stopped;
+    await assert.rejects(receiver.save(new Uint8Array()), { code: 'SERVER_STOPPED' });
+  });
+
+  it('received twice -> kept once, also by a start; removed when the member has that entry', async () => {
+    const state = await filledState(3);
+    const receiver = await member(state);
+    for (const _ of [1, 2]) await receiver.save(await streamOf(state));
+    await receiver.current.close();
+    await receiver.disks.openBackend(KV);
+    receiver.received.removeThrough(PLACE.index - 1);
+    assert.deepEqual(receiver.list(), ['1', '2', 'current']);
+    receiver.received.removeThrough(PLACE.index);
+    assert.deepEqual(receiver.list(), EMPTY);
+  });
+
+  it('IMAGE-I13: being installed, or being received -> not removed by the other', async () => {
+    const state = await filledState(3);
+    const receiver = await member(state);
+    await receiver.save(await streamOf(state));
+    const staged = await receiver.open();
+    receiver.received.removeThrough(Infinity);
+    await receiver.disks.stageBackend(KV);
+    staged.adopt();
+    await receiver.current.close();
+    await staged.removeFormer(noPause);
+    receiver.received.removeThrough(Infinity);
+    assert.deepEqual(receiver.list(), ['2', '3', 'current']);
+  });
+});
