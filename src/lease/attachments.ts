@@ -69,6 +69,11 @@ export function sortedKeys(holder: KeyHolder): Uint8Array[] {
   return [...keysOf(holder)].sort().map(fromLatin1);
 }
 
+/** Owned copies of the holder's keys, made one by one. */
+export function* unsortedKeys(holder: KeyHolder): Iterable<Uint8Array> {
+  for (const key of keysOf(holder)) yield fromLatin1(key);
+}
+
 function keysOf(holder: KeyHolder): Iterable<string> {
   if (holder.keys === undefined) return [];
   return typeof holder.keys === 'string' ? [holder.keys] : holder.keys;

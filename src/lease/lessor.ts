@@ -14,7 +14,7 @@ import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
 import { type LeaseCheckpoint, Lease as LeaseRow } from '../pb/index.ts';
-import { Attachments, type KeyHolder, sortedKeys } from './attachments.ts';
+import { Attachments, type KeyHolder, sortedKeys, unsortedKeys } from './attachments.ts';
 import { CheckpointSchedule } from './checkpoint-schedule.ts';
 import { LeaseError } from './errors.ts';
 import { ExpiryHeap, type HeapEntry, NOT_IN_HEAP } from './expiry-heap.ts';
@@ -147,12 +147,14 @@ export class Lessor {
     return this.#leases.has(id);
   }
 
-  /**
-   * Keys of the lease in byte order: a revocation deletes these first, in one
-   * transaction. Throws LEASE_NOT_FOUND.
-   */
+  /** Keys of the lease in byte order. Throws LEASE_NOT_FOUND. */
   keys(id: LeaseId): Uint8Array[] {
     return sortedKeys(this.#found(id));
+  }
+
+  /** As {@link keys}, but in any order, and lazily. They must not change during the iteration. */
+  unsortedKeys(id: LeaseId): Iterable<Uint8Array> {
+    return unsortedKeys(this.#found(id));
   }
 
   /** Removes the lease, whose keys are deleted by now. Throws LEASE_NOT_FOUND. */

@@ -28,6 +28,11 @@ export interface ChangeSink {
   /** Asked for each key about to change, so that nothing is built for events nobody reads. */
   interest(key: Uint8Array): Interest;
   /**
+   * Called with the changes so far, each time a write yields its turn. They are delivered with the
+   * rest, which {@link committed} brings.
+   */
+  stage(revision: Revision, changes: readonly Change[]): void;
+  /**
    * Called once for each new revision, in order, when all its changes are visible to reads;
    * `changes` holds those that met interest, in sub-revision order, and may be empty.
    */

@@ -13,6 +13,11 @@ export interface RevisionState {
   current: Revision;
   /** Reads below this are refused. Invariant: compact <= current. */
   compact: Revision;
+  /**
+   * Whether a suspended write has made some changes of revision `current + 1`. Readers must then
+   * look up keys by revision, and not rely on which are live.
+   */
+  isIndexAhead?: boolean;
 }
 
 /** Why `revision` cannot be read, undefined when it can. */

@@ -1,6 +1,7 @@
 /**
  * The multi-version key-value store: what every member keeps the same, one applied entry after
- * the other. Writes happen in apply, within one turn; reads at any time, at one revision.
+ * the other. Writes happen in apply, within one turn unless they delete many keys; reads at any
+ * time, at one revision.
  *
  * A user's mistake is an {@link MvccError} that is returned. What is thrown or rejected is a
  * failing disk (BackendError) or a bug: either stops the member.
@@ -9,11 +10,12 @@ import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { BackendError, Bucket } from '../base/ports/backend.ts';
+import type { Steps } from '../base/steps.ts';
 import {
   type CompactionRequest,
   CompactionResponse,
   type DeleteRangeRequest,
-  type DeleteRangeResponse,
+  DeleteRangeResponse,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -34,6 +36,7 @@ import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
 import type { History, HistoryRow } from './ports.ts';
+import { keyOrSpan } from './range/key-or-span.ts';
 import type { RangeAnswer } from './range/range-answer.ts';
 import { RangeReader } from './range/range-reader.ts';
 import type { RangePart } from './range/range-scan.ts';
@@ -55,6 +58,7 @@ import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { NeededValues } from './txn/needed-values.ts';
+import { SlicedDelete, sortedInSlices } from './txn/sliced-delete.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
@@ -183,11 +187,15 @@ export class Store implements History {
 
   /**
    * Serves a checked txn of ranges only (see `isReadTxn`), all of it from the state of this turn.
-   * Compares that look at a value or lease not in memory block.
+   * Compares that look at a value or lease not in memory block. Waits for a suspended write.
    */
   readTxn(request: TxnRequest): OrMvccError<TxnResponse> | Promise<OrMvccError<TxnResponse>> {
     assert(isReadTxn(request), 'a txn that writes goes through apply');
     if (this.#isClosed) return closed();
+    if (this.#revisions.isIndexAhead === true) {
+      // Without a hold, the write was abandoned.
+      return this.#ports.buffer.released?.then(() => this.readTxn(request)) ?? closed();
+    }
     this.counters.begin();
     const decided = this.#executor.decide(request);
     const mistake = this.#executor.check(decided);
@@ -215,6 +223,7 @@ export class Store implements History {
 
   /** Adds a key to the shared rows, unless its value would have to be read from the disk. */
   shareRow(key: Uint8Array): void {
+    if (this.#revisions.isIndexAhead === true) return;
     const { index } = this.#ports;
     const slot = index.find(key);
     const row = slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
@@ -246,12 +255,26 @@ export class Store implements History {
     return response;
   }
 
-  /** Applies a checked delete; without a match nothing changes, the revision included. */
-  deleteRange(request: DeleteRangeRequest): DeleteRangeResponse {
+  /**
+   * Applies a checked delete; without a match nothing changes, the revision included. No other
+   * write may begin before the last step.
+   */
+  *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
     const txn = this.#begin();
-    const response = this.#executor.deleteRange(request, txn);
-    this.#commit(txn);
-    return response;
+    const range = keyOrSpan(request.key, request.rangeEnd);
+    if (range.kind === 'key') {
+      const response = this.#executor.deleteRange(request, txn);
+      this.#commit(txn);
+      return response;
+    }
+    this.counters.deletes++;
+    if (request.prevKv) this.counters.ranges++;
+    this.counters.end();
+    const prevKvs: Uint8Array[] = [];
+    const deletion = new SlicedDelete(txn, this.#ports.index, this.#walkOptions.sliceKeysMax);
+    yield* deletion.span(range.span, request.prevKv ? prevKvs : undefined);
+    const header = ResponseHeader.create({ revision: txn.commit() });
+    return DeleteRangeResponse.create({ header, deleted: deletion.deleted, prevKvs });
   }
 
   /**
@@ -272,26 +295,24 @@ export class Store implements History {
   }
 
   /**
-   * Deletes those of `keys` that exist, in the order given, as one revision: for the revocation
-   * of a lease, which sorts them. Returns how many were deleted.
+   * Deletes those of `keys` that exist, in byte order, as one revision: for the revocation of a
+   * lease. Returns how many were deleted. No other write may begin before the last step.
    */
-  deleteKeys(keys: readonly Uint8Array[]): number {
+  *deleteKeys(keys: Iterable<Uint8Array>): Steps<number> {
+    const { sliceKeysMax } = this.#walkOptions;
+    const sorted = yield* sortedInSlices(keys, sliceKeysMax);
     const txn = this.#begin();
-    const { index } = this.#ports;
-    let deleted = 0;
-    for (const key of keys) {
-      this.counters.deletes++;
-      const slot = index.find(key);
-      if (slot === NO_SLOT || !index.isLive(slot)) continue;
-      txn.delete(slot);
-      deleted++;
-    }
-    this.#commit(txn);
-    return deleted;
+    this.counters.deletes += sorted.length;
+    this.counters.end();
+    const deletion = new SlicedDelete(txn, this.#ports.index, sliceKeysMax);
+    yield* deletion.keys(sorted);
+    txn.commit();
+    return deletion.deleted;
   }
 
   #begin(): WriteTxn {
     assert(!this.#isClosed, 'nothing is applied to a closed store');
+    assert(this.#revisions.isIndexAhead !== true, 'one write txn at a time');
     this.counters.begin();
     return new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
   }

@@ -102,6 +102,8 @@ export class WriteBuffer implements BucketWriter {
   /** The commit that follows the one in flight; its batch is not cut yet. */
   #following: Promise<void> | undefined;
   #isAbandoned = false;
+  /** Set from {@link hold} until {@link release}. */
+  #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
 
   // Reused for each row: a backend copies its arguments.
   readonly #putKey = new Uint8Array(REVISION_KEY_BYTES);
@@ -258,12 +260,32 @@ export class WriteBuffer implements BucketWriter {
    * Commits everything written so far; resolves when it is on disk. While a commit is in flight
    * further calls join the one that follows it. Rejects with BackendError: the member must stop.
    *
-   * The batch is cut in a microtask. As an entry is applied in one synchronous stretch, a cut
-   * never falls inside one.
+   * The batch is cut in a microtask. An entry is applied synchronously or under a {@link hold},
+   * so a cut never falls inside one.
    */
   flush(): Promise<void> {
     this.#following ??= this.#commitFollowing();
     return this.#following;
+  }
+
+  /** Delays all flushes that have not cut their batch yet: an entry is applied in part. */
+  hold(): void {
+    if (this.#held !== undefined) return;
+    let release = (): void => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    this.#held = { released, release };
+  }
+
+  release(): void {
+    this.#held?.release();
+    this.#held = undefined;
+  }
+
+  /** Resolves at the next {@link release}; undefined if the buffer is not held. */
+  get released(): Promise<void> | undefined {
+    return this.#held?.released;
   }
 
   /**
@@ -272,10 +294,12 @@ export class WriteBuffer implements BucketWriter {
    */
   abandon(): void {
     this.#isAbandoned = true;
+    this.release();
   }
 
   async #commitFollowing(): Promise<void> {
     await this.#inFlight;
+    while (this.#held !== undefined) await this.#held.released;
     this.#inFlight = this.#following;
     this.#following = undefined;
     if (this.#isAbandoned) throw new BackendError('BACKEND_CLOSED', 'the write buffer is given up');

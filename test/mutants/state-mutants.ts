@@ -27,7 +27,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: 'revokes-all-keys-but-one',
     file: 'src/server/apply/dispatch.ts',
     text: 'state.store.deleteKeys(keys);',
-    replacement: 'state.store.deleteKeys(keys.slice(1));',
+    replacement: 'state.store.deleteKeys([...keys].slice(1));',
     breaks: 'a lease that ends leaves a key behind',
   },
   {

@@ -1,5 +1,6 @@
 /** Runs ranges: at once when memory has everything, else in slices off the main thread. */
 import type { Revision } from '../../base/ids.ts';
+import { runSteps } from '../../base/steps.ts';
 import { MvccError, type OrMvccError } from '../errors.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
@@ -40,7 +41,7 @@ export class RangeReader {
   ) {
     this.#ports = ports;
     this.#values = values;
-    this.#sources = { index: ports.index, values, sliceKeysMax };
+    this.#sources = { index: ports.index, values, revisions, sliceKeysMax };
     this.#revisions = revisions;
     this.#budget = new RangeBudget(bytesMax);
     this.#slices = new SliceQueue(ports);
@@ -50,7 +51,7 @@ export class RangeReader {
   read(query: RangeQuery): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
     const scan = new RangeScan(this.#sources, query);
     scan.collect(this.#ports.buffer, true);
-    if (scan.isDone) return lastStep(scan.respond());
+    if (scan.isDone) return runSteps(scan.respond());
     const ticket = this.#budget.enter();
     if (ticket === undefined) {
       return new MvccError('MVCC_TOO_MANY_READS', 'too many ranges wait for the disk');
@@ -72,7 +73,7 @@ export class RangeReader {
       scan.collect(this.#ports.buffer, true);
       scan.settle(scan.misses.map((at) => this.#values.fromDisk(at)));
     }
-    return lastStep(scan.respond());
+    return runSteps(scan.respond());
   }
 
   get bytesHeld(): number {
@@ -99,7 +100,8 @@ export class RangeReader {
       while (!scan.isDone) {
         await this.#budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         await nextSlice();
-        scan.collect(pinned, this.#revisions.current === query.current);
+        const { current, isIndexAhead } = this.#revisions;
+        scan.collect(pinned, current === query.current && isIndexAhead !== true);
         if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
         else this.#budget.hold(ticket, scan.bytesHeld);
       }
@@ -140,13 +142,5 @@ export class RangeReader {
 
   checkInvariants(): void {
     this.#budget.checkInvariants();
-  }
-}
-
-/** Runs `steps` to their end in this turn. */
-function lastStep<T>(steps: Generator<undefined, T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
   }
 }

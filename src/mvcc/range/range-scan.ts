@@ -15,6 +15,7 @@ import {
   type RevisionPair,
   type Slot,
 } from '../key-index.ts';
+import type { RevisionState } from '../revision-state.ts';
 import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
 import { RangeAnswer } from './range-answer.ts';
@@ -59,6 +60,7 @@ export interface RangeQuery {
 export interface RangeSources {
   readonly index: KeyIndex;
   readonly values: StoredValues;
+  readonly revisions: Readonly<RevisionState>;
   /** Keys that one slice looks at. */
   readonly sliceKeysMax: number;
 }
@@ -114,7 +116,7 @@ export class RangeScan {
   #misses: Miss[] = [];
   #missPlaces: number[] = [];
 
-  constructor({ index, values, sliceKeysMax }: RangeSources, query: RangeQuery) {
+  constructor({ index, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
     this.#index = index;
     this.#values = values;
@@ -127,7 +129,8 @@ export class RangeScan {
     this.#isOfIndex = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
     this.#unsorted = needsSort(request) ? [] : undefined;
     this.#rest = keyOrSpan(request.key, request.rangeEnd);
-    this.#isNewest = this.#rest.kind === 'span' && query.revision === query.current;
+    const isCurrent = query.revision === query.current && revisions.isIndexAhead !== true;
+    this.#isNewest = this.#rest.kind === 'span' && isCurrent;
     this.#countsKeys = !this.#isNewest && part === undefined;
     if (this.#rest.kind === 'span' && this.#isNewest) {
       this.#count = index.countLive(this.#rest.span);

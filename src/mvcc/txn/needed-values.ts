@@ -38,8 +38,12 @@ export class NeededValues {
   }
 
   /** The keys of a lease that is being revoked. */
-  deleteKeys(keys: readonly Uint8Array[]): void {
-    for (const key of keys.slice(0, this.#room)) if (this.#isWatched(key)) this.#addKey(key);
+  deleteKeys(keys: Iterable<Uint8Array>): void {
+    let left = this.#room;
+    for (const key of keys) {
+      if (left-- === 0) return;
+      if (this.#isWatched(key)) this.#addKey(key);
+    }
   }
 
   /** Takes both branches, unless the compares are Kubernetes' and can be decided by the index. */

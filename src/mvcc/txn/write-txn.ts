@@ -1,7 +1,7 @@
 /**
  * The writes of one applied entry: they share the next main revision and take sub-revisions
  * 0, 1, 2… in order. Each is visible in the index as soon as it is made; the store's revision
- * moves at the end, all in one turn, so that nobody else ever sees half of it.
+ * moves at the end, so that no reader ever sees half of it.
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
@@ -32,6 +32,8 @@ function encodedHere(kv: KeyValue): Uint8Array {
 }
 
 export class WriteTxn {
+  /** Bytes of the previous values that were read for responses and events. */
+  bytesRead = 0;
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
@@ -97,6 +99,7 @@ export class WriteTxn {
     const key = index.key(slot);
     const interest = sink.interest(key);
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
+    this.bytesRead += prevKv?.length ?? 0;
     const sub = this.#nextSub++;
     index.tombstone(slot, this.#main, sub);
     values.remove(slot);
@@ -123,7 +126,20 @@ export class WriteTxn {
 
   /** Owned copy of the newest value of a live slot. */
   value(slot: Slot): Uint8Array {
-    return copyBytes(this.#values.newest(slot));
+    const value = copyBytes(this.#values.newest(slot));
+    this.bytesRead += value.length;
+    return value;
+  }
+
+  /**
+   * To be called after the first write, each time before the txn yields its turn. Until the commit,
+   * its changes stay hidden from readers and watchers, and none of them is written to the backend.
+   */
+  suspend(): void {
+    assert(this.#nextSub > 0, 'only a txn that will commit is suspended');
+    this.#revisions.isIndexAhead = true;
+    this.#ports.buffer.hold();
+    this.#ports.sink.stage(this.#main, this.#changes.splice(0));
   }
 
   /** Publishes the new revision, if anything changed. Returns the store's revision. */
@@ -131,6 +147,10 @@ export class WriteTxn {
     if (this.#nextSub === 0) return this.#revisions.current;
     assert(this.#revisions.current === this.#main - 1, 'one write txn at a time');
     this.#revisions.current = this.#main;
+    if (this.#revisions.isIndexAhead === true) {
+      this.#revisions.isIndexAhead = false;
+      this.#ports.buffer.release();
+    }
     this.#shared?.commit(this.#main);
     this.#ports.sink.committed(this.#main, this.#changes);
     return this.#main;

@@ -1,8 +1,15 @@
 import { briefBytes } from '../../base/byte-arena.ts';
+import { concatBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
 import type { Watcher, WatchId } from './watcher.ts';
+
+/** The first events of a batch, as they follow each other in a response. */
+interface EncodedEvents {
+  readonly parts: Uint8Array[];
+  events: number;
+}
 
 /** Events, in order, for any number of watchers: what these get alike is encoded once. */
 export class EventBatch {
@@ -12,6 +19,8 @@ export class EventBatch {
   #parts: Map<Revision, EventBatch>[] | undefined;
   #plain: EventResponses | undefined;
   #withPrevKv: EventResponses | undefined;
+  /** By `Number(withPrevKv)`. */
+  #ahead: (EncodedEvents | undefined)[] | undefined;
 
   get events(): readonly WatchEvent[] {
     return this.#events;
@@ -30,6 +39,18 @@ export class EventBatch {
   add(event: WatchEvent): void {
     if (this.#events.at(-1)?.revision !== event.revision) this.#revisions++;
     this.#events.push(event);
+  }
+
+  /** Encodes the events that were added since the last call, so that `response` only copies them. */
+  encodeAhead(withPrevKv: boolean): EncodedEvents {
+    this.#ahead ??= [];
+    const encoded = (this.#ahead[Number(withPrevKv)] ??= { parts: [], events: 0 });
+    if (encoded.events === this.#events.length) return encoded;
+    writer.reset();
+    writeEvents(writer, this.#events.slice(encoded.events), withPrevKv);
+    encoded.parts.push(writer.finishBrief());
+    encoded.events = this.#events.length;
+    return encoded;
   }
 
   /** The events that are due to `watcher`, which watches their keys; undefined for none. */
@@ -59,7 +80,8 @@ export class EventBatch {
     const { withPrevKv } = options;
     const former = withPrevKv ? this.#withPrevKv : this.#plain;
     if (former?.header === header) return former.of(id);
-    const responses = new EventResponses(header, id, this.#events, withPrevKv);
+    const events = this.#ahead === undefined ? this.#events : this.encodeAhead(withPrevKv);
+    const responses = new EventResponses(header, id, events, withPrevKv);
     if (withPrevKv) this.#withPrevKv = responses;
     else this.#plain = responses;
     return responses.of(id);
@@ -98,12 +120,18 @@ class EventResponses {
   constructor(
     header: ResponseHeader,
     id: WatchId,
-    events: readonly WatchEvent[],
+    events: readonly WatchEvent[] | EncodedEvents,
     withPrevKv: boolean,
   ) {
     this.header = header;
     this.#firstId = id;
     writer.reset();
+    if ('parts' in events) {
+      this.#writeHead(id);
+      this.#first = concatBytes([writer.view(), ...events.parts]);
+      this.#endingBytes = this.#first.length - writer.length;
+      return;
+    }
     writeEvents(writer, events, withPrevKv);
     this.#endingBytes = writer.length;
     this.#writeHead(id);

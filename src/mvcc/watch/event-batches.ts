@@ -26,6 +26,14 @@ export class EventBatches {
     return watchers;
   }
 
+  /** Encodes the events so far in the forms that their watchers want; see `EventBatch.encodeAhead`. */
+  encodeAhead(): void {
+    for (const [{ prevKvWanted, watchers }, batch] of this.#batches) {
+      if (prevKvWanted > 0) batch.encodeAhead(true);
+      if (prevKvWanted < watchers.size) batch.encodeAhead(false);
+    }
+  }
+
   /** The events on keys of the audience, in the order they were added; undefined for none. */
   of(watcherSet: WatcherSet): EventBatch | undefined {
     return this.#batches.get(watcherSet);

@@ -38,6 +38,8 @@ export class WatchHub implements ChangeSink {
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
+  /** The events of the next revision, while its write is suspended. */
+  #staged: EventBatches | undefined;
   /** The key of the last {@link interest}, and its text: most commits have no other. */
   #askedKey: Uint8Array | undefined;
   #askedText = '';
@@ -71,16 +73,31 @@ export class WatchHub implements ChangeSink {
     return this.#groups.synced.interest(this.#askedText);
   }
 
+  stage(revision: Revision, changes: readonly Change[]): void {
+    assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
+    this.#groups.trackJoins();
+    this.#staged ??= new EventBatches(this.#groups.synced);
+    this.#addEvents(this.#staged, revision, changes);
+    this.#staged.encodeAhead();
+  }
+
   committed(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
+    const staged = this.#staged;
+    this.#staged = undefined;
     this.#groups.revision = revision;
-    if (changes.length === 0) return;
-    const batches = new EventBatches(this.#groups.synced);
+    if (staged !== undefined) this.#groups.requeueJoined();
+    else if (changes.length === 0) return;
+    const batches = staged ?? new EventBatches(this.#groups.synced);
+    this.#addEvents(batches, revision, changes);
+    this.#commits.add(batches.byWatcherSet);
+  }
+
+  #addEvents(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
     for (const change of changes) {
       const key = change.key === this.#askedKey ? this.#askedText : latin1(change.key);
       batches.add(key, new WatchEvent(revision, change));
     }
-    this.#commits.add(batches.byWatcherSet);
   }
 
   /**
@@ -102,6 +119,7 @@ export class WatchHub implements ChangeSink {
    * end once what is being read of it is read.
    */
   restored(history: History): void {
+    assert(this.#staged === undefined, 'watch hub: a suspended write is finished first');
     this.#commits.release();
     const revision = history.currentRevision;
     // A wrong state may have been further; its watchers were ended.

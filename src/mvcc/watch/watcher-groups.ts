@@ -24,6 +24,8 @@ export class WatcherGroups {
   /** Responses with those events. */
   responsesSent = 0;
   readonly #observer: DeliveryObserver | undefined;
+  /** The watchers that became synced since {@link trackJoins}. */
+  #joined: Set<Watcher> | undefined;
 
   constructor(observer?: DeliveryObserver) {
     this.#observer = observer;
@@ -42,6 +44,7 @@ export class WatcherGroups {
     if (watcher.next > this.revision) {
       watcher.state = 'synced';
       this.synced.add(watcher);
+      this.#joined?.add(watcher);
     } else if (watcher.outlet.isFull) {
       watcher.state = 'lagging';
       watcher.outlet.lagging.add(watcher);
@@ -56,6 +59,21 @@ export class WatcherGroups {
     this.synced.remove(watcher);
     watcher.next = revision;
     this.place(watcher);
+  }
+
+  /** To be called when a write is suspended: watchers that join now lack its earlier events. */
+  trackJoins(): void {
+    this.#joined ??= new Set();
+  }
+
+  /** To be called when that write has become `revision`: those watchers read it from the history. */
+  requeueJoined(): void {
+    const joined = this.#joined ?? [];
+    this.#joined = undefined;
+    for (const watcher of joined) {
+      const isDue = watcher.state === 'synced' && watcher.next <= this.revision;
+      if (isDue) this.fallBehind(watcher, this.revision);
+    }
   }
 
   /** The watchers of the next pass, in state `reading`: to be placed again when it ends. */

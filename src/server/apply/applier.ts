@@ -9,13 +9,14 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type { LogIndex, Term } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { WriteBuffer } from '../../mvcc/index.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
 import { confChangeOf } from '../../raft/index.ts';
 import { hexId } from '../cluster/member.ts';
 import { applyConfChange, type ConfChangeTarget, memberChangeOf } from './conf-changes.ts';
 import { confStateJson } from './conf-state-json.ts';
-import { applyRequest, type EntryContext } from './dispatch.ts';
+import { applyRequest } from './dispatch.ts';
 import { decodeEntry } from './entry-data.ts';
 import { decodedFrom } from './entry-errors.ts';
 import type { ReplicatedState } from './replicated-state.ts';
@@ -55,6 +56,15 @@ export interface ApplierPorts {
   readonly logger: Logger;
 }
 
+/** A request, and what held before it was applied. */
+interface BegunRequest {
+  readonly request: LoggedRequest;
+  readonly entry: Entry;
+  readonly nowMs: number;
+  readonly hasRoom: boolean;
+  readonly version: string | undefined;
+}
+
 export class Applier {
   readonly #ports: ApplierPorts;
 
@@ -70,8 +80,11 @@ export class Applier {
   /**
    * Applies the next entry. `nowMs` is monotonic time; it reaches nothing that is replicated. `known` is
    * the request in the entry, where this member has made it.
+   *
+   * Returns the remaining steps of an entry that deletes too many keys for one turn. They must all
+   * run before the next entry is applied.
    */
-  apply(entry: Entry, nowMs: number, known?: LoggedRequest): void {
+  apply(entry: Entry, nowMs: number, known?: LoggedRequest): Steps | undefined {
     const { buffer } = this.#ports;
     assert(entry.index > buffer.appliedIndex, 'entries are applied once and in order');
     if (entry.type !== EntryType.EntryNormal) this.#confChange(entry);
@@ -79,20 +92,36 @@ export class Applier {
       this.#ports.events.termStarted(entry.term);
     } else {
       const request = known ?? decodedFrom(entry, requestOf);
-      if (request !== undefined) this.#normal(request, { index: entry.index, nowMs });
+      if (request !== undefined) return this.#normal(request, entry, nowMs);
     }
     buffer.setApplied(entry.index, entry.term);
+    return undefined;
   }
 
-  #normal(request: LoggedRequest, context: EntryContext): void {
-    const { state, quota, events } = this.#ports;
+  #normal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
+    const { state, quota } = this.#ports;
     const hasRoom = quota.hasRoomFor(spaceCost(request));
-    const former = state.cluster.version;
-    const outcome = applyRequest(request, state, context);
-    events.applied(request, outcome, context.nowMs);
-    if (request.kind === 'clusterVersionSet') events.versionSet(former);
+    const begun = { request, entry, nowMs, hasRoom, version: state.cluster.version };
+    const result = applyRequest(request, state, { index: entry.index, nowMs });
+    if ('next' in result) {
+      const steps = this.#inSteps(begun, result);
+      return steps.next().done === true ? undefined : steps;
+    }
+    this.#finish(begun, result);
+    return undefined;
+  }
+
+  *#inSteps(begun: BegunRequest, steps: Steps<Outcome>): Steps {
+    this.#finish(begun, yield* steps);
+  }
+
+  #finish({ request, entry, nowMs, hasRoom, version }: BegunRequest, outcome: Outcome): void {
+    const { buffer, events } = this.#ports;
+    events.applied(request, outcome, nowMs);
+    if (request.kind === 'clusterVersionSet') events.versionSet(version);
     if (hasRoom || outcome.error !== undefined) events.settled(request, outcome);
     else events.outgrown(request);
+    buffer.setApplied(entry.index, entry.term);
   }
 
   #confChange(entry: Entry): void {

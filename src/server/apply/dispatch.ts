@@ -1,5 +1,6 @@
 /** Applies one request of the log: changes the replicated state and gives the outcome. */
 import type { LogIndex } from '../../base/ids.ts';
+import type { Steps } from '../../base/steps.ts';
 import { LeaseError } from '../../lease/index.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import {
@@ -7,6 +8,7 @@ import {
   type AlarmRequest,
   AlarmResponse,
   AlarmType,
+  type DeleteRangeRequest,
   type LeaseCheckpointRequest,
   LeaseCheckpointResponse,
   type LeaseGrantRequest,
@@ -32,12 +34,15 @@ export interface EntryContext {
   readonly nowMs: number;
 }
 
-/** Applies one request. A user's mistake comes back as the outcome's error, never as an exception. */
+/**
+ * Applies one request. A user's mistake comes back as the outcome's error, never as an exception.
+ * A request that may delete many keys returns its steps, none of which has run yet.
+ */
 export function applyRequest(
   logged: LoggedRequest,
   state: ReplicatedState,
   { index, nowMs }: EntryContext,
-): Outcome {
+): Outcome | Steps<Outcome> {
   const { identity } = logged;
   const refusal = alarmRefusal(logged, state.alarms) ?? keyRefusal(logged, identity, state);
   if (refusal !== undefined) return { error: refusal };
@@ -48,7 +53,7 @@ export function applyRequest(
     case 'txn':
       return outcomeOf(store.txn(logged.request));
     case 'deleteRange':
-      return outcomeOf(store.deleteRange(logged.request));
+      return deleteRange(logged.request, state);
     case 'compaction':
       return outcomeOf(store.compact(logged.request));
     case 'leaseGrant':
@@ -101,13 +106,13 @@ function applyLease(
   { kind, request }: LeaseRequest,
   state: ReplicatedState,
   nowMs: number,
-): Outcome {
+): Outcome | Steps<Outcome> {
   try {
     switch (kind) {
       case 'leaseGrant':
         return { response: grant(request, state, nowMs) };
       case 'leaseRevoke':
-        return { response: revoke(request, state) };
+        return revoke(request, state.lessor.unsortedKeys(request.ID), state);
       case 'leaseCheckpoint':
         return { response: checkpoint(request, state) };
     }
@@ -127,11 +132,18 @@ function grant(
 }
 
 /** Deletes the keys of the lease, all in one revision, and then the lease. */
-function revoke(request: LeaseRevokeRequest, state: ReplicatedState): LeaseRevokeResponse {
-  const keys = state.lessor.keys(request.ID);
-  state.store.deleteKeys(keys);
+function* revoke(
+  request: LeaseRevokeRequest,
+  keys: Iterable<Uint8Array>,
+  state: ReplicatedState,
+): Steps<Outcome> {
+  yield* state.store.deleteKeys(keys);
   state.lessor.revoke(request.ID);
-  return LeaseRevokeResponse.create({ header: headerOf(state) });
+  return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
+}
+
+function* deleteRange(request: DeleteRangeRequest, { store }: ReplicatedState): Steps<Outcome> {
+  return { response: yield* store.deleteRange(request) };
 }
 
 /** From this cluster version on, all members keep checkpoints of leases on disk. */
@@ -185,8 +197,6 @@ function headerOf({ store }: ReplicatedState): ResponseHeader {
   return ResponseHeader.create({ revision: store.currentRevision });
 }
 
-function outcomeOf(
-  result: ResponseOf['put' | 'txn' | 'deleteRange' | 'compaction'] | MvccError,
-): Outcome {
+function outcomeOf(result: ResponseOf['put' | 'txn' | 'compaction'] | MvccError): Outcome {
   return result instanceof MvccError ? { error: result } : { response: result };
 }

@@ -12,7 +12,7 @@ export function predictReads(entry: Entry, lessor: Lessor, needed: NeededValues)
   else if (logged?.kind === 'txn') needed.txn(logged.request);
   else if (logged?.kind === 'deleteRange') needed.deleteRange(logged.request);
   else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID)) {
-    needed.deleteKeys(lessor.keys(logged.request.ID));
+    needed.deleteKeys(lessor.unsortedKeys(logged.request.ID));
   }
 }
 

@@ -1,6 +1,8 @@
 /** A state to which entries are applied without a member: by the code that one uses, and in the same batches. */
+
 import { NO_TOKENS } from '../../auth/index.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { runSteps } from '../../base/steps.ts';
 import type { ChangeSink } from '../../mvcc/index.ts';
 import type { ConfState, Entry } from '../../pb/index.ts';
 import { configurationOf, confStateOf, withChange } from '../../raft/index.ts';
@@ -26,7 +28,12 @@ const SLICE_ENTRIES = 100;
 
 const nothing = (): void => undefined;
 
-const NO_WATCHERS: ChangeSink = { interest: () => 'none', committed: nothing, compacted: nothing };
+const NO_WATCHERS: ChangeSink = {
+  interest: () => 'none',
+  stage: nothing,
+  committed: nothing,
+  compacted: nothing,
+};
 
 /** Ignores the outcomes of entries: no client waits for them here. */
 const NOBODY: ApplyEvents = {
@@ -91,7 +98,8 @@ export class OfflineState implements ConfChangeTarget {
     const applier = new Applier({ state, buffer, raft: this, quota, events: NOBODY, logger });
     let count = 0;
     for await (const entry of entries) {
-      applier.apply(entry, 0);
+      const steps = applier.apply(entry, 0);
+      if (steps !== undefined) runSteps(steps);
       if (buffer.isFull) await buffer.flush();
       if (++count % SLICE_ENTRIES === 0) await yieldTurn();
     }

@@ -1,6 +1,8 @@
 /** A store on the in-memory backend, with a log of applied entries that a restart replays. */
+
 import { assert } from '../../../src/base/assert.ts';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { runSteps } from '../../../src/base/steps.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import type { OrMvccError } from '../../../src/mvcc/errors.ts';
 import { KeyIndex } from '../../../src/mvcc/key-index.ts';
@@ -58,13 +60,18 @@ export class RecordingSink implements ChangeSink {
   readonly interests = new Map<string, Interest>();
   readonly commits: { revision: number; changes: readonly Change[] }[] = [];
   readonly floors: number[] = [];
+  readonly #staged: Change[] = [];
 
   interest(key: Uint8Array): Interest {
     return this.interests.get(latin1(key)) ?? 'event-with-prev';
   }
 
+  stage(_revision: number, changes: readonly Change[]): void {
+    this.#staged.push(...changes);
+  }
+
   committed(revision: number, changes: readonly Change[]): void {
-    this.commits.push({ revision, changes });
+    this.commits.push({ revision, changes: [...this.#staged.splice(0), ...changes] });
   }
 
   compacted(revision: number): void {
@@ -266,8 +273,8 @@ export class StoreHarness {
 
 function run(store: Store, entry: Entry): EntryOutcome {
   if ('put' in entry) return store.put(entry.put);
-  if ('deleteRange' in entry) return store.deleteRange(entry.deleteRange);
+  if ('deleteRange' in entry) return runSteps(store.deleteRange(entry.deleteRange));
   if ('txn' in entry) return store.txn(entry.txn);
   if ('compact' in entry) return store.compact(entry.compact);
-  return store.deleteKeys(entry.deleteKeys);
+  return runSteps(store.deleteKeys(entry.deleteKeys));
 }

@@ -14,7 +14,8 @@ import type { RequestIds } from './request-ids.ts';
 export interface EntrySink {
   /**
    * Applies the next committed entry and calls `raft.applied`. `known` is the request that the
-   * entry encodes, if this member appended the entry as leader; it saves decoding the entry.
+   * entry encodes, if this member appended the entry as leader; it saves decoding the entry. An entry
+   * that deletes many keys is finished in later turns.
    */
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void;
   /**
@@ -24,8 +25,8 @@ export interface EntrySink {
    */
   prefetch(entries: readonly Entry[], start: number, end: number): number;
   /**
-   * Backpressure from the backend: false while too many applied changes are unflushed, and during a
-   * prefetch. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
+   * Backpressure from the backend: false while too many applied changes are unflushed, during a
+   * prefetch, and while an entry is unfinished. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
    */
   readonly hasRoom: boolean;
 }

@@ -13,7 +13,7 @@ import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { Message, MessageType, Snapshot, type SnapshotMetadata } from '../../../pb/index.ts';
 import type { MemberNodePorts } from './ports.ts';
 
-type StateResyncPorts = Pick<MemberNodePorts, 'raft' | 'transport' | 'states'> & {
+type StateResyncPorts = Pick<MemberNodePorts, 'raft' | 'transport' | 'states' | 'entries'> & {
   readonly wake: () => void;
 };
 
@@ -79,13 +79,14 @@ export class StateResync {
   /** Starts the swap once the snapshot's index is applied. To be called after each apply slice. */
   check(): void {
     if (this.#phase.name !== 'nearing') return;
-    const { raft, states } = this.#ports;
+    const { raft, states, entries } = this.#ports;
     const { target } = this.#phase;
     const end = (): void => this.#enter({ name: 'idle' }, Infinity);
     // Abort if raft is installing a snapshot itself, or if this one is stale or its file is gone.
     if (raft.isInstalling || raft.appliedIndex > target.index || states?.has(target.index) !== true)
       return end();
-    if (raft.appliedIndex < target.index) return;
+    // An entry that began before applying was paused may still advance the applied index.
+    if (raft.appliedIndex < target.index || !entries().hasRoom) return;
     this.#phase = { name: 'installing' };
     states.install(target, end);
   }

@@ -7,6 +7,7 @@ import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { runSteps, type Steps } from '../../../base/steps.ts';
 import type { Entry } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
@@ -16,6 +17,7 @@ import type { LoggedRequest } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import { BackendSnapshot } from '../../snapshot/backend-snapshot.ts';
 import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.ts';
+import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
 import { BackendFlusher } from './backend-flusher.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
@@ -54,6 +56,8 @@ export class StateMachine implements EntrySink {
   readonly #snapshots: LogSnapshots;
   #isHalted = false;
   #isPrefetching = false;
+  /** An entry that is applied in part, and the steps that finish it: one in each turn. */
+  #suspended: { readonly entry: Entry; readonly steps: Steps } | undefined;
   /** The last entry that {@link prefetch} has looked at. */
   #prefetchedIndex: LogIndex = 0;
 
@@ -76,7 +80,7 @@ export class StateMachine implements EntrySink {
   }
 
   get hasRoom(): boolean {
-    return !this.state.buffer.isBlocked && !this.#isPrefetching;
+    return !this.state.buffer.isBlocked && !this.#isPrefetching && this.#suspended === undefined;
   }
 
   prefetch(entries: readonly Entry[], start: number, end: number): number {
@@ -104,8 +108,35 @@ export class StateMachine implements EntrySink {
   }
 
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void {
-    this.#applier.apply(entry, nowMs, known);
+    const steps = this.#applier.apply(entry, nowMs, known);
+    if (steps === undefined) return this.#applied(entry);
+    this.#suspended = { entry, steps };
+    this.#resumeLater();
+  }
+
+  #resumeLater(): void {
+    this.#ports.scheduler.defer(() => guarded(() => this.#resume(), this.#ports.fatal));
+  }
+
+  #resume(): void {
+    if (this.#suspended === undefined) return;
+    if (this.#suspended.steps.next().done !== true) return this.#resumeLater();
+    this.#finishSuspended();
+    this.#ports.onRoom();
+  }
+
+  #finishSuspended(): void {
+    if (this.#suspended === undefined) return;
+    const { entry, steps } = this.#suspended;
+    this.#suspended = undefined;
+    runSteps(steps);
+    this.#applied(entry);
+  }
+
+  #applied(entry: Entry): void {
     const { raft, onApplied } = this.#ports;
+    // Raft has accepted a snapshot while the entry was suspended: this state is about to be replaced.
+    if (raft.isInstalling) return;
     raft.applied(entry.index);
     this.#flusher.applied();
     if (this.#snapshots.isDue(entry.index)) {
@@ -141,8 +172,15 @@ export class StateMachine implements EntrySink {
     this.#snapshots.purge();
   }
 
-  /** Stops flushing. Nothing may be applied after this. */
+  /** Finishes a suspended entry, and stops flushing. Nothing may be applied after this. */
   halt(): void {
+    guarded(
+      () => this.#finishSuspended(),
+      (error) => {
+        this.abandon();
+        this.#ports.fatal(error);
+      },
+    );
     this.#isHalted = true;
     this.#flusher.halt();
   }
@@ -152,6 +190,7 @@ export class StateMachine implements EntrySink {
    * have been applied in part, which must never reach the disk.
    */
   abandon(): void {
+    this.#suspended = undefined;
     this.state.buffer.abandon();
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { Lessor } from '../../../../src/lease/index.ts';
 import {
   AlarmRequest,
@@ -84,7 +85,8 @@ describe('lease checkpoints in the log', () => {
       } as unknown as ReplicatedState;
       const request = { checkpoints: [{ ID: 7n, remainingTTL: 700 }] };
       const logged = { kind: 'leaseCheckpoint', request, id: 1n, identity: NOBODY } as const;
-      const { error } = applyRequest(logged, state, { index: 5, nowMs: 0 });
+      const result = applyRequest(logged, state, { index: 5, nowMs: 0 });
+      const { error } = 'next' in result ? runSteps(result) : result;
       const [row = new Uint8Array()] = bucket.rows.values();
       assert.deepEqual([error, lessor.isCheckpointed(7n)], [undefined, true]);
       assert.equal(Lease.decode(row).remainingTTL, isKept ? 700 : 0);

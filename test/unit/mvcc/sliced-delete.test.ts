@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fromLatin1 as b, latin1 } from '../../../src/base/bytes.ts';
+import { runSteps, type Steps } from '../../../src/base/steps.ts';
+import { MvccError, type Store } from '../../../src/mvcc/index.ts';
+import { SharedRowsReader, SharedRowsWriter } from '../../../src/mvcc/shared-rows.ts';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  DeleteRangeRequest,
+  KeyValue,
+  RangeRequest,
+  TxnRequest,
+} from '../../../src/pb/index.ts';
+import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+
+const KEYS = Array.from({ length: 9 }, (_, at) => `k${at}`);
+const ALL = { key: b('k'), rangeEnd: b('l') };
+
+const DELETIONS: Record<string, (store: Store) => Steps<unknown>> = {
+  'a range': (store) => store.deleteRange(DeleteRangeRequest.create({ ...ALL, prevKv: true })),
+  'the keys of a lease': (store) => store.deleteKeys(KEYS.toReversed().map(b)),
+};
+
+async function filled(): Promise<StoreHarness> {
+  const options = { store: { sliceKeysMax: 2 }, valueBytesMax: VALUE_BYTES_TINY };
+  const harness = await StoreHarness.open(options);
+  for (const key of KEYS) harness.put(key, key.repeat(50));
+  await harness.now.buffer.flush();
+  return harness;
+}
+
+async function listed(store: Store, fields: Partial<RangeRequest> = {}) {
+  const response = await store.range(RangeRequest.create({ ...ALL, ...fields }));
+  assert.ok(!(response instanceof MvccError));
+  const keys = response.kvs.map((kv) => latin1(KeyValue.decode(kv).key));
+  return { revision: response.header?.revision, count: response.count, keys };
+}
+
+/** Runs steps until the first keys are deleted. */
+function begin({ now }: StoreHarness, steps: Steps<unknown>): void {
+  while (now.index.liveKeys === KEYS.length) assert.equal(steps.next().done, false);
+}
+
+for (const [name, deletion] of Object.entries(DELETIONS)) {
+  describe(`deleting ${name} in slices`, () => {
+    it('MVCC-I13: ranges see all keys until the last slice, whenever they began', async () => {
+      const harness = await filled();
+      const { store } = harness;
+      const before = { revision: 10, count: 9, keys: KEYS };
+      const early = listed(store);
+      const steps = deletion(store);
+      begin(harness, steps);
+      assert.deepEqual(await early, before);
+      let slices = 1;
+      do {
+        assert.deepEqual(await listed(store), before);
+        assert.deepEqual(await listed(store, { limit: 1 }), { ...before, keys: ['k0'] });
+        assert.deepEqual(await listed(store, { keysOnly: true }), before);
+        assert.deepEqual((await listed(store, { key: b('k0'), rangeEnd: b('') })).keys, ['k0']);
+        assert.equal(harness.now.sink.commits.length, 9);
+        slices++;
+      } while (steps.next().done !== true);
+      assert.equal(slices, 5);
+      assert.deepEqual(await listed(store), { revision: 11, count: 0, keys: [] });
+      const changes = harness.now.sink.commits.at(-1)?.changes ?? [];
+      assert.deepEqual(
+        changes.map(({ prevKv }) => latin1(KeyValue.decode(prevKv ?? b('')).value)),
+        KEYS.map((key) => key.repeat(50)),
+      );
+      await harness.close();
+    });
+
+    it('MVCC-I13: flushes, compares and connection threads wait for the last slice', async () => {
+      const harness = await filled();
+      const { store, buffer } = harness.now;
+      const rows = new SharedRowsWriter(1 << 16);
+      const reader = new SharedRowsReader(rows.memory);
+      store.shareRows(rows);
+      const steps = deletion(store);
+      begin(harness, steps);
+      store.shareRow(b('k0'));
+      assert.equal(reader.read(b('k0')), undefined);
+      const compare = [
+        Compare.create({
+          ...ALL,
+          target: CompareTarget.VERSION,
+          result: CompareResult.EQUAL,
+          version: 0,
+        }),
+      ];
+      const waiting = [buffer.flush(), store.readTxn(TxnRequest.create({ compare }))] as const;
+      assert.equal(await Promise.race([...waiting, turn().then(() => 'waits')]), 'waits');
+      runSteps(steps);
+      const [, response] = await Promise.all(waiting);
+      assert.ok(!(response instanceof MvccError));
+      assert.deepEqual([response.succeeded, response.header?.revision], [true, 11]);
+      await harness.close();
+    });
+
+    it('abandoned -> nothing of it is on disk, and those that wait fail', async () => {
+      const harness = await filled();
+      const { store, buffer } = harness.now;
+      begin(harness, deletion(store));
+      const [flushed, read] = [buffer.flush(), store.readTxn(TxnRequest.create())];
+      buffer.abandon();
+      await assert.rejects(flushed, { code: 'BACKEND_CLOSED' });
+      assert.equal(((await read) as MvccError).code, 'MVCC_CLOSED');
+      await harness.restart();
+      assert.deepEqual((await listed(harness.store)).keys, KEYS);
+    });
+  });
+}
+
+it('a slice of a deletion also ends after a megabyte of previous values', async () => {
+  const harness = await StoreHarness.open();
+  for (const key of KEYS) harness.put(key, 'v'.repeat(400_000));
+  assert.equal([...harness.store.deleteKeys(KEYS.map(b))].length, 2);
+  await harness.close();
+});
