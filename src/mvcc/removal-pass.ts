@@ -5,7 +5,7 @@
  * Up to the floor nobody else changes rows, so the pass goes on from where it was, without a view
  * of the backend that would keep removed rows on the disk while it lasts.
  */
-import { keySuccessor } from '../base/bytes.ts';
+import { copyBytes, keySuccessor } from '../base/bytes.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import { KeptRows } from './hash/kept-rows.ts';
@@ -85,7 +85,7 @@ export class RemovalPass {
     const { backend, buffer } = this.#ports;
     const { batchLimit, goesOn } = this.#options;
     let last: Uint8Array | undefined;
-    const cursor = backend.scan({ bucket: Bucket.key, from, to });
+    const cursor = backend.scan({ bucket: Bucket.key, from, to, isTransient: true });
     try {
       for (let left = batchLimit; left > 0; ) {
         const rows = await cursor.next(Math.min(left, SCAN_ROWS));
@@ -96,7 +96,7 @@ export class RemovalPass {
           for (const row of rows) this.#take(row);
         });
         left -= rows.length;
-        last = rows.at(-1)?.key;
+        last = copyBytes((rows.at(-1) as BackendRow).key);
         // Nothing else flushes between two entries: without this a large compaction on an idle
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();

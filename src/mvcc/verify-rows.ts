@@ -19,7 +19,8 @@ export async function verifyRows(
   last: Revision,
 ): Promise<VerifiedRows | undefined> {
   // A cursor for each step: an open one keeps removed rows on the disk.
-  const cursor = backend.scan({ bucket: Bucket.key, from, to: revisionKey(last + 1, 0) });
+  const to = revisionKey(last + 1, 0);
+  const cursor = backend.scan({ bucket: Bucket.key, from, to, isTransient: true });
   try {
     const rows = await cursor.next(STEP_ROWS);
     const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);

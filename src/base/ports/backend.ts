@@ -97,6 +97,11 @@ export interface ScanOptions {
   readonly to?: Uint8Array;
   readonly reverse?: boolean;
   readonly view?: BackendView;
+  /**
+   * Lets the cursor reuse its memory: rows are valid only until the next call of `next` or `close`.
+   * A long scan then leaves no garbage, whose collection would stall requests.
+   */
+  readonly isTransient?: boolean;
 }
 
 /** A place between two rows: before `key` of `bucket`, or before the bucket's first row. */

@@ -16,6 +16,7 @@ export interface RowScanOptions {
   readonly to: Revision;
   /** Asked once a turn; the scan ends early when it says no. */
   readonly goesOn: () => boolean;
+  /** The row's bytes are valid only during the call. */
   readonly visit: (row: KeyRow) => void;
 }
 
@@ -39,6 +40,7 @@ async function scanView(
     bucket: Bucket.key,
     to: revisionKey(end, 0),
     view: pinned.view,
+    isTransient: true,
   });
   try {
     for (;;) {

@@ -27,7 +27,7 @@ export async function writeBackend(
     const view = backend.view();
     const target = { write, dataSync: () => file.dataSync() };
     try {
-      await writeDatabase(backendSource(backend, view), new Map(), target);
+      await writeDatabase(backendSource(backend, { view }), new Map(), target);
     } finally {
       await view.close();
     }

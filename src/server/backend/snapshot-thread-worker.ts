@@ -1,6 +1,7 @@
 /** The script of a snapshot thread: reads a backend that the main thread goes on using. */
 import { workerData } from 'node:worker_threads';
 import { BackendError } from '../../base/ports/backend.ts';
+import { useHardwareCrc } from '../platform/hardware-crc.ts';
 import { lowerThreadPriority } from '../platform/thread-priority.ts';
 import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
@@ -18,6 +19,7 @@ type Store = ReadOnlyStore<SnapshotThreadMessage>;
 
 const { folder, format } = workerData as SnapshotThreadData;
 lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
+useHardwareCrc();
 void run();
 
 async function run(): Promise<void> {

@@ -1,14 +1,35 @@
-/** Has this thread compute CRC-32C of long inputs with the CPU's instruction. */
+/** Checksums by the CPU's instructions, from an addon that may have no build for this platform. */
 import { createRequire } from 'node:module';
+import * as zlib from 'node:zlib';
 import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
 
-/** Returns false if the addon has no build for this platform: JavaScript then computes the same. */
-export function useHardwareCrc(): boolean {
+interface CrcAddon {
+  readonly crc32: (bytes: Uint8Array) => number;
+  readonly crc32c: Crc32c;
+}
+
+let chosenCrc32: CrcAddon['crc32'] | undefined;
+
+function loadAddon(): CrcAddon | undefined {
   try {
-    const addon = createRequire(import.meta.url)('@node-rs/crc32') as { readonly crc32c: Crc32c };
-    accelerateCrc32c(addon.crc32c);
-    return true;
+    return createRequire(import.meta.url)('@node-rs/crc32') as CrcAddon;
   } catch {
-    return false;
+    return undefined;
   }
+}
+
+/**
+ * Has this thread compute CRC-32C of long inputs with the addon. Returns false without it:
+ * JavaScript then computes the same.
+ */
+export function useHardwareCrc(): boolean {
+  const addon = loadAddon();
+  if (addon !== undefined) accelerateCrc32c(addon.crc32c);
+  return addon !== undefined;
+}
+
+/** The same as `zlib.crc32`, which is the fallback, and takes two to four times as long. */
+export function crc32(bytes: Uint8Array): number {
+  chosenCrc32 ??= loadAddon()?.crc32 ?? zlib.crc32;
+  return chosenCrc32(bytes);
 }

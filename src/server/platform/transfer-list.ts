@@ -3,7 +3,7 @@
  * given one away, V8 checks for that at each access to any typed array: 6 % of a put of a short value,
  * which is more than its copy costs.
  */
-import type { TransferListItem } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
 
 /** Bytes of a message, and of each request in it, from which on a copy costs more than those checks. */
 const FIRST_BYTES = 131_072;
@@ -17,4 +17,20 @@ let hasGiven = false;
 export function transferList({ length, buffer }: Uint8Array, requests = 1): TransferListItem[] {
   hasGiven ||= length >= Math.max(FIRST_BYTES, requests * REQUEST_BYTES);
   return hasGiven && length >= LATER_BYTES ? [buffer as ArrayBuffer] : [];
+}
+
+let closedPort: MessagePort | undefined;
+
+/**
+ * Frees the buffer of `bytes` now; all its views become empty. For a thread that receives many bytes
+ * but allocates few objects: V8 would let gigabytes pile up before it collects them.
+ */
+export function freeBuffer({ length, buffer }: Uint8Array): void {
+  if (length < LATER_BYTES) return;
+  if (closedPort === undefined) {
+    closedPort = new MessageChannel().port1;
+    closedPort.close();
+  }
+  // A message to a closed port is dropped with all that it transfers. Node 20 has no other way.
+  closedPort.postMessage(null, [buffer as ArrayBuffer]);
 }

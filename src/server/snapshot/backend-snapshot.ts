@@ -83,7 +83,7 @@ export class BackendSnapshot implements StateSnapshot {
     const digest = plan === undefined ? new RowChecksum() : createHash('sha256');
     const bytes =
       plan === undefined
-        ? encodeRows(backendSource(ports.backend, view), ports.yieldTurn)
+        ? encodeRows(backendSource(ports.backend, { view, isTransient: true }), ports.yieldTurn)
         : written(ports, view, plan);
     for await (const chunk of inChunks(bytes, chunkBytes, newChunk)) {
       digest.update(chunk);

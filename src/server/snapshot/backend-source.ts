@@ -1,5 +1,5 @@
 /** A state as rows in order, bucket by bucket, as a database file takes them; here, of our backend. */
-import { type Backend, type BackendView, NAMED_BUCKETS } from '../../base/ports/backend.ts';
+import { type Backend, NAMED_BUCKETS, type ScanOptions } from '../../base/ports/backend.ts';
 
 /** Most rows that are read at once; fewer come when they are large. */
 export const SLICE_ROWS = 512;
@@ -20,22 +20,27 @@ export interface DatabaseSource {
   rows(bucket: string): AsyncIterable<readonly DatabaseRow[]>;
 }
 
-/** Reads etcd's buckets in our backend as they are now, or as `view` shows them. */
-export function backendSource(backend: Pick<Backend, 'scan'>, view?: BackendView): DatabaseSource {
+type SourceOptions = Pick<ScanOptions, 'view' | 'isTransient'>;
+
+/** Reads etcd's buckets in our backend as they are now, or as `options.view` shows them. */
+export function backendSource(
+  backend: Pick<Backend, 'scan'>,
+  options: SourceOptions = {},
+): DatabaseSource {
   return {
     buckets: NAMED_BUCKETS.map(([name]) => name),
-    rows: (bucket) => backendRows(backend, bucket, view),
+    rows: (bucket) => backendRows(backend, bucket, options),
   };
 }
 
 async function* backendRows(
   backend: Pick<Backend, 'scan'>,
   name: string,
-  view: BackendView | undefined,
+  options: SourceOptions,
 ): AsyncGenerator<DatabaseRow[], void, undefined> {
   const bucket = NAMED_BUCKETS.find(([known]) => known === name)?.[1];
   if (bucket === undefined) return;
-  const cursor = backend.scan(view === undefined ? { bucket } : { bucket, view });
+  const cursor = backend.scan({ ...options, bucket });
   try {
     for (;;) {
       const rows = await cursor.next(SLICE_ROWS);

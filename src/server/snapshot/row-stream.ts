@@ -4,12 +4,13 @@
  *
  *     rows   bucket (1 byte), key length, value length, key, value; by bucket and key
  *     end    a row of bucket 0 without key and value
- *     CRC-32 of all bytes before it
+ *     CRC-32C of all bytes before it
  *
  * Lengths and the checksum have 32 bits, little-endian. Buckets are numbered as in the backend.
  */
-import { crc32 } from 'node:zlib';
+
 import { concatBytes, EMPTY_BYTES, readU32Le } from '../../base/bytes.ts';
+import { crc32c } from '../../base/crc32c.ts';
 import { Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import type { DatabaseSource } from './backend-source.ts';
 import { SnapshotError } from './snapshot-error.ts';
@@ -17,14 +18,14 @@ import { SnapshotError } from './snapshot-error.ts';
 const HEAD_BYTES = 9;
 const CHECKSUM_BYTES = 4;
 const END = 0;
-/** The CRC-32 of any bytes that are followed by their own CRC-32. */
-const CRC_RESIDUE = 0x2144_df1c;
+/** The CRC-32C of any bytes that are followed by their own CRC-32C. */
+const CRC_RESIDUE = 0x4867_4bc7;
 /** Above the largest row that a raft message can create. */
 export const STREAM_ROW_BYTES_MAX: number = 1 << 30;
 const REVISION_KEY_LENGTHS = [17, 18];
 const BUCKETS: ReadonlySet<number> = new Set(NAMED_BUCKETS.map(([, bucket]) => bucket));
 
-/** The stream without its checksum, as lists of parts. */
+/** The stream without its checksum, as lists of parts, each valid until the next is requested. */
 export async function* encodeRows(
   source: DatabaseSource,
   yieldTurn: () => Promise<void>,
@@ -53,8 +54,7 @@ export class RowChecksum {
   #crc = 0;
 
   update(bytes: Uint8Array): void {
-    // zlib restarts the checksum for an empty buffer that has no memory.
-    if (bytes.length > 0) this.#crc = crc32(bytes, this.#crc);
+    this.#crc = crc32c(bytes, this.#crc);
   }
 
   digest(): Uint8Array {

@@ -1,8 +1,9 @@
 /** Collects what one commit does to the chunks: adds, replaces, splits, moves and removes them. */
-import { crc32 } from 'node:zlib';
+
 import { assert } from '../../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../../base/bytes.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
+import { crc32 } from '../../platform/hardware-crc.ts';
 import { rowBytes, rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { CHUNK_BYTES, ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
@@ -176,7 +177,10 @@ export class ChunkUpdates {
     builder: ChunkBuilder,
     splits: boolean,
   ): Promise<void> {
-    const chunks = await this.#files.readEach(targets.map((target) => this.#addressOf(target)));
+    const files = this.#files;
+    const buffer = files.buffers.take();
+    const addresses = targets.map((target) => this.#addressOf(target));
+    const chunks = await files.readEach(addresses, buffer);
     for (const [at, { number, changes }] of targets.entries()) {
       const chunk = chunks[at];
       const rows = changedRows(chunk === undefined ? [] : rowsOf(chunk), changes);
@@ -185,6 +189,7 @@ export class ChunkUpdates {
       if (splits && onlyRemoves && chunk !== undefined) this.#split(number, chunk, rows);
       else this.#replace(number, rows, builder);
     }
+    files.buffers.giveBack(buffer);
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Reads many extents of files with few system calls: adjacent ones together, the others in parallel. */
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RowFile } from './row-file.ts';
 
 /** Bytes of adjacent extents that one call reads. */
@@ -17,16 +18,23 @@ interface Run extends Extent {
   readonly parts: readonly Extent[];
 }
 
-/** The bytes of each extent, in order; fewer where its file ends. */
+/** The bytes of each extent, in order; fewer where its file ends. Views of `target` if they fit. */
 export async function readExtents(
   extents: readonly Extent[],
   fileOf: (number: number) => RowFile,
+  target: Uint8Array = EMPTY_BYTES,
 ): Promise<Uint8Array[]> {
   const runs = runsOf(extents);
+  let used = 0;
+  const space = (length: number): Uint8Array => {
+    if (used + length > target.length) return new Uint8Array(length);
+    used += length;
+    return target.subarray(used - length, used);
+  };
   const read: Uint8Array[] = [];
   while (read.length < runs.length) {
     const some = runs.slice(read.length, read.length + PARALLEL_READS);
-    const reads = some.map(async (run) => fileOf(run.file).read(run.offset, run.length));
+    const reads = some.map(async (run) => fileOf(run.file).read(run.offset, space(run.length)));
     read.push(...(await Promise.all(reads)));
   }
   return runs.flatMap((run, at) =>

@@ -1,7 +1,8 @@
 /** Scans all packed rows for a start: from key files where they have a chunk, else from the chunk. */
-import { crc32 } from 'node:zlib';
+
 import { assert } from '../../../base/assert.ts';
 import type { BackendCursor, KeyRow } from '../../../base/ports/backend.ts';
+import { crc32 } from '../../platform/hardware-crc.ts';
 import { rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import type { ChunkDirectory, DirectoryMark } from './chunk-directory.ts';
@@ -122,9 +123,9 @@ export class KeyCursor implements BackendCursor<KeyRow> {
 }
 
 async function readTable(file: RowFile): Promise<KeyTable | undefined> {
-  const header = await file.read(0, HEADER_BYTES);
+  const header = await file.read(0, new Uint8Array(HEADER_BYTES));
   const bytes = tableBytes(header, file.sizeBytes);
   return bytes === undefined
     ? undefined
-    : KeyTable.of(header, await file.read(HEADER_BYTES, bytes));
+    : KeyTable.of(header, await file.read(HEADER_BYTES, new Uint8Array(bytes)));
 }

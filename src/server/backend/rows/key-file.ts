@@ -8,10 +8,11 @@
  * All numbers have 32 bits, little-endian. A record is used only for a chunk with the offset and
  * checksum that the table names, so a key file that is stale or belongs to other data is harmless.
  */
-import { crc32 } from 'node:zlib';
+
 import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
 import type { KeyRow } from '../../../base/ports/backend.ts';
 import { KeyValue, WireError } from '../../../pb/index.ts';
+import { crc32 } from '../../platform/hardware-crc.ts';
 import { rowBytes, rowCount, rowsOf, writeRow } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 

@@ -145,7 +145,7 @@ export class PackedBackend implements Backend, Lender {
   }
 
   scan(options: ScanOptions): BackendCursor {
-    const { bucket, view, ...span } = options;
+    const { bucket, view, isTransient = false, ...span } = options;
     if (bucket !== PACKED) {
       const pinned = view === undefined ? {} : { view: openView(view).entries };
       return this.#entries.scan({ bucket, ...span, ...pinned });
@@ -153,7 +153,7 @@ export class PackedBackend implements Backend, Lender {
     const own = view === undefined ? this.#newView() : undefined;
     const pinned = own ?? openView(view as BackendView);
     const start = span.from === undefined ? undefined : this.#rows.chunkOf(span.from, pinned);
-    const scan = { reverse: false, ...span, start, bucket, view: pinned.entries };
+    const scan = { reverse: false, ...span, isTransient, start, bucket, view: pinned.entries };
     const ports = { entries: this.#entries, files: this.#files };
     return new PackedCursor(ports, scan, async () => own?.close());
   }

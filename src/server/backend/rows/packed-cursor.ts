@@ -11,18 +11,20 @@ import {
 import { rowsOf, rowsWithin } from './chunk.ts';
 import { type ChunkAddress, readAddress } from './chunk-address.ts';
 import type { ChunkSpan } from './chunk-directory.ts';
+import { READ_BUFFER_BYTES } from './read-buffers.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** Calls that ask for fewer rows want no more than those; for others, chunks are read ahead. */
 const ROWS_FEW = 16;
 /** How many chunks are read ahead: half a megabyte, if their rows are small. */
 const CHUNKS_PER_READ = 64;
-/** How many bytes are read at once; the chunk that goes beyond this is the last one. */
+/** How many bytes are read at once, unless a single chunk is larger. */
 const READ_BYTES_MAX: number = 4 * 1024 * 1024;
 
 export interface PackedScan extends ChunkSpan {
   readonly bucket: Bucket;
   readonly reverse: boolean;
+  readonly isTransient: boolean;
   /** The moment to scan, as a view of LevelDB; it must stay open until the cursor is closed. */
   readonly view: BackendView;
   /** The key of the chunk that `from` is in, if the caller knows it. */
@@ -43,6 +45,8 @@ export class PackedCursor implements BackendCursor {
   #at = 0;
   /** The rows that are left of the chunk before `#at`. */
   #rest: readonly BackendRow[] = [];
+  /** The memory of `#chunks` in a transient scan. Undefined during a read, which may fail midway. */
+  #buffer: Uint8Array | undefined;
   #state: 'open' | 'ended' | 'closed' = 'open';
 
   constructor(
@@ -69,6 +73,7 @@ export class PackedCursor implements BackendCursor {
   async close(): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
+    if (this.#buffer !== undefined) this.#files.buffers.giveBack(this.#buffer);
     await this.#cursor?.close();
     await this.#onClose();
   }
@@ -96,19 +101,23 @@ export class PackedCursor implements BackendCursor {
       if (entries.length === 0) this.#state = 'ended';
       this.#addresses = entries.map(({ value }) => readAddress(value));
     }
-    this.#chunks = await this.#files.read(this.#takeAddresses());
+    const buffer = this.#scan.isTransient
+      ? (this.#buffer ?? this.#files.buffers.take())
+      : undefined;
+    this.#buffer = undefined;
+    this.#chunks = await this.#files.read(this.#takeAddresses(), buffer);
+    this.#buffer = buffer;
     this.#at = 0;
   }
 
-  /** The places of the chunks to read now: all, or as many as have READ_BYTES_MAX together. */
+  /** The addresses of the chunks to read now: as many as fit into one read, and at least one. */
   #takeAddresses(): ChunkAddress[] {
-    let bytes = 0;
-    const isBeyond = ({ length }: ChunkAddress): boolean => {
-      bytes += length;
-      return bytes > READ_BYTES_MAX;
-    };
-    const beyond = this.#addresses.findIndex(isBeyond);
-    return this.#addresses.splice(0, beyond < 0 ? this.#addresses.length : beyond + 1);
+    let bytesLeft = this.#scan.isTransient ? READ_BUFFER_BYTES : READ_BYTES_MAX;
+    const beyond = this.#addresses.findIndex(({ length }) => {
+      bytesLeft -= length;
+      return bytesLeft < 0;
+    });
+    return this.#addresses.splice(0, beyond < 0 ? this.#addresses.length : Math.max(1, beyond));
   }
 
   /** Begins with the chunk that `from` is in, whose own key may be lower. */

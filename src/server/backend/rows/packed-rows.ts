@@ -3,7 +3,7 @@
  * entry for each chunk, by the key of the chunk's first row, that says where the chunk is. So rows
  * that are written in order, as history is, reach the disk once and are never merged.
  */
-import { crc32 } from 'node:zlib';
+
 import { assert, defined } from '../../../base/assert.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
@@ -14,6 +14,7 @@ import {
   type Bucket,
 } from '../../../base/ports/backend.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
+import { crc32 } from '../../platform/hardware-crc.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';

@@ -69,10 +69,10 @@ export class RowFile {
     return this.#use('sync', () => syncFile(this.#descriptor));
   }
 
-  /** Reads `length` bytes from `offset` on; fewer where the file ends. */
-  read(offset: number, length: number): Promise<Uint8Array> {
+  /** Fills `bytes` from `offset` on, and returns them; fewer where the file ends. */
+  read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
     return this.#use('read', async () => {
-      const bytes = new Uint8Array(length);
+      const { length } = bytes;
       let at = 0;
       while (at < length) {
         const { bytesRead } = await readFile(this.#descriptor, bytes, at, length - at, offset + at);
@@ -83,7 +83,7 @@ export class RowFile {
     });
   }
 
-  /** As {@link read}, but synchronously and into `bytes`. Tells `pace` how long that took. */
+  /** As {@link read}, but synchronously. Tells `pace` how long that took. */
   readSync(offset: number, bytes: Uint8Array, pace: ReadPace): Uint8Array {
     this.#assertOpen();
     try {

@@ -5,12 +5,13 @@
  */
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { assert, defined } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
+import { crc32 } from '../../platform/hardware-crc.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { readExtents } from './extent-reader.ts';
 import { OpenReads } from './open-reads.ts';
+import { ReadBuffers } from './read-buffers.ts';
 import { ReadPace } from './read-pace.ts';
 import { reclaimError } from './reclaim-error.ts';
 import { RowFile, type RowFileMode } from './row-file.ts';
@@ -47,6 +48,7 @@ interface CountedFile {
 export class RowFiles {
   readonly reads: OpenReads = new OpenReads(() => this.#free());
   readonly pace: ReadPace = new ReadPace();
+  readonly buffers: ReadBuffers = new ReadBuffers();
   readonly #folder: string;
   readonly #options: RowFilesOptions;
   readonly #files = new Map<number, CountedFile>();
@@ -192,12 +194,13 @@ export class RowFiles {
    */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
+    target?: Uint8Array,
   ): Promise<(Uint8Array | undefined)[]> {
     const sorted = addresses
       .filter((address) => address !== undefined)
       .sort((a, b) => a.file - b.file || a.offset - b.offset);
     const distinct = sorted.filter((address, at) => !isSame(address, sorted[at - 1]));
-    const chunks = await this.read(distinct);
+    const chunks = await this.read(distinct, target);
     const byPlace = new Map(distinct.map((address, at) => [placeOf(address), chunks[at]]));
     return addresses.map((address) =>
       address === undefined ? undefined : byPlace.get(placeOf(address)),
@@ -205,16 +208,16 @@ export class RowFiles {
   }
 
   /**
-   * Reads the chunks at these addresses, those that are neighbours at once. Rejects with
-   * BACKEND_CORRUPT when a checksum is wrong.
+   * Reads the chunks at these addresses, those that are neighbours at once, into `target` as far as
+   * they fit. Rejects with BACKEND_CORRUPT when a checksum is wrong.
    */
-  async read(addresses: readonly ChunkAddress[]): Promise<Uint8Array[]> {
+  async read(addresses: readonly ChunkAddress[], target?: Uint8Array): Promise<Uint8Array[]> {
     const files = new Map<number, RowFile>();
     for (const { file: number } of addresses) {
       if (files.has(number)) continue;
       files.set(number, (this.#files.get(number) ?? (await this.#add(number, 'read'))).file);
     }
-    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile);
+    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile, target);
     return addresses.map((address, at) => this.#checked(address, chunks[at] as Uint8Array));
   }
 

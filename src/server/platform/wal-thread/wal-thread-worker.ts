@@ -8,6 +8,7 @@ import { WalMeters } from '../../meters/disk-meters.ts';
 import { checkSpace } from '../disk-space.ts';
 import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
+import { freeBuffer } from '../transfer-list.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
@@ -46,6 +47,8 @@ function serve(): void {
           post({ kind: 'completed', count: completed });
         });
       });
+      for (const command of commands)
+        if (command.kind === 'append') freeBuffer(command.batch.bytes);
     } else if (guard(() => session?.idle()) !== true) {
       // A command that came after the count was read has changed it: then this does not wait.
       if (!hasFailed) Atomics.wait(sentCount, 0, count);
