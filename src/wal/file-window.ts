@@ -7,7 +7,9 @@ export class FileWindow {
   readonly #file: FileHandle;
   /** Length of the file when it was opened; the window never looks beyond. */
   readonly sizeBytes: number;
-  #bytes = new Uint8Array(0);
+  #buffer = new Uint8Array(0);
+  /** The filled part of the buffer. */
+  #bytes = this.#buffer;
   /** Position in the file of the first byte held. */
   #start = 0;
 
@@ -28,7 +30,8 @@ export class FileWindow {
 
   #load(position: number, end: number): void {
     const wanted = Math.max(end, Math.min(position + WINDOW_BYTES, this.sizeBytes)) - position;
-    const bytes = new Uint8Array(wanted);
+    if (this.#buffer.length < wanted) this.#buffer = new Uint8Array(wanted);
+    const bytes = this.#buffer.subarray(0, wanted);
     this.#bytes = bytes.subarray(0, this.#file.read(bytes, position));
     this.#start = position;
   }

@@ -66,6 +66,12 @@ export class SnapshotFiles {
     });
   }
 
+  /** The index in the name of the newest file, which may be corrupt; undefined without files. */
+  newestIndex(): number | undefined {
+    const name = this.#run(() => this.#names().at(-1));
+    return name === undefined ? undefined : indexOf(name);
+  }
+
   /**
    * Removes the oldest files until `maxSnapshots` are left, but none from index `startIndex` on:
    * a start may need those. 0 removes none.

@@ -196,6 +196,33 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.equal((await drain(backend.scan({ bucket: Bucket.key }), 100)).length, 6);
     });
 
+    test('scan: transient scans side by side -> each row is intact until its cursor is used again', async (t) => {
+      const { backend } = await opened(t);
+      const batch = backend.batch();
+      const sizes = Array.from({ length: 250 }, (_, at) => (at === 100 ? 1_500_000 : at * 100));
+      for (const [at, size] of sizes.entries()) {
+        batch.put(Bucket.key, Uint8Array.of(at), new Uint8Array(size).fill(at));
+      }
+      await batch.commit();
+      const scan = async (rowsMax: number): Promise<number[]> => {
+        const cursor = backend.scan({ bucket: Bucket.key, isTransient: true });
+        const found = [];
+        for (let rows = await cursor.next(rowsMax); rows.length > 0; ) {
+          await backend.getMany(Bucket.key, [Uint8Array.of(0)]);
+          for (const { key, value } of rows) {
+            assert.ok(Buffer.alloc(value.length, key[0]).equals(value));
+            found.push(value.length);
+          }
+          rows = await cursor.next(rowsMax);
+        }
+        await cursor.close();
+        return found;
+      };
+      for (const _ of ['new buffers', 'reused buffers']) {
+        assert.deepEqual(await Promise.all([3, 20, 200].map(scan)), [sizes, sizes, sizes]);
+      }
+    });
+
     test('scan: what is committed after it began does not show', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2' });

@@ -46,10 +46,11 @@ async function resume(format: SnapshotFormat): Promise<MemberPair> {
 
 /** The positions in {@link calls} of the calls that store a snapshot while it arrives. */
 function arrivalCalls(format: SnapshotFormat): number[] {
-  const all = [...calls.keys()];
-  if (format === 'bbolt') return all.filter((at) => calls[at]?.includes('tmp-image'));
-  const marked = calls.findIndex((call) => call.includes(`${KV}/2/snapshot-`));
-  return all.filter((at) => at <= marked + 2 && calls[at]?.includes(`${KV}/2`));
+  const positions = (text: string): number[] =>
+    calls.flatMap((call, at) => (call.includes(text) ? [at] : []));
+  if (format === 'bbolt') return positions('tmp-image');
+  const [marked = 0] = positions(`${KV}/2/snapshot-`);
+  return positions(`${KV}/2`).filter((at) => at <= marked + 2);
 }
 
 function installTests(format: SnapshotFormat): void {

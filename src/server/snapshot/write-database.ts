@@ -2,7 +2,7 @@
  * Writes a real etcd's database file from the rows of a source, with some of them changed. It takes
  * one pass and bounded memory.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../base/bytes.ts';
+import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../base/bytes.ts';
 import type { FileHandle } from '../../base/ports/file-system.ts';
 import { type BboltPlan, BboltWriter, encodeMetaPages } from '../../bbolt/index.ts';
 import type { DatabaseRow, DatabaseSource } from './backend-source.ts';
@@ -42,9 +42,10 @@ export async function writeDatabase(
   let offset = 2 * PAGE_BYTES;
   let synced = offset;
   const writePages = (): void => {
-    const pages = concatBytes(writer.take());
-    if (pages.length > 0) file.write(pages, offset);
-    offset += pages.length;
+    for (const pages of writer.take()) {
+      file.write(pages, offset);
+      offset += pages.length;
+    }
     if (offset - synced < UNSYNCED_BYTES_MAX) return;
     file.dataSync();
     synced = offset;

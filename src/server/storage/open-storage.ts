@@ -318,8 +318,13 @@ function newestSnapshot(
   { files, logger }: StoragePorts,
 ): Snapshot | undefined {
   const snapshotFiles = new SnapshotFiles({ files, logger, directory: where.snapshotDirectory });
-  const recorded = validSnapshots(files, where.walDirectory);
   const wal = { files, directory: where.walDirectory };
+  // Older segments are not read unless they are needed: until the next purge they can be gigabytes.
+  const newest = snapshotFiles.newestIndex();
+  const recent = validSnapshots(files, wal.directory, newest);
+  const file = snapshotFiles.loadNewest(recent);
+  if (file?.metadata.index === newest) return startSnapshot(wal, recent, file);
+  const recorded = validSnapshots(files, wal.directory);
   return startSnapshot(wal, recorded, snapshotFiles.loadNewest(recorded));
 }
 

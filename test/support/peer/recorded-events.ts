@@ -4,6 +4,7 @@ import type {
   OutgoingSnapshot,
   PeerEvents,
   SnapshotExchange,
+  SnapshotFormat,
 } from '../../../src/base/ports/peer-transport.ts';
 import type { Message } from '../../../src/pb/index.ts';
 
@@ -16,6 +17,8 @@ export interface SavedSnapshot {
 export class MemorySnapshots implements SnapshotExchange<Message> {
   readonly saved: SavedSnapshot[] = [];
   readonly failures: unknown[] = [];
+  /** Of each snapshot that was opened or saved. */
+  readonly formats: SnapshotFormat[] = [];
   opened = 0;
   closed = 0;
   /** What the body of an outgoing snapshot is made of. */
@@ -23,7 +26,8 @@ export class MemorySnapshots implements SnapshotExchange<Message> {
     yield Buffer.from('database');
   };
 
-  open(message: Message): Promise<OutgoingSnapshot<Message>> {
+  open(message: Message, format: SnapshotFormat): Promise<OutgoingSnapshot<Message>> {
+    this.formats.push(format);
     this.opened++;
     const close = (): Promise<void> => {
       this.closed++;
@@ -32,7 +36,12 @@ export class MemorySnapshots implements SnapshotExchange<Message> {
     return Promise.resolve({ message, body: this.body(), close });
   }
 
-  async save(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+  async save(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    format: SnapshotFormat,
+  ): Promise<void> {
+    this.formats.push(format);
     const chunks: Uint8Array[] = [];
     try {
       for await (const chunk of body) chunks.push(chunk);

@@ -90,7 +90,10 @@ for (const [name, deletion] of Object.entries(DELETIONS)) {
           version: 0,
         }),
       ];
-      const waiting = [buffer.flush(), store.readTxn(TxnRequest.create({ compare }))] as const;
+      const waiting = [
+        buffer.flush(),
+        Promise.resolve(store.readTxn(TxnRequest.create({ compare }))),
+      ] as const;
       assert.equal(await Promise.race([...waiting, turn().then(() => 'waits')]), 'waits');
       runSteps(steps);
       const [, response] = await Promise.all(waiting);

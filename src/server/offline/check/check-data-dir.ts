@@ -170,7 +170,11 @@ async function checkReceived(
   await findings.of(where, async () => {
     if (received.states.has(index)) {
       const { backend } = await received.states.open(index);
-      await loadMeta(backend).finally(() => backend.close());
+      try {
+        await loadMeta(backend);
+      } finally {
+        await backend.close();
+      }
       return;
     }
     const opened = received.open(index);

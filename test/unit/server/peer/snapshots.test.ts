@@ -99,6 +99,7 @@ describe('snapshots among peers', () => {
     assert.deepEqual(order, ['raft after 1 saved']);
     assert.deepEqual(b.snapshots.saved[0]?.database, database);
     assert.deepEqual(b.events.messages, [snapshotMessage()]);
+    assert.deepEqual([a.snapshots.formats, b.snapshots.formats], [['rows'], ['rows']]);
     const sent = a.transport.meters.of(B);
     assert.equal(sent.snapshotsSent.done, 1);
     assert.equal(sent.snapshotsSent.underWay, 0);
@@ -156,7 +157,7 @@ describe('snapshots among peers', () => {
     a.snapshots.open = () =>
       new Promise((_, reject) => giveUp.push(() => reject(new TypeError('given up'))));
     for (let i = 0; i < SNAPSHOTS_SENDING_MAX; i++) a.transport.send([snapshotMessage()]);
-    await new Promise((resolve) => setImmediate(resolve));
+    await until(() => giveUp.length === SNAPSHOTS_SENDING_MAX, 'the snapshots');
     assert.equal(outcome(), undefined);
     a.transport.send([snapshotMessage()]);
     await until(() => outcome() !== undefined, 'the outcome');
@@ -164,8 +165,42 @@ describe('snapshots among peers', () => {
     for (const end of giveUp) end();
   });
 
+  for (const status of [404, 405]) {
+    it(`PEER-I10: a peer that responds to the row stream's path with ${status} -> gets a bbolt file`, async (t) => {
+      const posted: (string | undefined)[] = [];
+      const server = createServer((asked, response) => {
+        if (asked.method === 'GET') response.writeHead(status).end();
+        else
+          asked.resume().on('end', () => response.writeHead(204).end(() => posted.push(asked.url)));
+      });
+      t.after(() => server.close().closeAllConnections());
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      a.transport.updatePeer(B, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
+      a.transport.send([snapshotMessage()]);
+      await until(() => outcome() !== undefined && posted.length > 0, 'the outcome');
+      assert.equal(outcome(), `snapshot to ${B} saved`);
+      assert.deepEqual([a.snapshots.formats, posted], [['bbolt'], ['/raft/snapshot']]);
+    });
+  }
+
+  it('a peer that does not say which format it accepts -> lost in time', async (t) => {
+    const server = createServer(() => undefined);
+    t.after(() => server.close().closeAllConnections());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    a.transport.updatePeer(B, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    a.transport.send([snapshotMessage()]);
+    await until(() => {
+      time.advance(500);
+      return outcome() !== undefined;
+    }, 'the outcome');
+    assert.deepEqual([outcome(), a.snapshots.opened], [`snapshot to ${B} lost`, 0]);
+  });
+
   it('a peer that takes no more of it -> given up in time', async () => {
-    const server = createServer((asked) => asked.pause());
+    const server = createServer((asked, response) => {
+      if (asked.url === '/etcd-ts/snapshot-rows') response.writeHead(404).end();
+      else asked.pause();
+    });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     a.transport.updatePeer(B, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);

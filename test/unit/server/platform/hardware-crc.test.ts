@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import * as zlib from 'node:zlib';
 import { crc32c } from '../../../../src/base/crc32c.ts';
-import { useHardwareCrc } from '../../../../src/server/platform/hardware-crc.ts';
+import { crc32, useHardwareCrc } from '../../../../src/server/platform/hardware-crc.ts';
 
 describe('hardware CRC-32C', () => {
   it('any length, alignment and start value -> as in JavaScript, which takes short inputs', () => {
@@ -18,4 +19,14 @@ describe('hardware CRC-32C', () => {
       }
     }
   });
+});
+
+it('hardware CRC-32: any length and alignment -> as zlib, with which earlier releases wrote it', () => {
+  const bytes = Uint8Array.from({ length: 80_000 }, (_, at) => (at * at) >>> 3);
+  for (const length of [0, 1, 127, 128, 8193, 70_003]) {
+    for (const start of [0, 1, 7]) {
+      const part = bytes.subarray(start, start + length);
+      assert.equal(crc32(part), zlib.crc32(part), `${length} bytes from ${start}`);
+    }
+  }
 });

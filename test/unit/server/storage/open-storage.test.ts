@@ -202,6 +202,28 @@ describe('open storage', () => {
     assert.equal(machine.disk.lockedBy, undefined);
   });
 
+  it('WAL segments before the newest snapshot -> read only if its file is corrupt', async () => {
+    const sim = new SimMember(1, { snapshots: { ...SNAPSHOTS, maxWals: 0 } });
+    await sim.start();
+    for (let i = 0; i < 100; i++) await written(sim, 'a', 'v'.repeat(1000));
+    await sim.stop();
+    const corrupt = (directory: string, suffix: string, at: number): void => {
+      const name = sim.files
+        .list(directory)
+        .filter((one) => one.endsWith(suffix))
+        .at(at);
+      const file = sim.files.open(`${directory}/${name}`, 'write');
+      file.write(Uint8Array.of(0xff, 0xff), 100);
+      file.close();
+    };
+    corrupt('/data/member/wal', '.wal', 0);
+    await sim.start();
+    assert.equal(sim.member.store.currentRevision, 101);
+    await sim.stop();
+    corrupt('/data/member/snap', '.snap', -1);
+    await assert.rejects(sim.open(), { name: 'WalError' });
+  });
+
   it('STORAGE-I5: a log without any state -> replayed from its start', async () => {
     const sim = new SimMember(1);
     sim.holdsCommits = true;

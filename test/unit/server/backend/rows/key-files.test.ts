@@ -13,6 +13,7 @@ import {
   PackedBackend,
   type PackedBackendOptions,
 } from '../../../../../src/server/backend/rows/packed-backend.ts';
+import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 
 const BATCHES = 5;
 const BATCH_ROWS = 20;
@@ -32,6 +33,12 @@ async function stored(t: TestContext, valueBytes = (_revision: number) => 5000):
     rowFileBytes: 1,
     unsafeNoFsync: true,
   });
+  await fill(backend, valueBytes);
+  await backend.close();
+  return folder;
+}
+
+async function fill(backend: PackedBackend, valueBytes: (revision: number) => number) {
   for (let first = 0; first < BATCHES * BATCH_ROWS; first += BATCH_ROWS) {
     const batch = backend.batch();
     for (let main = first + 2; main < first + 2 + BATCH_ROWS; main++) {
@@ -49,9 +56,8 @@ async function stored(t: TestContext, valueBytes = (_revision: number) => 5000):
       );
     }
     await batch.commit();
+    await backend.writeKeyFiles();
   }
-  await backend.close();
-  return folder;
 }
 
 async function withKeyFiles(t: TestContext, valueBytes?: (revision: number) => number) {
@@ -97,6 +103,18 @@ function flip(path: string, at: number): void {
 }
 
 describe('key files', () => {
+  it('ROWS-I8: of row files that this process has written -> made without reading those', async (t) => {
+    const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
+    t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+    await (await PackedBackend.open(folder, 'create')).close();
+    const backend = await open(folder, MEMBER);
+    const reads = t.mock.method(RowFile.prototype, 'read');
+    await fill(backend, () => 5000);
+    assert.equal(reads.mock.callCount(), 0);
+    assert.equal(await omittedValues(backend), 4 * BATCH_ROWS);
+    await backend.close();
+  });
+
   it('ROWS-I8: data without them -> a member writes them, and they do not count as its size', async (t) => {
     const folder = await stored(t);
     const backend = await open(folder, MEMBER);
