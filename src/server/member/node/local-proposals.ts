@@ -39,12 +39,12 @@ export class LocalRequest<Kind extends RequestKind = RequestKind> extends Waiter
   }
 }
 
-/** How many consumed requests may stay at the front of the array before it is compacted. */
+/** How many empty slots may stay at the front of the array before it is compacted. */
 const APPLIED_MAX = 4096;
 
 export class LocalProposals {
-  /** Sorted by entry index. Those before `#at` are consumed. */
-  #requests: LocalRequest[] = [];
+  /** Sorted by entry index. Slots before `#at` are cleared, as a request can hold a megabyte. */
+  #requests: (LocalRequest | undefined)[] = [];
   #at = 0;
 
   /** Records that this member, as leader, appended `request` at `index` in `term`. */
@@ -68,7 +68,7 @@ export class LocalProposals {
     for (;;) {
       const next = this.#requests[this.#at];
       if (next === undefined || next.entryIndex > index) return undefined;
-      this.#at++;
+      this.#requests[this.#at++] = undefined;
       if (this.#at === this.#requests.length || this.#at > APPLIED_MAX) this.#forgetApplied();
       if (next.entryIndex === index && next.entryTerm === term) return next;
     }
@@ -76,7 +76,7 @@ export class LocalProposals {
 
   checkInvariants(): void {
     let last = 0;
-    for (const { entryIndex } of this.#requests) {
+    for (const { entryIndex } of this.#requests.slice(this.#at) as LocalRequest[]) {
       assert(entryIndex > last, 'own entries ascend');
       last = entryIndex;
     }

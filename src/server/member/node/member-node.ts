@@ -67,9 +67,8 @@ export class MemberNode {
   readonly #membership: MembershipCommit;
   /** Peer messages that the next turn steps into raft. */
   #received: Message[] = [];
-  /** Committed entries; those from `#committedAt` on are still to be applied. */
+  /** Committed entries that are still to be applied. */
   #committed: Entry[] = [];
-  #committedAt = 0;
   #isTurnScheduled = false;
   #isStopped = false;
   /** Set by `broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
@@ -383,7 +382,6 @@ export class MemberNode {
   /** Restarts the WAL at the leader's snapshot, which supersedes all unapplied entries. */
   #saveSnapshot(snapshot: Snapshot): void {
     this.#committed = [];
-    this.#committedAt = 0;
     this.#ports.log.saveSnapshot(snapshot, (error) => {
       if (error !== undefined) this.#ports.fatal(error);
     });
@@ -452,12 +450,7 @@ export class MemberNode {
     const { raft, clock, coalesce } = this.#ports;
     const startMs = clock.monotonicMs();
     if (this.#committed.length > 0) coalesce(() => this.#applyCommitted(startMs));
-    if (this.#committedAt === this.#committed.length) {
-      this.#committed = [];
-      this.#committedAt = 0;
-    } else if (this.#canApply) {
-      this.wake();
-    }
+    if (this.#committed.length > 0 && this.#canApply) this.wake();
     const areReadsLeft = this.#reads.applied(
       raft.appliedIndex,
       () => clock.monotonicMs() - startMs >= APPLY_SLICE_MS,
@@ -470,16 +463,19 @@ export class MemberNode {
   #applyCommitted(startMs: number): void {
     const { clock } = this.#ports;
     const entries = this.#ports.entries();
+    const committed = this.#committed;
     let nowMs = startMs;
-    while (this.#committedAt < this.#committed.length && this.#canApply) {
-      const limit = Math.min(this.#committed.length, this.#committedAt + ENTRIES_PER_CLOCK_READ);
-      const end = entries.prefetch(this.#committed, this.#committedAt, limit);
-      while (this.#committedAt < end && this.#canApply) {
-        const entry = this.#committed[this.#committedAt++] as Entry;
+    let at = 0;
+    while (at < committed.length && this.#canApply && nowMs - startMs < APPLY_SLICE_MS) {
+      const limit = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
+      const end = entries.prefetch(committed, at, limit);
+      while (at < end && this.#canApply) {
+        const entry = committed[at++] as Entry;
         entries.apply(entry, nowMs, this.#local.take(entry)?.logged);
       }
       nowMs = clock.monotonicMs();
-      if (nowMs - startMs >= APPLY_SLICE_MS) break;
     }
+    // Under backpressure the queue never becomes empty, and would keep all applied entries alive.
+    if (at > 0) this.#committed = committed.slice(at);
   }
 }
