@@ -161,7 +161,8 @@ const KEEP_ALIVES: GrpcStep[] = [
 ];
 
 const EXPIRY: GrpcStep[] = [
-  grant(50, 3),
+  // Long enough for the puts and the watch to come first, even after a stall.
+  grant(50, 8),
   put('e/2', 'v', { lease: 50 }),
   put('e/1', 'v', { lease: 50 }),
   {

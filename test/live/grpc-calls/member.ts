@@ -123,6 +123,8 @@ export const MEMBER_SCRIPT: readonly GrpcStep[] = [
   call('Cluster/MemberList', { linearizable: true }),
   status(),
   put('a', '1'),
+  // etcd advances its applied index after it has responded; a linearizable read waits for that.
+  range('a'),
   status(),
   ...ALARMS,
   ...MAINTENANCE,

@@ -196,15 +196,16 @@ const FRAGMENTS: GrpcStep[] = [true, false].flatMap((fragment) => [
     bigTxn(3),
     { settle: 2 },
     bigTxn(3),
-    { settle: 3 },
+    // Every fragment is counted: a large one can take longer to arrive than a settle stays quiet.
+    { settle: fragment ? 4 : 3 },
     del('big/', { rangeEnd: 'big0' }),
-    { settle: 4 },
+    { settle: fragment ? 5 : 4 },
   ),
   watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20 }), {
     settle: fragment ? 3 : 2,
   }),
   watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20, prevKv: true }), {
-    settle: fragment ? 3 : 2,
+    settle: fragment ? 4 : 2,
   }),
 ]);
 
@@ -212,7 +213,7 @@ const COMPACTED: GrpcStep[] = [
   call('KV/Compact', { revision: 6, physical: true }),
   ...[1, 5, 6, 7].flatMap((startRevision) => [
     watch(create('h/', { rangeEnd: 'h0', startRevision, prevKv: true }), { settle: 2 }),
-    watch(create('none', { startRevision }), { settle: 1 }),
+    watch(create('none', { startRevision }), { settle: startRevision < 6 ? 2 : 1 }),
   ]),
   // What a watcher that compaction cancelled leaves: is its id free, can it be cancelled?
   watch(
