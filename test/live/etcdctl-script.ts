@@ -20,6 +20,8 @@ export interface LiveStep {
   readonly during: readonly CommandStep[];
   /** Watchers that must exist before `during` begins; 1 unless given. */
   readonly watchers?: number;
+  /** Lines that each command of `during` makes the watch print; the next command waits for them. */
+  readonly linesPerCommand?: number;
   /** Lines after which the watch has shown all that it should. */
   readonly lines: number;
   readonly normalise?: (output: string) => string;
@@ -224,6 +226,8 @@ const WATCHES: Step[] = [
     input: 'watch i1\nwatch i2 --prefix\n',
     watchers: 2,
     during: [cmd('put i1 1'), cmd('put i2a 2')],
+    // Each watcher prints from its own goroutine, so events that arrive together have no order.
+    linesPerCommand: 3,
     lines: 6,
   },
 ];

@@ -38,7 +38,8 @@ describe('h2spec', { skip: skipReason() }, () => {
     listener.listen(0, '127.0.0.1');
     await once(listener, 'listening');
     const { port } = listener.address() as AddressInfo;
-    const args = [...GROUPS, '--strict', '--host', '127.0.0.1', '--port', String(port)];
+    // By default a case fails after 2 s without a response, which one stall can cause.
+    const args = [...GROUPS, '--strict', '--timeout=20', '--host=127.0.0.1', `--port=${port}`];
     const { stdout } = await promisify(execFile)(h2spec() ?? '', args);
     listener.close();
     await server.shutdown(1000);

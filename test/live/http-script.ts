@@ -41,7 +41,11 @@ export async function httpCall(endpoint: string, step: HttpStep): Promise<HttpAn
     let text = '';
     for await (const chunk of response) {
       text += String(chunk);
-      if (text.split('\n').length > lines) break;
+      if (text.split('\n').length > lines) {
+        // The chunk may end in the middle of a later line, which would be invalid JSON.
+        text = text.slice(0, text.lastIndexOf('\n') + 1);
+        break;
+      }
     }
     const type = response.headers['content-type'] ?? '';
     return { step: name, status: response.statusCode ?? 0, type, body: valuesOf(text) };

@@ -5,6 +5,9 @@ import { run } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 import type { CommandStep, LiveStep, Step } from './etcdctl-script.ts';
 
+/** A login must finish within the dial timeout, whose default of 2 s one stall can exceed. */
+const TIMEOUTS = { ETCDCTL_DIAL_TIMEOUT: '10s', ETCDCTL_COMMAND_TIMEOUT: '15s' };
+
 export interface StepOutput {
   readonly command: string;
   readonly output: string;
@@ -34,6 +37,7 @@ export class ScriptRun {
   async #command(step: CommandStep): Promise<StepOutput> {
     const result = await run(this.#etcdctl, this.#args(step.args), {
       input: this.#filled(step.input ?? ''),
+      env: TIMEOUTS,
     });
     const text = `${result.stdout}${result.stderr}exit ${result.code}`;
     if (step.capture !== undefined) {
@@ -46,11 +50,17 @@ export class ScriptRun {
   /** Starts the watch, makes the commands, and stops it when it has printed enough. */
   async #live(step: LiveStep): Promise<StepOutput> {
     const idleWatchers = await this.#watchers();
-    const child = spawn(this.#etcdctl, this.#args(step.live));
+    const env = { ...process.env, ...TIMEOUTS };
+    const child = spawn(this.#etcdctl, this.#args(step.live), { env });
     let text = '';
     const collect = (chunk: Buffer): void => {
       text += chunk.toString();
     };
+    const untilLines = (lines: number): Promise<boolean> =>
+      until(
+        () => `${lines} lines of ${step.live.join(' ')}:\n${text}`,
+        () => text.split('\n').length > lines,
+      );
     child.stdout.on('data', collect);
     child.stderr.on('data', collect);
     const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
@@ -60,11 +70,11 @@ export class ScriptRun {
         const watchers = idleWatchers + (step.watchers ?? 1);
         await until('the watch is created', async () => (await this.#watchers()) >= watchers);
       }
-      for (const command of step.during) await this.#command(command);
-      await until(
-        () => `${step.lines} lines of ${step.live.join(' ')}:\n${text}`,
-        () => text.split('\n').length > step.lines,
-      );
+      for (const [at, command] of step.during.entries()) {
+        await this.#command(command);
+        await untilLines((at + 1) * (step.linesPerCommand ?? 0));
+      }
+      await untilLines(step.lines);
       // A little longer, so that a line too many is seen as well.
       await sleep(100);
     } finally {
