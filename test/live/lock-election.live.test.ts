@@ -86,15 +86,21 @@ async function elections(script: RawScript): Promise<void> {
 async function observedElections(script: RawScript): Promise<void> {
   const e = bytes('e');
   await leases(script, 77, 78);
-  await script.during(`${ELECTION}Observe`, { name: e }, async () => {
+  // An observer that lags skips values or reports later revisions, so each write waits for it.
+  await script.during(`${ELECTION}Observe`, { name: e }, async (received) => {
     const campaign = { name: e, lease: 77, value: bytes('a') };
     const { leader } = await script.call(`${ELECTION}Campaign`, campaign);
+    await received(1);
     const next = await script.waiting(`${ELECTION}Campaign`, { name: e, lease: 78 });
     await script.call(`${ELECTION}Proclaim`, { leader, value: bytes('b') });
+    await received(2);
     await script.call(`${ELECTION}Resign`, { leader });
+    await received(3);
     const won = await next();
     await script.call(`${ELECTION}Proclaim`, { leader: won['leader'], value: bytes('c') });
+    await received(4);
     await script.call(`${KV}Put`, { key: bytes('e/4e'), value: bytes('d') });
+    await received(5);
     await script.call(`${ELECTION}Resign`, { leader: won['leader'] });
   });
 }

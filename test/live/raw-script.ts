@@ -9,13 +9,15 @@ import {
   call,
   type GrpcClient,
   grpcClient,
+  KV,
   observe,
 } from '../support/grpc-client.ts';
 import { freePort, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 type Fields = Record<string, unknown>;
 
-/** Time for a call that waits to be seen waiting, or for a message to arrive. */
+/** Time for a call to begin waiting, or for a surplus message to arrive. */
 const SETTLE_MS = 150;
 
 export class RawScript {
@@ -35,9 +37,14 @@ export class RawScript {
     return answer;
   }
 
-  /** Makes a call that will have to wait for others; the result writes down what it gave. */
+  /**
+   * Makes a call that puts a key and then waits for others, and resolves once the key is there. The
+   * result writes down what the call gave.
+   */
   async waiting(path: string, request: Fields): Promise<() => Promise<Fields>> {
+    const revision = await KV.revision(this.client);
     const outcome = this.#outcome(path, request, {});
+    await until(`${path} puts its key`, async () => (await KV.revision(this.client)) > revision);
     await sleep(SETTLE_MS);
     return async () => {
       const { text, answer } = await outcome;
@@ -46,11 +53,22 @@ export class RawScript {
     };
   }
 
-  /** Follows a stream during `action`, and writes down what came. */
-  async during(path: string, request: Fields, action: () => Promise<void>): Promise<void> {
+  /**
+   * Follows a stream during `action`, and writes down what came, which is at least one message.
+   * `received` waits until the stream has delivered `count` messages in total.
+   */
+  async during(
+    path: string,
+    request: Fields,
+    action: (received: (count: number) => Promise<void>) => Promise<void>,
+  ): Promise<void> {
     const stream = observe(this.client, path, request);
+    const received = async (count: number): Promise<void> => {
+      await until(`${count} messages of ${path}`, () => stream.messages.length >= count);
+    };
     await sleep(SETTLE_MS);
-    await action();
+    await action(received);
+    await received(1);
     await sleep(SETTLE_MS);
     stream.cancel();
     this.lines.push(...stream.messages.map((message) => `${path} <- ${textOf(message)}`));
