@@ -3,6 +3,7 @@ import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_pro
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { untilDisconnected } from './client-channels.ts';
 import { freePort } from './free-port.ts';
@@ -206,7 +207,14 @@ export class MemberProcess {
     this.#child = child;
     this.#exit = new Promise<number>((resolve) => {
       child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGKILL' ? -9 : -15)));
-    }).then((code) => untilDisconnected(this.endpoint).then(() => code));
+    }).then(async (code) => {
+      // The end of the log may still be in the pipe; the event loop reads it between two turns.
+      // 'close' would also wait for any descendant that has inherited the pipe.
+      await nextTurn();
+      await nextTurn();
+      await untilDisconnected(this.endpoint);
+      return code;
+    });
   }
 
   async untilServing(timeoutMs = SERVING_MS_MAX): Promise<void> {
