@@ -34,6 +34,7 @@ import {
   valueOf,
 } from '../support/metrics/prometheus-text.ts';
 import { CONNECTION_THREADS, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 type Page = Map<string, Family>;
@@ -266,7 +267,7 @@ describe('metrics: the v2 store', () => {
 describe('metrics: a cluster of three', { skip: liveSkipReason('etcd') }, () => {
   /** The page of a leader that has lost one of its two followers. */
   async function pageOf(kind: 'etcd-ts' | 'etcd'): Promise<Page> {
-    const cluster = await LiveCluster.start(3, { kind });
+    const cluster = await LiveCluster.start(3, { kind, flags: [STABLE_LEADER] });
     try {
       const leader = await cluster.leader();
       const lost = cluster.members.find((member) => member !== leader);

@@ -9,12 +9,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import type { MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
 import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
 
 /** At least this long: enough for a needless election, and for peer connections to time out. */
-const CUT_MS = 5000;
+const CUT_MS = 7000;
 const PUT_INTERVAL_MS = 40;
 
 interface Roles {
@@ -27,7 +28,7 @@ describe('partitions', { skip: networkSkipReason() }, () => {
   let cluster: LiveCluster;
   before(async () => {
     network = new SwitchedNetwork(3);
-    cluster = await LiveCluster.start(3, { places: network.places });
+    cluster = await LiveCluster.start(3, { places: network.places, flags: [STABLE_LEADER] });
   });
   after(async () => {
     await cluster.dispose();

@@ -11,6 +11,7 @@ import { call } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { Authority, type LeafOptions, type Pair } from '../support/tls/certificates.ts';
 import {
   dns,
@@ -81,8 +82,9 @@ async function startCluster(planned: readonly Planned[]): Promise<LiveCluster> {
   const initialCluster = ports.map((port, at) => `m${at}=https://127.0.0.1:${port}`).join(',');
   for (const [at, { kind, flags }] of planned.entries()) {
     const peer = { peerPort: ports[at] ?? 0, peerScheme: 'https' } as const;
-    const options = { kind, name: `m${at}`, ...peer, initialCluster, flags };
-    cluster.members.push(await MemberProcess.launch(options));
+    const options = { kind, name: `m${at}`, ...peer, initialCluster };
+    const member = await MemberProcess.launch({ ...options, flags: [...flags, STABLE_LEADER] });
+    cluster.members.push(member);
   }
   const waits = cluster.members.filter((_, at) => planned[at]?.isOutsider !== true);
   try {
@@ -254,7 +256,7 @@ describe('peer TLS: members that join later', { skip }, () => {
       peerPort,
       peerScheme: 'https',
       initialCluster: all.map((url, at) => `m${at}=${url}`).join(','),
-      flags: [...flags, '--initial-cluster-state=existing'],
+      flags: [...flags, STABLE_LEADER, '--initial-cluster-state=existing'],
     });
     cluster.members.push(member);
   }

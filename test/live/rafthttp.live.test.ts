@@ -16,6 +16,7 @@ import { realClock, realScheduler } from '../../src/server/platform/real-ports.t
 import { StubFollower } from '../support/peer/stub-follower.ts';
 import { NO_SERVICES, TestMember } from '../support/peer/test-member.ts';
 import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 const TOKEN = 'rafthttp-test';
@@ -81,6 +82,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     const flags = [
       `--initial-cluster=${cluster}`,
       `--initial-cluster-token=${TOKEN}`,
+      STABLE_LEADER,
       '--snapshot-count=10',
       // The flag lost its prefix in 3.6.
       `--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=5`,

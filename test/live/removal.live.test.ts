@@ -6,9 +6,10 @@ import { call, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import type { MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 /** 5 s plus two election timeouts. */
-const REQUEST_TIMEOUT_MS = 7000;
+const REQUEST_TIMEOUT_MS = 11_000;
 const REMOVED = 'the member has been permanently removed from the cluster';
 const MUST_GO = 'data-dir used by this member must be removed';
 
@@ -21,7 +22,7 @@ async function assertExitsAsRemoved(member: MemberProcess): Promise<void> {
 describe('changes of membership', () => {
   let cluster: LiveCluster;
   before(async () => {
-    cluster = await LiveCluster.start(3);
+    cluster = await LiveCluster.start(3, { flags: [STABLE_LEADER] });
   });
   after(async () => {
     await cluster.dispose();
@@ -66,7 +67,7 @@ describe('changes of membership', () => {
 
 describe('a member that is removed while it is down', () => {
   it('comes back -> is told by its peers, and ends', { timeout: 120_000 }, async () => {
-    const cluster = await LiveCluster.start(3);
+    const cluster = await LiveCluster.start(3, { flags: [STABLE_LEADER] });
     try {
       const leader = await cluster.leader();
       const gone = cluster.members.find((member) => member !== leader);

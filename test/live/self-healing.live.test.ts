@@ -12,6 +12,7 @@ import type { LiveCluster } from '../support/live-cluster.ts';
 import { skipWithout } from '../support/prerequisites.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
 import { until } from '../support/until.ts';
 
@@ -58,6 +59,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       t,
       3,
       '--quota-backend-bytes=16000000',
+      STABLE_LEADER,
       '--auto-reclaim-space',
       // The quota must fill within this time, or the history is compacted before the alarm.
       '--auto-reclaim-retention=6s',
@@ -187,7 +189,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     // By default, Linux lets only root attach strace to a process that is not its child.
     skip: process.getuid?.() !== 0 && skipWithout('root', 'needs root, for strace'),
   }, async (t) => {
-    const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms');
+    const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms', STABLE_LEADER);
     const slow = await cluster.leader();
     await comes(/measured the disk of the log.*writes a second/, () => slow.log);
     await underLoad(t, cluster, slow, async () => {

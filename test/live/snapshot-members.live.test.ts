@@ -13,16 +13,16 @@ import {
   realTool,
   run,
 } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 /** Entries between two snapshots of the log, and those that are kept behind one. */
 const SNAPSHOT_COUNT = 100;
-const FLAGS = [`--snapshot-count=${SNAPSHOT_COUNT}`, '--snapshot-catchup-entries=10'];
-/** The second flag lost its prefix in 3.6. */
+const COMMON_FLAGS = [STABLE_LEADER, `--snapshot-count=${SNAPSHOT_COUNT}`];
+const FLAGS = [...COMMON_FLAGS, '--snapshot-catchup-entries=10'];
+/** The last flag lost its prefix in 3.6. */
 const ETCD_FLAGS =
-  etcdLine() === '3.5'
-    ? [`--snapshot-count=${SNAPSHOT_COUNT}`, '--experimental-snapshot-catchup-entries=10']
-    : FLAGS;
+  etcdLine() === '3.5' ? [...COMMON_FLAGS, '--experimental-snapshot-catchup-entries=10'] : FLAGS;
 /** More than any member can get from the log. */
 const WRITES = 3 * SNAPSHOT_COUNT;
 

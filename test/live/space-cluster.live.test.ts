@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { etcdLine, liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 const put = (key: string): Fields => ({ key, value: 'v' });
@@ -51,7 +52,7 @@ async function untilFollowing(cluster: LiveCluster, member: MemberProcess): Prom
 
 /** Everything that was said, in order. */
 async function walkThrough(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
-  const cluster = await LiveCluster.start(3, { kind });
+  const cluster = await LiveCluster.start(3, { kind, flags: [STABLE_LEADER] });
   const said: string[] = [];
   const say = async (member: MemberProcess, path: string, request: Fields): Promise<void> => {
     said.push(await outcome(cluster, member, [path, request]));

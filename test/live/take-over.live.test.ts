@@ -27,6 +27,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 const ROUNDS = Number(process.env['TAKE_OVER_ROUNDS'] ?? 3);
@@ -292,7 +293,7 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
   });
 
   it('one of three that are lost, with --force-new-cluster -> alone, as etcd would be', async (t) => {
-    const lost = await LiveCluster.start(3, { kind: 'etcd' });
+    const lost = await LiveCluster.start(3, { kind: 'etcd', flags: [STABLE_LEADER] });
     t.after(() => lost.dispose());
     const [survivor] = lost.members;
     assert.ok(survivor !== undefined);

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 interface Answer {
@@ -96,7 +97,7 @@ describe('the v2 API in a cluster', () => {
     LIMIT,
     async (t) => {
       const short = ['--snapshot-count=10', '--snapshot-catchup-entries=5'];
-      const cluster = await LiveCluster.start(3, { flags: [...flags, ...short] });
+      const cluster = await LiveCluster.start(3, { flags: [...flags, ...short, STABLE_LEADER] });
       t.after(() => cluster.dispose());
       const leader = await cluster.leader();
       const late = cluster.members.find((member) => member !== leader) ?? assert.fail();

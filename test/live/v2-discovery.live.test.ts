@@ -4,6 +4,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
@@ -60,9 +61,9 @@ describe('discovery by --enable-v2', { skip }, () => {
     const discovery = `--discovery=${url}`;
     const members = await Promise.all([
       // Else it adds no member before all have been connected for 5 s.
-      launch(PEER_KIND, 'a', discovery, '--strict-reconfig-check=false'),
-      launch('etcd-ts', 'b', discovery),
-      launch(PEER_KIND, 'c', discovery),
+      launch(PEER_KIND, 'a', discovery, STABLE_LEADER, '--strict-reconfig-check=false'),
+      launch('etcd-ts', 'b', discovery, STABLE_LEADER),
+      launch(PEER_KIND, 'c', discovery, STABLE_LEADER),
     ]);
     const [first] = members;
     await Promise.all(members.map((member) => member.untilServing()));
@@ -100,7 +101,7 @@ describe('discovery by --enable-v2', { skip }, () => {
       clientPort: Number(new URL(`http://${late.endpoint}`).port),
       peerPort: Number(new URL(late.peerUrl).port),
     };
-    const flags = ['--initial-cluster-state=existing'];
+    const flags = [STABLE_LEADER, '--initial-cluster-state=existing'];
     const member = await MemberProcess.start({
       kind: 'etcd-ts',
       name: 'd',

@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 import { Aliases, type Step, transcript } from '../support/v2/transcript.ts';
@@ -176,7 +177,7 @@ describe('etcdctl with ETCDCTL_API=2', {
   });
 
   it('members are listed, added, changed and removed, in a cluster of three', async () => {
-    const cluster = await LiveCluster.start(3, { flags: FLAGS });
+    const cluster = await LiveCluster.start(3, { flags: [...FLAGS, STABLE_LEADER] });
     try {
       const leader = await cluster.leader();
       const members = [leader, ...cluster.members.filter((member) => member !== leader)];

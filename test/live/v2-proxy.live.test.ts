@@ -4,6 +4,7 @@ import { after, describe, it } from 'node:test';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
@@ -29,7 +30,7 @@ describe('proxy for the v2 API', { skip }, () => {
       skip:
         kind === 'etcd' && etcdLine() !== '3.5' ? 'etcd 3.6 removed the v2 API' : V2_ETCDCTL_SKIP,
     }, async () => {
-      const cluster = await LiveCluster.start(3, { kind, flags: ['--enable-v2'] });
+      const cluster = await LiveCluster.start(3, { kind, flags: ['--enable-v2', STABLE_LEADER] });
       clusters.push(cluster);
       // As docker passes on an environment file.
       const variables = ['ETCD_PROXY="on"', 'ETCD_PROXY_FAILURE_WAIT="60000"'];

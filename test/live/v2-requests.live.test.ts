@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { type CorpusCase, corpus, Placeholders } from '../support/v2/corpus.ts';
 import { replay } from '../support/v2/replay.ts';
 
@@ -69,7 +70,7 @@ describe("the v2 API, compared with etcd's recorded responses", () => {
   });
 
   it('16 requests to a follower of three', { timeout: 240_000 }, async () => {
-    const cluster = await LiveCluster.start(3, { flags: FLAGS });
+    const cluster = await LiveCluster.start(3, { flags: [...FLAGS, STABLE_LEADER] });
     try {
       const leading = await cluster.leader();
       const followers = cluster.members.filter((member) => member !== leading);
