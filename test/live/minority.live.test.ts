@@ -17,6 +17,7 @@ import {
 } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
 
@@ -24,7 +25,7 @@ const lacking = liveSkipReason('etcd');
 const skip = lacking === false ? networkSkipReason() : lacking;
 
 /** 5 s plus two election timeouts. */
-const REQUEST_TIMEOUT_MS = 7000;
+const REQUEST_TIMEOUT_MS = 11_000;
 const LEASE_TTL_S = 600;
 
 const KV_PUT = '/etcdserverpb.KV/Put';
@@ -159,7 +160,8 @@ async function answersWhileAlone(
   const network = new SwitchedNetwork(3);
   let cluster: LiveCluster | undefined;
   try {
-    cluster = await LiveCluster.start(3, { kind, places: network.places });
+    // The first calls must arrive within an election timeout, before the member notices the cut.
+    cluster = await LiveCluster.start(3, { kind, places: network.places, flags: [STABLE_LEADER] });
     const leader = cluster.members.indexOf(await cluster.leader());
     const cutOff = role === 'leader' ? leader : (leader + 1) % 3;
     const others = [0, 1, 2].filter((at) => at !== cutOff);
