@@ -1,8 +1,10 @@
 /** What all calls share, and the small services: the same answers from etcd and from us. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type CallError, callBytes, grpcClient } from '../support/grpc-client.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type CallError, callBytes, grpcClient, observe } from '../support/grpc-client.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 import { linesOfBoth, type RawScript } from './raw-script.ts';
 
 const skip = liveSkipReason('etcd');
@@ -25,8 +27,14 @@ async function healthAndAuth(script: RawScript): Promise<void> {
   await script.call(`${health}Check`, {});
   await script.call(`${health}Check`, { service: 'etcdserverpb.KV' });
   await script.call(`${health}List`, {});
-  await script.during(`${health}Watch`, {}, () => Promise.resolve());
-  await script.during(`${health}Watch`, { service: 'x' }, () => Promise.resolve());
+  for (const request of [{}, { service: 'x' }]) {
+    const stream = observe(script.client, `${health}Watch`, request);
+    await until('the first health status', () => stream.messages.length > 0);
+    // A little longer, so that a message too many is seen as well.
+    await sleep(150);
+    stream.cancel();
+    script.lines.push(`${health}Watch <- ${JSON.stringify(stream.messages)}`);
+  }
   await script.call('/etcdserverpb.Auth/AuthStatus', {});
   await script.call('/etcdserverpb.Auth/Authenticate', { name: 'root', password: 'x' });
   await script.call('/etcdserverpb.Auth/Authenticate', {});

@@ -3,6 +3,7 @@
  * calls to real members and to ours, which have to agree in code, text and time.
  */
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
@@ -191,6 +192,16 @@ async function leaderless(client: GrpcClient): Promise<void> {
   );
 }
 
+/** SIGSTOP takes effect only when one thread is scheduled; until then the others still serve. */
+async function freeze(member: MemberProcess): Promise<void> {
+  member.signal('SIGSTOP');
+  if (process.platform !== 'linux') return;
+  const tasks = `/proc/${member.pid}/task`;
+  const isStopped = (task: string): boolean =>
+    readFileSync(`${tasks}/${task}/stat`, 'utf8').includes(') T ');
+  await until('all threads are stopped', () => readdirSync(tasks).every(isStopped));
+}
+
 /** All rows, asked of the only member that is left. */
 async function askedAlone(cluster: LiveCluster, survivor: MemberProcess): Promise<Alone> {
   const client = cluster.client(survivor);
@@ -280,7 +291,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
           assert.ok(follower !== undefined);
           const client = cluster.client(follower);
           await KV.put(client, Buffer.from('k'), Buffer.from('v'));
-          leader.signal('SIGSTOP');
+          await freeze(leader);
           const [put, range, timeToLive] = await Promise.all([
             unary(client, '/etcdserverpb.KV/Put', { key: 'k' }),
             unary(client, '/etcdserverpb.KV/Range', { key: 'k' }),

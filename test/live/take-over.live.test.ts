@@ -271,7 +271,9 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
     await startReal();
     const [first] = cluster.members;
     assert.ok(first !== undefined);
-    const before = await call(cluster.client(first), `${API}Cluster/MemberList`, {});
+    // Linearizable, or this member may not have applied the client URLs of the others yet.
+    const request = { linearizable: true };
+    const before = await call(cluster.client(first), `${API}Cluster/MemberList`, request);
     load = await ClusterLoad.start(() => cluster.members.map(({ endpoint }) => endpoint));
     for (const [at, home] of homes.entries()) {
       const former = cluster.members[at] ?? assert.fail('one for each');

@@ -16,6 +16,7 @@ import { untilLogged } from '../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
 import { Authority, type Pair } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
+import { until } from '../support/until.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 const KINDS = ['etcd', 'etcd-ts'] as const;
@@ -224,16 +225,27 @@ for (const kind of KINDS) {
         secure.assertRejects('good', { ca: secure.files.path('other.pem') }),
       ]);
       const serial = clients['revoked']?.serial ?? '';
-      for (const text of [
-        `transport: certificate serial ${serial} revoked`,
-        'x509: certificate has expired or is not yet valid: current time',
-        'tls: failed to verify certificate: x509: certificate signed by unknown authority',
-        'x509: certificate specifies an incompatible key usage',
-        'client certificate authentication failed',
-        "tls: client didn't provide a certificate",
-        'remote error: tls: bad certificate',
-      ]) {
-        await untilLogged(secure.member, text);
+      const reasons: [text: string, client: string | undefined, options?: PutOptions][] = [
+        [`transport: certificate serial ${serial} revoked`, 'revoked'],
+        ['x509: certificate has expired or is not yet valid: current time', 'expired'],
+        [
+          'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+          'unknown',
+        ],
+        ['x509: certificate specifies an incompatible key usage', 'serving'],
+        ['client certificate authentication failed', 'elsewhere'],
+        ["tls: client didn't provide a certificate", undefined],
+        ['remote error: tls: bad certificate', 'good', { ca: secure.files.path('other.pem') }],
+      ];
+      for (const [text, client, options] of reasons) {
+        // On a busy machine etcdctl can time out before its handshake, which logs no reason.
+        await until(
+          () => `${text} in:\n${secure.member.log.slice(-4000)}`,
+          async () => {
+            if (!secure.member.log.includes(text)) await secure.assertRejects(client, options);
+            return secure.member.log.includes(text);
+          },
+        );
       }
       assert.match(
         secure.member.log,

@@ -94,6 +94,8 @@ describe('discovery by --enable-v2', { skip }, () => {
       'd',
       `--peer-urls=${late.peerUrl}`,
     );
+    // The new member may ask any peer for the membership; a linearizable read makes each apply it.
+    for (const { endpoint } of members) await etcdctl(endpoint, 'get', 'x');
     const [, cluster = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added) ?? [];
     rmSync(join(late.dataDir, 'proxy'), { recursive: true });
     const place = {

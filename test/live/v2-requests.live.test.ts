@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
+import { until } from '../support/until.ts';
 import { type CorpusCase, corpus, Placeholders } from '../support/v2/corpus.ts';
 import { replay } from '../support/v2/replay.ts';
 
@@ -76,6 +77,12 @@ describe("the v2 API, compared with etcd's recorded responses", () => {
       const followers = cluster.members.filter((member) => member !== leading);
       const [asked] = followers;
       assert.ok(asked !== undefined);
+      // A follower can serve before it is connected to the other follower.
+      await until('both peers are connected', async () => {
+        const page = await (await fetch(`http://${asked.endpoint}/metrics`)).text();
+        return page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length === 2;
+      });
+      await sleep(SETTLING_MS);
       const { cluster: id, members } = await membersOf(asked);
       const values: Record<string, string> = { CLUSTER: id };
       for (const [at, member] of [leading, ...followers].entries()) {
@@ -87,7 +94,6 @@ describe("the v2 API, compared with etcd's recorded responses", () => {
         values[`${label}_PEER`] = about.peerURLs[0];
         values[`${label}_CLIENT`] = about.clientURLs[0];
       }
-      await sleep(SETTLING_MS);
       const cases = CASES.filter(isForThree);
       assert.equal(cases.length, 16);
       const placeholders = new Placeholders(values);
