@@ -19,6 +19,10 @@ export interface Difference {
 /** More than the second that a node lives whose end is waited for. */
 const EXPIRY_MS = 2000;
 
+/** A case shows only TTLs that were set in this many latest cases. */
+const TTL_CASES = 8;
+const TTL = /(?<="ttl":)\d+/g;
+
 interface Sent {
   readonly asked: ClientRequest;
   readonly response: IncomingMessage;
@@ -30,19 +34,25 @@ export async function replay(
 ): Promise<Difference[]> {
   const differences: Difference[] = [];
   const waiting: { readonly watch: CorpusCase; readonly sent: Sent }[] = [];
+  const startsMs: number[] = [];
+  const compared = (wanted: CorpusCase, sent: Sent, body: string): Difference[] => {
+    const ageMs = performance.now() - Math.min(...startsMs.slice(-TTL_CASES));
+    return differenceOf(wanted, sent, withRecordedTtls(body, wanted, ageMs), options);
+  };
   for (const each of cases) {
     if (each.sleep_ms !== undefined) await options.sleep(each.sleep_ms);
+    startsMs.push(performance.now());
     for (let at = 1; at < (each.repeat ?? 1); at++) await bodyOf(await send(each, options, at - 1));
     const sent = await send(each, options, (each.repeat ?? 1) - 1);
     if (each.answered_by !== undefined) {
       waiting.push({ watch: each, sent });
       continue;
     }
-    differences.push(...differenceOf(each, sent, await bodyOf(sent), options));
+    differences.push(...compared(each, sent, await bodyOf(sent)));
     for (const { watch, sent: open } of waiting) {
       if (watch.answered_by !== each.name) continue;
       if (watch.response_body.includes('"action":"expire"')) await options.sleep(EXPIRY_MS);
-      differences.push(...differenceOf(watch, open, await eventsOf(watch, open), options));
+      differences.push(...compared(watch, open, await eventsOf(watch, open)));
     }
   }
   return differences;
@@ -83,6 +93,16 @@ async function eventsOf(watch: CorpusCase, sent: Sent): Promise<string> {
     if (events.split('\n').length > count) break;
   }
   return events;
+}
+
+/** Restores each TTL that is below the recorded one by at most the whole seconds of `ageMs`. */
+function withRecordedTtls(body: string, wanted: CorpusCase, ageMs: number): string {
+  const recorded = [...(wanted.response_body.match(TTL) ?? [])];
+  return body.replace(TTL, (ttl) => {
+    const expected = recorded.shift() ?? ttl;
+    const lostS = Number(expected) - Number(ttl);
+    return lostS > 0 && lostS <= ageMs / 1000 ? expected : ttl;
+  });
 }
 
 function differenceOf(
