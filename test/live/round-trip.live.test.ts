@@ -173,7 +173,8 @@ describe(`round trips of random content, SEED=${SEED} KEYS=${SIZE.keys} LARGE=${
     const file = join(folder, name);
     const etcdctl = etcdctls()[0] ?? 'etcdctl';
     const endpoint = `--endpoints=${member.endpoint}`;
-    await must(etcdctl, endpoint, '--command-timeout=300s', 'snapshot', 'save', file);
+    const timeouts = ['--dial-timeout=20s', '--command-timeout=300s'];
+    await must(etcdctl, endpoint, ...timeouts, 'snapshot', 'save', file);
     return file;
   }
 

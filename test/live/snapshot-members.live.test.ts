@@ -6,6 +6,7 @@ import { call, type Fields, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import {
+  ETCDCTL_TIMEOUTS,
   etcdLine,
   freePort,
   liveSkipReason,
@@ -140,7 +141,8 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     if (from === member) return;
     const id = BigInt((await cluster.status(member)).id).toString(16);
     const path = realTool('etcdctl') ?? 'etcdctl';
-    const moved = await run(path, [`--endpoints=${from.endpoint}`, 'move-leader', id]);
+    const flags = [`--endpoints=${from.endpoint}`, ...ETCDCTL_TIMEOUTS];
+    const moved = await run(path, [...flags, 'move-leader', id]);
     assert.equal(moved.code, 0, moved.stderr);
     assert.equal(await cluster.leader(), member);
   }
@@ -196,7 +198,8 @@ describe('newcomers to a cluster whose log begins late', {
       await writeMany(cluster, founder, { prefix: 'before' });
       const etcdctl = async (...args: string[]): Promise<string> => {
         const path = realTool('etcdctl') ?? 'etcdctl';
-        const done = await run(path, [`--endpoints=${founder.endpoint}`, ...args]);
+        const endpoint = `--endpoints=${founder.endpoint}`;
+        const done = await run(path, [endpoint, ...ETCDCTL_TIMEOUTS, ...args]);
         assert.equal(done.code, 0, done.stderr);
         return done.stdout;
       };

@@ -35,6 +35,7 @@ import {
   KV,
 } from '../support/grpc-client.ts';
 import {
+  ETCDCTL_TIMEOUTS,
   etcdctls,
   freePort,
   liveSkipReason,
@@ -195,7 +196,8 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
   const etcdutl = realTool('etcdutl') ?? 'etcdutl';
 
   const save = async (path: string, etcdctl = etcdctls()[0] ?? 'etcdctl'): Promise<void> => {
-    await must(etcdctl, `--endpoints=${member.endpoint}`, 'snapshot', 'save', path);
+    const flags = [`--endpoints=${member.endpoint}`, ...ETCDCTL_TIMEOUTS];
+    await must(etcdctl, ...flags, 'snapshot', 'save', path);
   };
   const status = async (path: string): Promise<Fields> =>
     JSON.parse(await must(etcdutl, 'snapshot', 'status', path, '-w', 'json')) as Fields;
@@ -324,7 +326,8 @@ describe('snapshot save of real etcd, taken in', { skip: SKIP }, () => {
     client.close();
     const [saved, again] = [join(folder, 'saved.db'), join(folder, 'again.db')];
     const etcdctl = realTool('etcdctl') ?? 'etcdctl';
-    await must(etcdctl, `--endpoints=${real.endpoint}`, 'snapshot', 'save', saved);
+    const flags = [`--endpoints=${real.endpoint}`, ...ETCDCTL_TIMEOUTS];
+    await must(etcdctl, ...flags, 'snapshot', 'save', saved);
     await inAndOut(saved, again, folder);
     const etcdutl = realTool('etcdutl') ?? 'etcdutl';
     const status = async (path: string): Promise<Fields> => {

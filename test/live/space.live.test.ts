@@ -6,7 +6,14 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { call, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
-import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import {
+  ETCDCTL_TIMEOUTS,
+  freePort,
+  liveSkipReason,
+  MemberProcess,
+  realTool,
+  run,
+} from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
 const QUOTA = 16 * 1024 * 1024;
@@ -17,7 +24,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 /** What etcdctl prints, without what its client logs of itself. */
 async function etcdctl(member: MemberProcess, ...args: string[]): Promise<string> {
   const options = { env: { ETCDCTL_API: '3' } };
-  const flags = [`--endpoints=${member.endpoint}`, ...args];
+  const flags = [`--endpoints=${member.endpoint}`, ...ETCDCTL_TIMEOUTS, ...args];
   const { code, stdout, stderr } = await run(realTool('etcdctl') ?? 'etcdctl', flags, options);
   const lines = stderr.split('\n').filter((line) => !line.startsWith('{') && line !== '');
   return [`exit ${code}`, stdout.trim(), ...lines].join('\n').replace(/took .*/, 'took T');

@@ -18,6 +18,7 @@ import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { MixedLoad } from '../support/mixed-load.ts';
 import {
+  ETCDCTL_TIMEOUTS,
   etcdctls,
   etcdLine,
   freePort,
@@ -119,7 +120,8 @@ const SAME_BUCKETS = ['alarm', 'auth', 'authRoles', 'authUsers', 'lease', 'membe
 async function rowsOf(member: MemberProcess): Promise<Fields> {
   const path = join(member.folder, `${process.hrtime.bigint()}.db`);
   const etcdctl = etcdctls()[0] ?? 'etcdctl';
-  await must(etcdctl, `--endpoints=${member.endpoint}`, 'snapshot', 'save', path);
+  const flags = [`--endpoints=${member.endpoint}`, ...ETCDCTL_TIMEOUTS];
+  await must(etcdctl, ...flags, 'snapshot', 'save', path);
   const content = withFile(path, contentOf);
   return Object.fromEntries(SAME_BUCKETS.map((name) => [name, content[name]]));
 }
@@ -229,7 +231,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
     await untilLogged(ours, 'serving client traffic');
     for (const [at, etcdctl] of etcdctls().entries()) {
       const ctl = (...args: string[]): Promise<string> =>
-        must(etcdctl, `--endpoints=${ours.endpoint}`, ...args);
+        must(etcdctl, `--endpoints=${ours.endpoint}`, ...ETCDCTL_TIMEOUTS, ...args);
       // etcdctl prints protobuf's text format, whose spaces differ between builds.
       if (at === 0) assert.match(await ctl('alarm', 'list'), /^memberID:77 +alarm:NOSPACE ?\n$/);
       await ctl('alarm', 'disarm');

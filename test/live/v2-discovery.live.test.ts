@@ -3,7 +3,14 @@ import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
+import {
+  ETCDCTL_TIMEOUTS,
+  etcdLine,
+  liveSkipReason,
+  MemberProcess,
+  realTool,
+  run,
+} from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
@@ -45,7 +52,8 @@ describe('discovery by --enable-v2', { skip }, () => {
 
   const etcdctl = async (endpoint: string, ...args: string[]): Promise<string> => {
     const command = realTool('etcdctl') ?? 'etcdctl';
-    const { code, stdout, stderr } = await run(command, [`--endpoints=${endpoint}`, ...args]);
+    const flags = [`--endpoints=${endpoint}`, ...ETCDCTL_TIMEOUTS];
+    const { code, stdout, stderr } = await run(command, [...flags, ...args]);
     assert.equal(code, 0, stderr);
     return stdout;
   };

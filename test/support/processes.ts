@@ -48,6 +48,9 @@ export function etcdctls(): string[] {
   return [...new Set(found)];
 }
 
+/** For an etcdctl command that must succeed: a stall can outlast the defaults of 2 s and 5 s. */
+export const ETCDCTL_TIMEOUTS = ['--dial-timeout=20s', '--command-timeout=20s'] as const;
+
 /** Why a test that needs these tools cannot run here, or false if it can. */
 export function liveSkipReason(...tools: ('etcd' | 'etcdctl' | 'etcdutl')[]): string | false {
   const missing = tools.filter((tool) => realTool(tool) === undefined);

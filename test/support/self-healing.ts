@@ -2,7 +2,7 @@
 
 import type { TestContext } from 'node:test';
 import { LiveCluster } from './live-cluster.ts';
-import { ETCD_TS, type MemberProcess, realTool, run } from './processes.ts';
+import { ETCD_TS, ETCDCTL_TIMEOUTS, type MemberProcess, realTool, run } from './processes.ts';
 import { until } from './until.ts';
 
 export async function clusterWith(
@@ -39,7 +39,7 @@ export function page({ endpoint }: MemberProcess, path: string): Promise<string>
 export async function ctl({ endpoint }: MemberProcess, ...args: string[]): Promise<string> {
   const { stdout, stderr } = await run(realTool('etcdctl') ?? 'etcdctl', [
     `--endpoints=${endpoint}`,
-    '--command-timeout=20s',
+    ...ETCDCTL_TIMEOUTS,
     ...args,
   ]);
   return stdout + stderr;
