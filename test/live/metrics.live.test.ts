@@ -48,6 +48,14 @@ async function scrape({ endpoint }: MemberProcess): Promise<Page> {
   return parsePrometheus(await answer.text());
 }
 
+/** The event loop series are shown only if the 10 ms sampler has run since the previous scrape. */
+function scrapeWithLag(member: MemberProcess): Promise<Page> {
+  return until('a sample of the event loop delay', async () => {
+    const page = await scrape(member);
+    return valueOf(page, 'nodejs_eventloop_lag_p99_seconds') !== undefined && page;
+  });
+}
+
 async function withMember(
   kind: 'etcd-ts' | 'etcd',
   use: (member: MemberProcess, client: GrpcClient) => Promise<void>,
@@ -120,7 +128,7 @@ describe('metrics: ours', () => {
         etcd_ts_thread_connections: ['gauge', 'thread'],
         etcd_ts_thread_reads_total: ['counter'],
       };
-      assert.deepEqual(shapesOf(await scrape(member)), {
+      assert.deepEqual(shapesOf(await scrapeWithLag(member)), {
         ...without({ ...SERVED, ...OWN }, later),
         ...ofThreads,
       });
@@ -137,7 +145,7 @@ describe('metrics: ours', () => {
         const commits = 'etcd_disk_backend_commit_duration_seconds_count';
         return (valueOf(await scrape(member), commits) ?? 0) > (valueOf(before, commits) ?? 0);
       });
-      const after = await scrape(member);
+      const after = await scrapeWithLag(member);
       const grown = (name: string, labels = {}): number =>
         (valueOf(after, name, labels) ?? 0) - (valueOf(before, name, labels) ?? 0);
       assert.equal(grown('etcd_disk_wal_fsync_duration_seconds_count'), 10);
