@@ -20,6 +20,7 @@ const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 const LEASE = '77';
 /** Requests under way when something changes may have been found good just before. */
 const STALE = '3 etcdserver: revision of auth store is old';
+const INVALID_TOKEN = '16 etcdserver: invalid auth token';
 
 function put(key: string, fields: Fields = {}): Step {
   return { path: '/etcdserverpb.KV/Put', request: { key, value: 'v', ...fields } };
@@ -184,6 +185,14 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
       const told = new Story(learner);
       // Simple tokens are not in snapshots, and since 3.6 etcd may send a new member one.
       for (const user of ['root', 'ann']) await story.send(login(user));
+      // etcd waits only for the entry before a token's login; etcd-ts must wait for the login.
+      if (KINDS[sides.indexOf(side)] === 'etcd') {
+        const read = get('a', { serializable: true });
+        await until(
+          'the learner applies the logins',
+          async () => (await learner.send(read, 'ann')) !== INVALID_TOKEN,
+        );
+      }
       for (const user of ['root', 'ann', undefined]) {
         await told.send(get('a', { serializable: true }), user);
         await told.send(get('x', { serializable: true }), user);

@@ -13,6 +13,7 @@ import { TokenKeys } from '../support/auth/token-keys.ts';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_120);
@@ -29,7 +30,7 @@ async function mixedCluster(tokenFlag: string): Promise<LiveCluster> {
       name: `m${at}`,
       peerPort,
       initialCluster,
-      flags: ['--bcrypt-cost=4', tokenFlag],
+      flags: ['--bcrypt-cost=4', tokenFlag, STABLE_LEADER],
     }),
   );
   const started = await Promise.allSettled(starting);
@@ -121,13 +122,17 @@ class Run {
     await this.#send(auth('AuthEnable'));
     await this.#login('root');
     const key = 'leased';
+    const count = { path: '/etcdserverpb.KV/Range', request: { key, countOnly: true } };
+    // A member that has yet to apply AuthEnable or the login ignores or rejects the token.
+    for (const each of this.#cluster.members) {
+      await until('the member accepts the token', () => this.#send(count, 'root', each));
+    }
     await this.#send(
-      { path: '/etcdserverpb.Lease/LeaseGrant', request: { ID: '99', TTL: 3 } },
+      { path: '/etcdserverpb.Lease/LeaseGrant', request: { ID: '99', TTL: 5 } },
       'root',
     );
     const put = { path: '/etcdserverpb.KV/Put', request: { key, lease: '99' } };
     assert.ok((await this.#send(put, 'root')) !== undefined);
-    const count = { path: '/etcdserverpb.KV/Range', request: { key, countOnly: true } };
     // Picked once, or the number of polls would change the rest of the seeded history.
     const member = this.#random.pick(this.#cluster.members);
     await until(

@@ -6,6 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { KV } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, ROOT, run, temporaryFolder } from '../support/processes.ts';
 import { clusterWith, comes, ctl, utl } from '../support/self-healing.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 const skip = liveSkipReason('etcdctl');
 
@@ -28,7 +29,7 @@ async function startIn(t: TestContext, folder: string, ...flags: string[]) {
 describe('the histories of a backup', { skip }, () => {
   it('BACKUP-I11: all members stop at once, twice -> every write is there, in one history', async (t) => {
     const { url, restore } = location(t);
-    const cluster = await clusterWith(t, 3, url, '--backup-log-interval=1h');
+    const cluster = await clusterWith(t, 3, url, STABLE_LEADER, '--backup-log-interval=1h');
     for (const round of [1, 2]) {
       if (round === 2) await Promise.all(cluster.members.map((member) => member.restart()));
       const leader = await cluster.leader();

@@ -23,7 +23,8 @@ class History {
   readonly moments: { revision: number; atMs: number; keys: Map<string, string> }[] = [];
   readonly #keys = new Map<string, string>();
 
-  async write(client: GrpcClient, count: number): Promise<void> {
+  async write(cluster: LiveCluster, leader: MemberProcess, count: number): Promise<void> {
+    const client = cluster.client(leader);
     for (let at = 0; at < count; at++) {
       const [key, value] = [`k${randomInt(40)}`, String(this.moments.length)];
       const deletes = randomInt(4) === 0 && this.#keys.delete(key);
@@ -35,7 +36,8 @@ class History {
       );
       const revision = Number((header as Fields)['revision']);
       if (at % 50 === 25) await call(client, '/etcdserverpb.KV/Compact', { revision });
-      // The last moment is one to be restored by its time, which each member takes for itself.
+      // The last moment is restored by its time, which each member takes when it applies the write.
+      if (at === count - 1) await cluster.equalHash(cluster.members.filter((one) => one.isRunning));
       await sleep(at === count - 1 ? 1000 : 5);
       this.moments.push({ revision, atMs: Date.now() - 1, keys: new Map(this.#keys) });
     }
@@ -82,14 +84,14 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     const first = await cluster.leader();
     const history = new History();
     await comes(/verified a snapshot/, () => first.log);
-    await history.write(cluster.client(first), 200);
+    await history.write(cluster, first, 200);
     s3.signal('SIGSTOP');
-    await history.write(cluster.client(first), 200);
+    await history.write(cluster, first, 200);
     await comes(/^etcd_ts_backup_unsaved_seconds ([2-9]|\d\d)/m, () => page(first, '/metrics'));
     await first.kill();
     s3.signal('SIGCONT');
     const second = await cluster.leader(cluster.members.filter((member) => member !== first));
-    await history.write(cluster.client(second), 200);
+    await history.write(cluster, second, 200);
     await comes(/^etcd_ts_backup_unsaved_seconds 0$/m, () => page(second, '/metrics'));
     assert.deepEqual(
       second.log

@@ -15,6 +15,7 @@ import {
   realTool,
   run,
 } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 type Kind = 'etcd' | 'etcd-ts';
@@ -31,8 +32,8 @@ const REPLACEMENTS: readonly Replacement[] = [
   { joins: 'learner', leads: 'leader, removed' },
 ];
 
-/** So that members need not be connected for 5 s before each change. */
-const FLAGS = ['--strict-reconfig-check=false'];
+/** Without the strict check, members need not be connected for 5 s before each change. */
+const FLAGS = ['--strict-reconfig-check=false', STABLE_LEADER];
 
 describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   const cluster = new LiveCluster();
@@ -119,6 +120,10 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     const learner = joins === 'learner' ? ['--learner'] : [];
     const peerURLs = `--peer-urls=http://127.0.0.1:${peerPort}`;
     const added = await etcdctl('member', 'add', name, ...learner, peerURLs);
+    // The new member exits if the peer that it asks has yet to apply the addition.
+    for (const peer of cluster.members) {
+      await call(cluster.client(peer), '/etcdserverpb.Cluster/MemberList', { linearizable: true });
+    }
     const member = await MemberProcess.start({
       kind,
       name,

@@ -233,6 +233,10 @@ describe('a cluster of three', { skip }, () => {
   it('member add and remove -> a fourth catches up, and ends when it is removed', async () => {
     const peerPort = await freePort();
     const added = await changeMembers('add', 'm3', `--peer-urls=http://127.0.0.1:${peerPort}`);
+    // The new member exits if the peer that it asks has yet to apply the addition.
+    for (const peer of cluster.members) {
+      await call(cluster.client(peer), '/etcdserverpb.Cluster/MemberList', { linearizable: true });
+    }
     const fourth = await MemberProcess.start({
       kind: 'etcd-ts',
       name: 'm3',

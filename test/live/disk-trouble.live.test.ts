@@ -11,6 +11,7 @@ import { type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { MemberProcess, type Place, temporaryFolder } from '../support/processes.ts';
 import { SmallDisk, smallDiskSkipReason } from '../support/small-disk.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 /** Room for the first segment of the log (61 MiB) and some state, but for no second segment. */
 const DISK_MIB = 72;
@@ -97,7 +98,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
 
   it('full under one of three -> the others go on; with more room it catches up', async (t) => {
     const disk = new SmallDisk(DISK_MIB);
-    const cluster = await LiveCluster.start(3, { folders: [disk.folder] });
+    const cluster = await LiveCluster.start(3, { folders: [disk.folder], flags: [STABLE_LEADER] });
     const [small, ...others] = cluster.members as [MemberProcess, ...MemberProcess[]];
     const client = cluster.client(others[0] ?? small);
     try {

@@ -35,6 +35,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { comparable, isKnownDifference, type Outcome } from './etcdutl-differences.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_120);
@@ -407,6 +408,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
           folder: restored,
           peerPort,
           initialCluster,
+          flags: [STABLE_LEADER],
         });
       }),
     );
