@@ -24,6 +24,8 @@ export interface CompactorOptions {
   /** Rows looked at between two pauses. */
   readonly batchLimit: number;
   readonly sliceKeysMax: number;
+  /** The size of bucket `key`. */
+  readonly rowBytes: () => number;
   /** Whether a range that reads below `floor` is still going on. */
   readonly hasReadBelow: (floor: Revision) => boolean;
 }
@@ -172,6 +174,8 @@ export class Compactor {
       {
         span,
         batchLimit: this.#options.batchLimit,
+        rowBytes: this.#options.rowBytes(),
+        isAwaited: () => this.#onStall.size > 0,
         goesOn: () => !this.#isClosed,
         onStall: (isStalled) => this.#setStalled(isStalled),
         removed: (bytes) => {

@@ -13,10 +13,28 @@ import { type HashSpan, KvHash } from './hash/kv-hash.ts';
 import { SCAN_ROWS } from './hash/row-scan.ts';
 import type { StorePorts } from './store-ports.ts';
 
+/**
+ * While the member takes writes, a pass rests after each so many bytes, since the batch limit counts
+ * only rows. A large store gets longer stretches, so that all rests add up to at most 12 s.
+ */
+const REST_BYTES_MIN = 256 * 1024;
+const RESTS_MAX = 400;
+/** The length of a rest, in compaction pauses. */
+const REST_PAUSES = 3;
+/**
+ * After so many batches of rows a pass no longer rests, and each pause runs alongside its batch.
+ * Otherwise millions of rows would not be removed before the next compaction is due.
+ */
+const HURRY_AFTER_BATCHES = 500;
+
 export interface RemovalPassOptions {
   readonly span: HashSpan;
   /** Rows looked at between two pauses. */
   readonly batchLimit: number;
+  /** The size of bucket `key`. */
+  readonly rowBytes: number;
+  /** Whether a client waits for the pass, which then does not rest. */
+  readonly isAwaited: () => boolean;
   /** Asked once a turn; the pass ends early when it says no. */
   readonly goesOn: () => boolean;
   /** Called when the pass begins to wait for disk space, and when it resumes. */
@@ -32,6 +50,9 @@ export class RemovalPass {
   readonly #ports: StorePorts;
   readonly #kept: KeptRows;
   readonly #hash: KvHash;
+  #rows = 0;
+  /** Bytes scanned since the last rest, and the applied index at its start. */
+  #stretch: { bytes: number; readonly appliedIndex: number };
 
   /** All rows up to the span's revision, which is the floor, are on disk. */
   constructor(options: RemovalPassOptions, ports: StorePorts) {
@@ -39,6 +60,7 @@ export class RemovalPass {
     this.#ports = ports;
     this.#kept = new KeptRows(ports.index, options.span.revision);
     this.#hash = new KvHash(options.span);
+    this.#stretch = { bytes: 0, appliedIndex: ports.buffer.appliedIndex };
   }
 
   /** Hash of the rows as they were before the pass; complete when that is over. */
@@ -52,11 +74,31 @@ export class RemovalPass {
     for (let from = revisionKey(0, 0); ; ) {
       if (!this.#hasAmpleSpace()) await this.#waitForSpace();
       if (!this.#options.goesOn()) return false;
+      const pausing = this.#isInHurry ? this.#ports.compactionPause() : undefined;
       const last = await this.#batch(from, to);
       if (!this.#options.goesOn()) return false;
       if (last === undefined) return true;
-      await this.#ports.compactionPause();
+      await (pausing ?? this.#pause());
       from = keySuccessor(last);
+    }
+  }
+
+  get #isInHurry(): boolean {
+    return this.#rows >= HURRY_AFTER_BATCHES * this.#options.batchLimit;
+  }
+
+  get #needsRest(): boolean {
+    if (this.#isInHurry) return false;
+    const { bytes, appliedIndex } = this.#stretch;
+    if (bytes < Math.max(REST_BYTES_MIN, this.#options.rowBytes / RESTS_MAX)) return false;
+    return this.#ports.buffer.appliedIndex > appliedIndex && !this.#options.isAwaited();
+  }
+
+  async #pause(): Promise<void> {
+    const rests = this.#needsRest;
+    if (rests) this.#stretch = { bytes: 0, appliedIndex: this.#ports.buffer.appliedIndex };
+    for (let left = rests ? REST_PAUSES : 1; left > 0 && this.#options.goesOn(); left--) {
+      await this.#ports.compactionPause();
     }
   }
 
@@ -101,7 +143,7 @@ export class RemovalPass {
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();
         // The wait comes after the cursor is closed, which keeps space from being freed.
-        if (!this.#hasAmpleSpace()) break;
+        if (!this.#hasAmpleSpace() || this.#needsRest) break;
       }
     } finally {
       await cursor.close();
@@ -113,6 +155,8 @@ export class RemovalPass {
     const { main, sub, tombstone } = readRevisionKey(rowKey);
     const row = { main, sub, tombstone, rowKey, value };
     this.reached = main;
+    this.#rows++;
+    this.#stretch.bytes += value.length;
     const isLeft = this.#kept.isLeft(row);
     this.#hash.add(row, () => isLeft);
     if (isLeft) return;

@@ -121,6 +121,7 @@ export class Store implements History {
       {
         batchLimit: options.compactionBatchLimit,
         sliceKeysMax: options.sliceKeysMax,
+        rowBytes: () => this.rowBytes,
         hasReadBelow: (floor) =>
           this.#ranges.hasReadBelow(floor) || this.#hashes.hasReadBelow(floor),
       },

@@ -106,7 +106,7 @@ class KeyPermissions {
   readsLease(id: LeaseId): KeyRefusal {
     const { lessor } = this.#state;
     if (!lessor.exists(id)) return undefined;
-    return firstRefusal(lessor.keys(id), (key) =>
+    return firstRefusal(lessor.unsortedKeys(id), (key) =>
       this.#access.refusalToRead({ key, rangeEnd: EMPTY_BYTES }),
     );
   }
@@ -118,14 +118,14 @@ class KeyPermissions {
   writesLease(id: LeaseId): KeyRefusal {
     const { auth, lessor } = this.#state;
     if (!lessor.exists(id) || auth.adminRefusal(this.#identity) === undefined) return undefined;
-    return firstRefusal(lessor.keys(id), (key) =>
+    return firstRefusal(lessor.unsortedKeys(id), (key) =>
       this.#access.refusalToWrite({ key, rangeEnd: EMPTY_BYTES }),
     );
   }
 }
 
 function firstRefusal<Item>(
-  items: readonly Item[],
+  items: Iterable<Item>,
   refusalOf: (item: Item) => KeyRefusal,
 ): KeyRefusal {
   for (const item of items) {

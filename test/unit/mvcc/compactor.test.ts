@@ -103,6 +103,44 @@ describe('compaction: what goes', () => {
     await harness.close();
   });
 
+  it('large rows -> it rests between them, but only under writes and while no client waits', async () => {
+    async function pauses({ writes = false, isAwaited = false }): Promise<number> {
+      const harness = await StoreHarness.open();
+      for (let i = 0; i < 2000; i++) harness.put(`k${i % 50}`, 'v'.repeat(2000));
+      const { turns, buffer } = harness.now;
+      await buffer.flush();
+      turns.hold();
+      ok(harness.compact(2001));
+      const settled = isAwaited ? harness.store.compactionsSettled() : undefined;
+      let steps = 0;
+      for (await turn(); harness.store.tasks.length > 0; steps++) {
+        if (writes) harness.put('between', '');
+        await turns.step();
+      }
+      await settled;
+      await harness.close();
+      return steps;
+    }
+    const idle = await pauses({});
+    assert.equal(await pauses({ writes: true, isAwaited: true }), idle);
+    assert.ok((await pauses({ writes: true })) > idle + 15);
+  });
+
+  it('after 500 batches -> each pause runs alongside its batch', async () => {
+    const harness = await StoreHarness.open({ store: { compactionBatchLimit: 1 } });
+    for (let i = 0; i < 510; i++) harness.put('k', '');
+    const { turns, buffer } = harness.now;
+    await buffer.flush();
+    turns.hold();
+    ok(harness.compact(511));
+    let overlaps = 0;
+    for (await turn(); harness.store.tasks.length > 0; await turns.stepNewest()) {
+      if (turns.waiting === 2) overlaps++;
+    }
+    assert.equal(overlaps, 10);
+    await harness.close();
+  });
+
   it('removals fill batches: at the bound of the write buffer it waits for a flush', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 5 },

@@ -1,5 +1,6 @@
 /** Collects what one commit does to the chunks: adds, replaces, splits, moves and removes them. */
 
+import { setImmediate } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../../base/bytes.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
@@ -178,18 +179,35 @@ export class ChunkUpdates {
     splits: boolean,
   ): Promise<void> {
     const files = this.#files;
-    const buffer = files.buffers.take();
-    const addresses = targets.map((target) => this.#addressOf(target));
-    const chunks = await files.readEach(addresses, buffer);
-    for (const [at, { number, changes }] of targets.entries()) {
-      const chunk = chunks[at];
-      const rows = changedRows(chunk === undefined ? [] : rowsOf(chunk), changes);
-      if (rows === undefined) continue;
-      const onlyRemoves = changes.every(({ value }) => value === undefined);
-      if (splits && onlyRemoves && chunk !== undefined) this.#split(number, chunk, rows);
-      else this.#replace(number, rows, builder);
+    let at = 0;
+    // A compaction has just scanned these chunks. From the page cache, a synchronous read costs far
+    // less than one in the thread pool.
+    for (; at < targets.length && files.pace.mayBlock(performance.now()); at++) {
+      const target = targets[at] as ChangedChunk;
+      const address = this.#addressOf(target);
+      this.#changeChunk(target, address && files.readSync(address), builder, splits);
     }
+    if (at === targets.length) return setImmediate();
+    const rest = targets.slice(at);
+    const buffer = files.buffers.take();
+    const addresses = rest.map((target) => this.#addressOf(target));
+    const chunks = await files.readEach(addresses, buffer);
+    for (const [i, target] of rest.entries()) this.#changeChunk(target, chunks[i], builder, splits);
     files.buffers.giveBack(buffer);
+  }
+
+  /** Keeps no view of `chunk`. */
+  #changeChunk(
+    { number, changes }: ChangedChunk,
+    chunk: Uint8Array | undefined,
+    builder: ChunkBuilder,
+    splits: boolean,
+  ): void {
+    const rows = changedRows(chunk === undefined ? [] : rowsOf(chunk), changes);
+    if (rows === undefined) return;
+    const onlyRemoves = changes.every(({ value }) => value === undefined);
+    if (splits && onlyRemoves && chunk !== undefined) this.#split(number, chunk, rows);
+    else this.#replace(number, rows, builder);
   }
 
   /**

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { NOBODY } from '../../../../../src/auth/index.ts';
 import { Entry, PutRequest } from '../../../../../src/pb/index.ts';
 import {
@@ -29,6 +32,17 @@ describe('own entries', () => {
       [4, 5, 6, 7, 8].map((index) => taken(own, index, 2)),
       [undefined, a, undefined, b, undefined],
     );
+  });
+
+  it('a request was taken while others wait -> it is not kept alive', async () => {
+    const own = new LocalProposals();
+    for (const index of [5, 6]) own.appended(request(), index, 2);
+    const applied = new WeakRef(taken(own, 5, 2) ?? assert.fail('it is there'));
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    (runInNewContext('gc') as () => void)();
+    assert.equal(applied.deref(), undefined);
+    assert.notEqual(taken(own, 6, 2), undefined);
   });
 
   it('another leader has replaced them -> none, though the index is the same', () => {
