@@ -47,8 +47,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: 'install-halfway',
     file: 'src/server/snapshot/import-snapshot.ts',
-    text: '      for (const row of rows) {\n',
-    replacement: '      for (const row of rows.slice(1)) {\n',
+    text: '    this.buffer.put(bucket, key, value);\n',
+    replacement: '    if (bucket !== Bucket.lease) this.buffer.put(bucket, key, value);\n',
     breaks: 'a state is put in place before all of its rows are there',
   },
   {

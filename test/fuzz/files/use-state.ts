@@ -1,5 +1,7 @@
 /** Brings a state into memory, reads all of it and writes a little; throws what no reader may throw. */
+
 import { NO_TOKENS } from '../../../src/auth/index.ts';
+import { runSteps } from '../../../src/base/steps.ts';
 import { WatchHub } from '../../../src/mvcc/index.ts';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../src/pb/index.ts';
 import { restoreMemberState } from '../../../src/server/member/state/member-state.ts';
@@ -41,7 +43,7 @@ export async function useState({ backend, meta }: OpenState): Promise<void> {
   expect(!((await store.hashKv(0)) instanceof Error), 'the newest revision cannot be hashed');
   const revision = store.currentRevision;
   store.put(PutRequest.create({ key: ALL, value: ALL }));
-  store.deleteRange(DeleteRangeRequest.create({ key: ALL }));
+  runSteps(store.deleteRange(DeleteRangeRequest.create({ key: ALL })));
   expect(store.currentRevision === revision + 2, 'two writes make two revisions');
   await buffer.flush();
   expect(cluster.members.length + alarms.list(0).length >= 0, 'members or alarms cannot be listed');

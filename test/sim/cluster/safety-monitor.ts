@@ -245,11 +245,18 @@ export class SafetyMonitor {
       if (watched?.member === member) watched.isReplaced = true;
       restored(store);
     };
-    hub.committed = (revision, changes) => {
+    const stage = hub.stage.bind(hub);
+    const staged: Parameters<typeof stage>[1][number][] = [];
+    hub.stage = (revision, changes) => {
+      staged.push(...changes);
+      stage(revision, changes);
+    };
+    hub.committed = (revision, rest) => {
+      const changes = [...staged.splice(0), ...rest];
       // It is told of while the entry is being applied.
       const index = member.raft.appliedIndex + 1;
       this.#changed(machine, { revision, index, changes: changes.map(changeOf) });
-      committed(revision, changes);
+      committed(revision, rest);
     };
   }
 

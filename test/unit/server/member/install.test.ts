@@ -49,30 +49,36 @@ function gate(): { readonly passed: Promise<void>; open(): void } {
 }
 
 describe('install: the state of the leader', () => {
-  it('INSTALL-I1: the log behind the follower is gone -> it takes in the state, and goes on from there', async () => {
-    const pair = await lagging();
-    const { follower } = pair;
-    pair.isCut = false;
-    await pair.until(() => follower.member.meters.isInstalling);
-    await assertEqual(pair);
-    assert.equal(pair.snapshotsSent, 1);
-    const { isInstalling, receivedSnapshots, receivedSnapshotSyncs } = follower.member.meters;
-    assert.equal(isInstalling, false);
-    assert.deepEqual(
-      [receivedSnapshots.seconds.count, receivedSnapshotSyncs.seconds.count],
-      [1, 1],
-    );
-    await writeMany(pair, 30);
-    await assertEqual(pair);
-    await pair.pass(1000);
-    assert.deepEqual(follower.disks.files.list(KV), ['2', 'current']);
-    const others = follower.disks.files.list(SNAP).filter((name) => !name.endsWith('.snap'));
-    assert.deepEqual(others, []);
-    await follower.stop();
-    await follower.start();
-    await assertEqual(pair);
-    assert.equal(pair.snapshotsSent, 1);
-  });
+  for (const format of ['bbolt', 'rows'] as const) {
+    it(`INSTALL-I1: the log after the follower's is gone -> it installs the state (${format}), and continues`, async () => {
+      const pair = await lagging();
+      const { follower } = pair;
+      const staging = gate();
+      follower.beforeStage = () => staging.passed;
+      pair.format = format;
+      pair.isCut = false;
+      await pair.until(() => follower.member.meters.isInstalling);
+      staging.open();
+      await assertEqual(pair);
+      assert.equal(pair.snapshotsSent, 1);
+      const { isInstalling, receivedSnapshots, receivedSnapshotSyncs } = follower.member.meters;
+      assert.equal(isInstalling, false);
+      assert.deepEqual(
+        [receivedSnapshots.seconds.count, receivedSnapshotSyncs.seconds.count],
+        [1, 1],
+      );
+      await writeMany(pair, 30);
+      await assertEqual(pair);
+      await pair.pass(1000);
+      assert.deepEqual(follower.disks.files.list(KV), ['2', 'current']);
+      const others = follower.disks.files.list(SNAP).filter((name) => !name.endsWith('.snap'));
+      assert.deepEqual(others, []);
+      await follower.stop();
+      await follower.start();
+      await assertEqual(pair);
+      assert.equal(pair.snapshotsSent, 1);
+    });
+  }
 
   it('again and again, with own snapshots in between -> the same', async () => {
     const pair = await MemberPair.start(3);
