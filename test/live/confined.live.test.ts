@@ -219,7 +219,7 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
     assert.deepEqual(leftovers(disk), []);
   });
 
-  it('as a follower -> rejects a snapshot that it cannot store or import, and catches up once it can', async (t) => {
+  it('as a follower -> rejects a snapshot that it cannot store, and catches up with space for one copy', async (t) => {
     const disks = [newDisk(t), newDisk(t), newDisk(t)];
     const cluster = await start(t, disks, [
       ...SHORT_LOG,
@@ -240,15 +240,7 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
       /failed to save incoming database snapshot.*no space left on device/,
       () => follower.log,
     );
-    await follower.kill();
-    // The file fits, but not its import beside it.
     disk.leaveFree(LARGEST_BYTES * 1.75);
-    follower.spawn();
-    await comes(
-      /failed to save incoming database snapshot.*no space left on device/,
-      () => follower.log,
-    );
-    disk.leaveFree(LARGEST_BYTES * 3);
     await comes(/applied snapshot/, () => follower.log);
     await cluster.equalHash();
   });

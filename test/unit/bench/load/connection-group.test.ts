@@ -8,7 +8,8 @@ import { KeySpace } from '../../../../bench/workloads/key-space.ts';
 import { putRequests } from '../../../../bench/workloads/requests.ts';
 import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
 
-const STALL_MS = 50;
+/** Long enough that a busy machine is not taken for a stalled server. */
+const STALL_MS = 2000;
 
 describe('ConnectionGroup', () => {
   it('an event that never comes -> BENCH_STALLED, and so does what follows', async () => {
