@@ -66,6 +66,20 @@ describe('save a snapshot', () => {
     snapshot.close();
   });
 
+  it('the file fits, but not its import -> rejected, and nothing is left', async () => {
+    const files = machine();
+    const saving = receiveSnapshot(PLACE, inParts(bytes, PART_BYTES), {
+      received: snapshotsOn(files),
+      createFile: memoryGrowingFiles(files),
+      yieldTurn: noPause,
+      checkSpace: (path, needed) => {
+        if (needed > 300 * 20) throw new FileError('FILE_NO_SPACE', { path, message: 'full' });
+      },
+    });
+    await assert.rejects(saving, { code: 'FILE_NO_SPACE' });
+    assert.deepEqual(files.list(SNAP), []);
+  });
+
   it('one that is there already -> stays as it is', async () => {
     const files = machine();
     await save(files);
