@@ -149,7 +149,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
     const where = { ...segments, directory: walDirectory };
-    const snapshot = newestSnapshot(paths, ports);
+    const snapshot = newestSnapshot(paths, ports, found.consistentIndex);
     const received = new ReceivedSnapshots(snapshotDirectory, files, ports.keptStates(kvDirectory));
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
     const current = { backend, meta: found };
@@ -316,14 +316,18 @@ function metadataOf({ member, cluster }: StorageIdentity): Uint8Array {
 function newestSnapshot(
   where: { readonly walDirectory: string; readonly snapshotDirectory: string },
   { files, logger }: StoragePorts,
+  consistentIndex: LogIndex = 0,
 ): Snapshot | undefined {
   const snapshotFiles = new SnapshotFiles({ files, logger, directory: where.snapshotDirectory });
   const wal = { files, directory: where.walDirectory };
-  // Older segments are not read unless they are needed: until the next purge they can be gigabytes.
-  const newest = snapshotFiles.newestIndex();
-  const recent = validSnapshots(files, wal.directory, newest);
-  const file = snapshotFiles.loadNewest(recent);
-  if (file?.metadata.index === newest) return startSnapshot(wal, recent, file);
+  const newest = snapshotFiles.newestIndex() ?? Infinity;
+  // Until the next purge, older segments can be gigabytes. They are read only if something is amiss:
+  // a break between them tells that an earlier copy was put back over the directory.
+  if (newest <= consistentIndex) {
+    const recent = validSnapshots(files, wal.directory, newest);
+    const file = snapshotFiles.loadNewest(recent);
+    if (file?.metadata.index === newest) return startSnapshot(wal, recent, file);
+  }
   const recorded = validSnapshots(files, wal.directory);
   return startSnapshot(wal, recorded, snapshotFiles.loadNewest(recorded));
 }
