@@ -15,7 +15,7 @@ import type { StorePorts } from './store-ports.ts';
 
 /**
  * While the member takes writes, a pass rests after each so many bytes, since the batch limit counts
- * only rows. A large store gets longer stretches, so that all rests add up to at most 12 s.
+ * only rows. A large store gets longer stretches, so that a pass has at most `RESTS_MAX` rests.
  */
 const REST_BYTES_MIN = 256 * 1024;
 const RESTS_MAX = 400;

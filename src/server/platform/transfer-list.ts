@@ -23,7 +23,7 @@ let closedPort: MessagePort | undefined;
 
 /**
  * Frees the buffer of `bytes` now; all its views become empty. For a thread that receives many bytes
- * but allocates few objects: V8 would let gigabytes pile up before it collects them.
+ * but allocates few objects, and so seldom collects garbage.
  */
 export function freeBuffer({ length, buffer }: Uint8Array): void {
   if (length < LATER_BYTES) return;

@@ -26,7 +26,8 @@ export interface EntrySink {
   prefetch(entries: readonly Entry[], start: number, end: number): number;
   /**
    * Backpressure from the backend: false while too many applied changes are unflushed, during a
-   * prefetch, and while an entry is unfinished. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
+   * prefetch, and while an entry is unfinished. No entry is applied then, and the owner must call
+   * `MemberNode.wake` afterwards.
    */
   readonly hasRoom: boolean;
 }
