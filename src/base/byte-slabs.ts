@@ -240,14 +240,23 @@ export class ByteSlabs {
     return prefix - end;
   }
 
-  /** Length of the longest common prefix of two entries. */
-  commonPrefix(a: SlabRef, b: SlabRef): number {
+  /** The entry's byte at `offset`; -1 after its end. */
+  byteAt(ref: SlabRef, offset: number): number {
+    const slab = this.#slabOf(ref);
+    const at = this.#offset(ref) + HEADER_BYTES;
+    return offset < (slab.words[(at >>> 2) - 1] as number)
+      ? (slab.bytes[at + offset] as number)
+      : -1;
+  }
+
+  /** Length of the longest common prefix of two entries, known to be at least `min`, up to `max`. */
+  commonPrefix(a: SlabRef, b: SlabRef, min = 0, max: number = this.length(a)): number {
     const aBytes = this.#slabOf(a).bytes;
     const bBytes = this.#slabOf(b).bytes;
     const aAt = this.#offset(a) + HEADER_BYTES;
     const bAt = this.#offset(b) + HEADER_BYTES;
-    const end = Math.min(this.length(a), this.length(b));
-    let shared = 0;
+    const end = Math.min(max, this.length(a), this.length(b));
+    let shared = min;
     while (shared < end && aBytes[aAt + shared] === bBytes[bAt + shared]) shared++;
     return shared;
   }

@@ -15,8 +15,10 @@ import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
 import { NO_SLOT, type Slot } from './index/slot.ts';
 import { rowOf, SlotColumns } from './index/slot-columns.ts';
 import { SlotTable } from './index/slot-table.ts';
+import { runSteps, type Steps } from './index/steps.ts';
+import { loadTree } from './index/tree-loader.ts';
 
-export { NO_SLOT, type Slot };
+export { NO_SLOT, type Slot, type Steps };
 
 /** Keys in [start, end); `end` undefined = no upper bound. Empty when end <= start. */
 export interface KeySpan {
@@ -71,6 +73,8 @@ export class KeyIndex {
   /** The key that was looked up last, and what was found, until keys are added or removed. */
   #sought: Uint8Array | undefined;
   #found: Slot = NO_SLOT;
+  /** While true, the tree is empty, and keys are found only by the hash table. */
+  #isLoading = false;
 
   constructor(options: KeyIndexOptions = {}) {
     this.#slabs = new ByteSlabs({
@@ -108,7 +112,7 @@ export class KeyIndex {
    */
   find(key: Uint8Array): Slot {
     if (key === this.#sought) return this.#found;
-    this.#found = this.#table.find(key) ?? this.#tree.seek(key);
+    this.#found = this.#table.find(key) ?? this.#findInTree(key);
     this.#sought = key;
     return this.#found;
   }
@@ -142,6 +146,26 @@ export class KeyIndex {
     this.#setNewest(slot, main, checkedTag(sub, true));
   }
 
+  /**
+   * Speeds up the {@link restore} of many keys into a new index. Until {@link finishLoading} is done,
+   * only `reserve`, `restore` and the methods that take a slot may be used.
+   */
+  startLoading(): void {
+    assert(this.#columns.end === 0, 'index: only a new index is loaded');
+    this.#isLoading = true;
+  }
+
+  /** Prepares for the next `count` revisions of a load. */
+  *reserve(count: number): Steps {
+    yield* this.#table.reserve(count);
+  }
+
+  *finishLoading(): Steps {
+    if (!this.#isLoading) return;
+    this.#isLoading = false;
+    yield* loadTree(this.#tree, this.#slabs, this.#columns);
+  }
+
   /** Adds a revision read back from disk; called in ascending (main, sub) order. */
   restore(key: Uint8Array, revision: StoredRevision): Slot {
     const { main, tombstone } = revision;
@@ -152,7 +176,7 @@ export class KeyIndex {
     if (slot === NO_SLOT) return this.#insert(key, { main, tag, createMain, version });
     const page = this.#columns.page(slot);
     const row = rowOf(slot);
-    if (isTombstone(page.modTag(row)) !== tombstone) {
+    if (!this.#isLoading && isTombstone(page.modTag(row)) !== tombstone) {
       this.#seekSlot(slot);
       this.#tree.setLive(!tombstone);
     }
@@ -319,6 +343,12 @@ export class KeyIndex {
     return this.#history.checkList(page.older(rowOf(slot)), main, tag);
   }
 
+  /** For a key whose hash too many others have. That ends a load early. */
+  #findInTree(key: Uint8Array): Slot {
+    if (this.#isLoading) runSteps(this.finishLoading());
+    return this.#tree.seek(key);
+  }
+
   #insert(key: Uint8Array, first: FirstRevision): Slot {
     // Before the keys take a new slab, space that compaction left is won back.
     if (this.#slabs.growth(key.length) > 0) this.#slabs.clean();
@@ -330,8 +360,10 @@ export class KeyIndex {
     page.setModTag(row, first.tag);
     page.setCreateMain(row, first.createMain);
     page.setVersion(row, first.version);
-    this.#tree.seek(key);
-    this.#tree.insert(slot, !isTombstone(first.tag));
+    if (!this.#isLoading) {
+      this.#tree.seek(key);
+      this.#tree.insert(slot, !isTombstone(first.tag));
+    }
     this.#table.add(slot, key);
     this.#sought = undefined;
     return slot;

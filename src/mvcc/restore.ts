@@ -6,6 +6,7 @@ import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { type RevisionKey, readRevisionKey } from './backend/revision-key.ts';
 import { SUBS_MAX } from './index/revision-tag.ts';
+import type { Steps } from './key-index.ts';
 import { COMPACT_NONE, REVISION_EMPTY, type RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
 
@@ -42,12 +43,17 @@ export async function restoreState(
   const { scheduledCompactRev: scheduled, finishedCompactRev: finished } = meta;
   const compact = Math.max(scheduled ?? COMPACT_NONE, finished ?? COMPACT_NONE);
   const restorer = new RowRestorer(ports, new RevisionGaps(compact));
+  const run = async (steps: Steps): Promise<void> => {
+    while (steps.next().done !== true) await ports.yieldTurn();
+  };
+  ports.index.startLoading();
   const cursor = ports.backend.scanKeys();
   let next = cursor.next(SLICE_ROWS);
   try {
     for (let rows = await next; rows.length > 0; rows = await next) {
       // The disk brings the next rows while these are taken in.
       next = cursor.next(SLICE_ROWS);
+      await run(ports.index.reserve(rows.length));
       for (const row of rows) restorer.add(row);
       onProgress(restorer.progress);
     }
@@ -55,6 +61,7 @@ export async function restoreState(
     await Promise.allSettled([next]);
     await cursor.close();
   }
+  await run(ports.index.finishLoading());
   // The rows of the last revisions may be gone: deletes, compacted.
   const { revision, rowBytes } = restorer.progress;
   return { current: Math.max(REVISION_EMPTY, revision, compact), compact, rowBytes };
@@ -93,6 +100,7 @@ class RowRestorer {
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
     if (kv.key.length === 0) return;
     if (!at.tombstone) checkCounters(kv, at);
+    const { heldKeys } = this.#ports.index;
     const slot = this.#ports.index.restore(kv.key, {
       main: at.main,
       sub: at.sub,
@@ -103,19 +111,19 @@ class RowRestorer {
     this.#ports.index.setRowBytes(slot, valueBytes);
     if (at.tombstone || row.omittedBytes !== undefined) this.#ports.values.remove(slot);
     else this.#ports.values.offer(slot, row.value);
-    this.#attach(kv);
+    this.#attach(kv, this.#ports.index.heldKeys > heldKeys);
   }
 
   /**
    * Ties the key to the lease that its row names. Each row replaces what an older one of its key
    * said, so that the newest counts in the end.
    */
-  #attach({ key, lease }: KeyValue): void {
+  #attach({ key, lease }: KeyValue, isFirstRow: boolean): void {
     const { leases } = this.#ports;
     if (lease !== 0n && leases.exists(lease)) {
       leases.attach(lease, key);
       this.#hasAttached = true;
-    } else if (this.#hasAttached) leases.detach(key);
+    } else if (this.#hasAttached && !isFirstRow) leases.detach(key);
   }
 }
 

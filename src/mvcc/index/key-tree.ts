@@ -135,6 +135,23 @@ export class KeyTree {
     this.#addChild(1, { separator, child: right, live: this.#leaves.live(right) });
   }
 
+  /** Adds a leaf after all others, which must be full. Its keys ascend, and are above all others. */
+  appendLeaf(entries: Uint32Array): void {
+    let last = this.#root;
+    for (let level = this.#height; level > 0; level--) {
+      this.#node[level] = last;
+      this.#at[level] = this.#inner.count(last) - 1;
+      last = this.#inner.child(last, this.#at[level] as number);
+    }
+    this.#isPlaced = false;
+    const leaf = this.#leaves.count(last) === 0 ? last : this.#leaves.allocate();
+    this.#leaves.fill(leaf, entries);
+    if (leaf === last) return;
+    const live = this.#leaves.live(leaf);
+    this.#addLive(live);
+    this.#addChild(1, { separator: this.#separatorOf(last, leaf), child: leaf, live });
+  }
+
   /** Removes the slot that the last seek found; it is not live. */
   remove(): void {
     const leaf = this.#node[0] as NodeId;

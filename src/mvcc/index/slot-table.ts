@@ -7,6 +7,7 @@ import { assert } from '../../base/assert.ts';
 import type { ByteSlabs } from '../../base/byte-slabs.ts';
 import { NO_SLOT, type Slot } from './slot.ts';
 import { NO_NEXT, rowOf, type SlotColumns } from './slot-columns.ts';
+import { inSteps, type Steps } from './steps.ts';
 
 const PAGE_SHIFT = 12;
 const PAGE_BUCKETS = 2 ** PAGE_SHIFT;
@@ -63,6 +64,24 @@ export class SlotTable {
     const hash = hashOf(key);
     this.#columns.page(slot).setHash(rowOf(slot), hash);
     this.#link(slot, this.#bucketOf(hash));
+  }
+
+  /**
+   * Grows the table so that `count` more slots need no split. One pass in the order of the slots is
+   * many times faster than splits, which follow chains. No slot may have been removed, and the table
+   * cannot be used until the last step.
+   */
+  *reserve(count: number): Steps {
+    if (this.#size + count <= this.#buckets) return;
+    while (this.#half < this.#size + count) this.#half *= 2;
+    this.#buckets = this.#half;
+    for (const page of this.#heads) page.fill(NO_NEXT);
+    yield* inSteps(this.#heads.length * PAGE_BUCKETS, this.#buckets, (_, to) => {
+      while (this.#heads.length * PAGE_BUCKETS < to) this.#heads.push(newPage());
+    });
+    yield* inSteps(0, this.#size, (from, to) => {
+      for (let slot = from; slot < to; slot++) this.#link(slot, this.#bucketOf(this.#hash(slot)));
+    });
   }
 
   /** Removes a slot that is in use. */

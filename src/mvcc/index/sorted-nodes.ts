@@ -191,6 +191,11 @@ export abstract class SortedNodes<Page extends NodePage> {
     }
   }
 
+  protected setCount(node: NodeId, count: number): void {
+    assert(count <= FANOUT, 'nodes: the entries fit');
+    this.page(node).count[rowOf(node)] = count;
+  }
+
   /** Moves `count` entries inside a page, all columns alike. */
   protected shift(page: Page, from: number, to: number, count: number): void {
     page.word.copyWithin(to, from, from + count);

@@ -45,6 +45,13 @@ export class LeafNodes extends SortedNodes<NodePage> {
     return this.pages * LEAF_PAGE_BYTES;
   }
 
+  /** Gives an empty leaf its entries. */
+  fill(node: NodeId, entries: Uint32Array): void {
+    this.page(node).entry.set(entries, baseOf(node));
+    this.setCount(node, entries.length);
+    this.refresh(node);
+  }
+
   /** Live keys among the first `end` entries. */
   live(node: NodeId, end: number = this.count(node)): number {
     const entries = this.page(node).entry;

@@ -1,0 +1,22 @@
+/** Long work on the index as a generator, whose caller can run other work at each `yield`. */
+export type Steps = Generator<void, void>;
+
+/** Keys that one step handles: a few milliseconds of work. */
+export const STEP_KEYS = 16_384;
+
+/** Calls `work` for consecutive parts of [start, end), and yields between them. */
+export function* inSteps(
+  start: number,
+  end: number,
+  work: (from: number, to: number) => void,
+): Steps {
+  for (let from = start; from < end; from += STEP_KEYS) {
+    if (from > start) yield;
+    work(from, Math.min(from + STEP_KEYS, end));
+  }
+}
+
+/** Runs all steps at once. */
+export function runSteps(steps: Steps): void {
+  while (steps.next().done !== true);
+}

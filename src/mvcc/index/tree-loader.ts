@@ -1,0 +1,39 @@
+/**
+ * Fills an empty tree with all slots at once. Inserting millions of keys in the order of their
+ * revisions misses the CPU's caches on every level of the tree, and takes ten times as long.
+ */
+import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
+import { KeySort } from './key-sort.ts';
+import type { KeyTree } from './key-tree.ts';
+import { isTombstone } from './revision-tag.ts';
+import { ownerNumber } from './slab-owner.ts';
+import { rowOf, type SlotColumns } from './slot-columns.ts';
+import { FANOUT } from './sorted-nodes.ts';
+import { inSteps, type Steps } from './steps.ts';
+import { leafEntry } from './tree-nodes.ts';
+
+/** No slot of `columns` may have been freed, so that those in use are the first ones. */
+export function* loadTree(tree: KeyTree, slabs: ByteSlabs, columns: SlotColumns): Steps {
+  const refs = new Uint32Array(columns.used);
+  yield* inSteps(0, refs.length, (from, to) => {
+    for (let slot = from; slot < to; slot++) refs[slot] = columns.page(slot).key(rowOf(slot));
+  });
+  yield* new KeySort(slabs, refs).run();
+
+  // One loop for each dependent read, so that the cache misses of a leaf's keys overlap.
+  const toLeafEntries = (entries: Uint32Array): Uint32Array => {
+    for (let at = 0; at < entries.length; at++) {
+      entries[at] = ownerNumber(slabs.owner(entries[at] as SlabRef));
+    }
+    for (let at = 0; at < entries.length; at++) {
+      const slot = entries[at] as number;
+      entries[at] = leafEntry(slot, !isTombstone(columns.page(slot).modTag(rowOf(slot))));
+    }
+    return entries;
+  };
+  yield* inSteps(0, refs.length, (from, to) => {
+    for (let at = from; at < to; at += FANOUT) {
+      tree.appendLeaf(toLeafEntries(refs.subarray(at, Math.min(at + FANOUT, to))));
+    }
+  });
+}

@@ -1,0 +1,86 @@
+/** An index that is loaded in bulk, compared with one that takes the same revisions one by one. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { runSteps, STEP_KEYS } from '../../../src/mvcc/index/steps.ts';
+import { KeyIndex } from '../../../src/mvcc/key-index.ts';
+
+const SEED = Number(process.env['SEED'] ?? 20_260_101);
+const ALL = { start: EMPTY_BYTES, end: undefined };
+const SILENT = { forgot: (): void => undefined, freed: (): void => undefined };
+
+interface Change {
+  readonly key: string;
+  readonly tombstone: boolean;
+}
+
+function restore(index: KeyIndex, { key, tombstone }: Change, main: number): void {
+  index.restore(fromLatin1(key), { main, sub: 0, tombstone, createMain: 1, version: main });
+}
+
+function contents(index: KeyIndex): string[] {
+  index.checkInvariants();
+  const rows: string[] = [];
+  index.walk(ALL, Infinity, (slot) => {
+    const older = index.changeAt(slot, index.modMain(slot) - 1);
+    rows.push(`${latin1(index.key(slot))} ${index.modMain(slot)} ${index.isLive(slot)} ${older}`);
+  });
+  return rows;
+}
+
+/** Returns the number of steps in which the load was finished. */
+function compareLoad(changes: readonly Change[]): number {
+  const [loaded, expected] = [new KeyIndex(), new KeyIndex()];
+  loaded.startLoading();
+  for (const [at, change] of changes.entries()) {
+    if (at % 100 === 0) runSteps(loaded.reserve(100));
+    for (const index of [loaded, expected]) restore(index, change, at + 1);
+  }
+  const steps = [...loaded.finishLoading()].length + 1;
+  assert.deepEqual(contents(loaded), contents(expected));
+  // Splits the full leaves, then merges and removes nodes.
+  for (const index of [loaded, expected]) {
+    let main = changes.length;
+    for (const { key } of changes.slice(0, 2000)) index.put(fromLatin1(`${key}+`), ++main, 0);
+    for (const slot of index.liveSlots(ALL, 3000)) index.tombstone(slot, ++main, 0);
+    let from: Uint8Array | undefined = EMPTY_BYTES;
+    while (from !== undefined) from = index.compact(main + 1, { from, keysMax: 500 }, SILENT);
+  }
+  assert.deepEqual(contents(loaded), contents(expected));
+  return steps;
+}
+
+function changesOf(count: number, keyOf: (i: number) => string): Change[] {
+  return Array.from({ length: count }, (_, i) => ({ key: keyOf(i), tombstone: i % 7 === 0 }));
+}
+
+describe('key index: loading', () => {
+  it('IDX-I7 keys with NUL and 0xff bytes that are prefixes of one another', () => {
+    const key = fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), minLength: 1, maxLength: 7 });
+    const changes = fc.array(fc.record({ key, tombstone: fc.boolean() }), {
+      maxLength: 600,
+      size: 'max',
+    });
+    fc.assert(
+      fc.property(changes, (some) => void compareLoad(some)),
+      { seed: SEED, numRuns: 60 },
+    );
+  });
+
+  for (const count of [0, 1, 64, 65, 64 * 64, 64 * 64 + 1]) {
+    it(`IDX-I7 ${count} keys, at the bounds of leaves and levels`, () => {
+      compareLoad(changesOf(count, (i) => `/k/${count - i}`));
+    });
+  }
+
+  it('IDX-I7 more keys than one step takes', () => {
+    const keyOf = (i: number): string => `/registry/pods/${Math.imul(i, 0x9e37_79b1) >>> 0}`;
+    assert.ok(compareLoad(changesOf(2 * STEP_KEYS + 100, keyOf)) > 3);
+  });
+
+  it('IDX-I7 keys with equal hashes end the load early', () => {
+    const suffix = '.'.repeat(300);
+    compareLoad(changesOf(900, (i) => (i < 300 ? `k${i}` : `${100 + (i % 50)}${suffix}`)));
+  });
+});
