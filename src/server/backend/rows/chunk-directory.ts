@@ -1,25 +1,17 @@
 /**
- * The directory of chunks in memory: the place of each, by the key of its first row. It has them in
- * typed arrays, with about forty bytes for each chunk, in the order of the keys; their places in
- * the arrays are their numbers. A chunk that is gone keeps its place, until there are so many that
- * all of them are dropped.
+ * The directory of chunks in memory: the address of each, by the key of its first row. It is a list
+ * of pages in key order, so that no change copies more than a few pages, however many chunks there
+ * are.
+ *
+ * A chunk's number is made of its page and its position there. Numbers ascend with the keys, have
+ * gaps, and are valid until a chunk is changed or added anywhere but at the end.
  */
 import { assert } from '../../../base/assert.ts';
 import { compareBytes } from '../../../base/bytes.ts';
 import type { ChunkAddress } from './chunk-address.ts';
+import { DirectoryPage } from './directory-page.ts';
 
-const CHUNKS_INITIAL = 64;
-const KEY_BYTES_INITIAL = 32 * CHUNKS_INITIAL;
-/** Chunks that are gone are dropped when they are more than this, and more than the others. */
-const GONE_MAX = 1024;
-
-/** The address of a chunk that is gone. */
-const GONE: ChunkAddress = { file: 0, offset: 0, length: 0, crc: 0 };
-
-/** The directory's columns: for each chunk a number of 32 bits in an array of its own. */
-const COLUMNS = ['keyAt', 'keyBytes', 'file', 'offset', 'bytes', 'crc'] as const;
-type Column = (typeof COLUMNS)[number];
-type Columns = Record<Column, Uint32Array<ArrayBuffer>>;
+const PAGE_CHUNKS = 2048;
 
 /** The keys in [from, to). One that is left out means the first key, or the last. */
 export interface ChunkSpan {
@@ -35,34 +27,36 @@ export interface PlacedChunk {
 
 /** How the directory was at some moment. */
 export interface DirectoryMark {
-  /** How many changes there were that did not just add a chunk behind all others. */
+  /** How many changes there were that did not just add a chunk after all others. */
   readonly replaced: number;
   readonly size: number;
 }
 
 export class ChunkDirectory {
-  #columns: Columns = newColumns(CHUNKS_INITIAL);
-  /** The keys of all chunks, one behind the other as they came; filled up to `#keysFill`. */
-  #keys = new Uint8Array(KEY_BYTES_INITIAL);
-  #keysFill = 0;
-  /** How many chunks have a number, with those that are gone. */
-  #count = 0;
-  #gone = 0;
+  readonly #pageChunks: number;
+  /** In each page at least half of the entries, and at least one, are of chunks that are not gone. */
+  readonly #pages: DirectoryPage[] = [];
   #replaced = 0;
+
+  /** `pageChunks` is a multiple of 4; tests use a small one. */
+  constructor(pageChunks: number = PAGE_CHUNKS) {
+    this.#pageChunks = pageChunks;
+  }
 
   /** Marks this moment, so that {@link hasOnlyGrown} can compare a later one with it. */
   get mark(): DirectoryMark {
-    return { replaced: this.#replaced, size: this.#count };
+    return { replaced: this.#replaced, size: this.size };
   }
 
-  /** Whether chunks were only added since the mark, and only behind all others. */
+  /** Whether chunks were only added since the mark, and only after all others. */
   hasOnlyGrown({ replaced }: DirectoryMark): boolean {
     return replaced === this.#replaced;
   }
 
-  /** The numbers of chunks are below this. */
+  /** The number of the last entry, plus one. */
   get size(): number {
-    return this.#count;
+    const last = this.#pages.length - 1;
+    return last < 0 ? 0 : last * this.#pageChunks + (this.#pages[last] as DirectoryPage).count;
   }
 
   /**
@@ -71,211 +65,181 @@ export class ChunkDirectory {
    */
   floor(key: Uint8Array): number {
     let number = this.#lastUpTo(key);
-    while (number >= 0 && this.#isGone(number)) number--;
+    while (number >= 0 && !this.#isChunk(number)) number = this.#entryBefore(number);
     return number;
   }
 
-  /** The number of the chunk behind `number`, `size` if there is none; -1 gives the first one. */
+  /** The number of the chunk after `number`, `size` if there is none; -1 gives the first one. */
   next(number: number): number {
+    const { size } = this;
     let next = number + 1;
-    while (next < this.#count && this.#isGone(next)) next++;
+    while (next < size && !this.#isChunk(next)) next++;
     return next;
   }
 
-  /** The key of a chunk, as a view that is good until the next change. */
+  /** The key of a chunk, as a view that stays valid. */
   keyAt(number: number): Uint8Array {
-    const at = this.#columns.keyAt[number] as number;
-    return this.#keys.subarray(at, at + (this.#columns.keyBytes[number] as number));
+    return this.#pageOf(number).keyAt(number % this.#pageChunks);
   }
 
   addressAt(number: number): ChunkAddress {
-    const { file, offset, bytes, crc } = this.#columns;
-    return {
-      file: file[number] as number,
-      offset: offset[number] as number,
-      length: bytes[number] as number,
-      crc: crc[number] as number,
-    };
+    return this.#pageOf(number).addressAt(number % this.#pageChunks);
   }
 
   /**
-   * Sets the place of the chunk that begins with `key`; undefined when it is gone. Returns its
-   * former place, if it had one.
+   * Sets the address of the chunk that begins with `key`; undefined when it is gone. Returns its
+   * previous address, if it had one.
    */
   set(key: Uint8Array, address: ChunkAddress | undefined): ChunkAddress | undefined {
     const number = this.#lastUpTo(key);
-    if (number < 0 || this.#compare(number, key) !== 0) {
-      if (address !== undefined) this.#insert(number + 1, key, address);
+    const at = number % this.#pageChunks;
+    if (number < 0 || this.#pageOf(number).compare(at, key) !== 0) {
+      if (address !== undefined) this.#insertAfter(number, key, address);
       return undefined;
     }
     this.#replaced++;
-    const former = this.#isGone(number) ? undefined : this.addressAt(number);
-    if (former === undefined) this.#gone--;
-    if (address === undefined) this.#gone++;
-    this.#place(number, address ?? GONE);
-    if (this.#gone > GONE_MAX && 2 * this.#gone > this.#count) this.#dropGone();
-    return former;
-  }
-
-  /** Adds chunks, by ascending keys, in one pass: {@link set} would shift the columns for each. */
-  insertAll(chunks: readonly PlacedChunk[]): void {
-    const added = chunks.filter(({ key, address }) => {
-      const number = this.#lastUpTo(key);
-      const isKnown = number >= 0 && compareBytes(this.keyAt(number), key) === 0;
-      if (isKnown) assert(this.set(key, address) === undefined, 'a new chunk replaces none');
-      return !isKnown;
-    });
-    if (added.length === 0) return;
-    const starts = added.map(({ key }) => this.#lastUpTo(key) + 1);
-    while (this.#count + added.length > this.#columns.bytes.length) this.#growColumns();
-    const columns = Object.values(this.#columns);
-    for (let at = added.length - 1; at >= 0; at--) {
-      const start = starts[at] as number;
-      const end = starts[at + 1] ?? this.#count;
-      for (const column of columns) column.copyWithin(start + at + 1, start, end);
-      const { key, address } = added[at] as PlacedChunk;
-      this.#fill(start + at, key, address);
-    }
-    this.#count += added.length;
-    this.#replaced++;
+    const page = this.#pageOf(number);
+    const previous = page.isGone(at) ? undefined : page.addressAt(at);
+    page.setAddress(at, address);
+    if (page.gone > page.live) this.#dropGone(this.#indexOf(number));
+    return previous;
   }
 
   /** The files that have chunks with keys of the span. */
   filesIn({ from, to }: ChunkSpan): Set<number> {
     const first = from === undefined ? 0 : Math.max(0, this.floor(from));
-    const end = to === undefined ? this.#count : this.floor(to) + 1;
-    const files = new Set(this.#columns.file.subarray(first, end));
-    files.delete(GONE.file);
+    const end = to === undefined ? this.size : this.floor(to) + 1;
+    const files = new Set<number>();
+    for (let number = this.next(first - 1); number < end; number = this.next(number)) {
+      files.add(this.#pageOf(number).fileAt(number % this.#pageChunks));
+    }
     return files;
   }
 
   /** The numbers of all chunks in the file, by descending offset. */
   lastChunksOf(file: number): number[] {
-    const { offset } = this.#columns;
-    return this.#chunksOf(file).sort((a, b) => (offset[b] as number) - (offset[a] as number));
+    const offsetOf = (number: number): number =>
+      this.#pageOf(number).offsetAt(number % this.#pageChunks);
+    return this.#chunksOf(file).sort((a, b) => offsetOf(b) - offsetOf(a));
   }
 
   /** The offset at which the last chunk in the file ends; 0 if it has none. */
   endOf(file: number): number {
-    const { offset, bytes } = this.#columns;
-    return this.#chunksOf(file).reduce(
-      (end, number) => Math.max(end, (offset[number] as number) + (bytes[number] as number)),
-      0,
-    );
+    return this.#chunksOf(file).reduce((end, number) => {
+      const { offset, length } = this.addressAt(number);
+      return Math.max(end, offset + length);
+    }, 0);
   }
 
   checkInvariants(): void {
-    let gone = 0;
-    for (let number = 0; number < this.#count; number++) {
-      const isAbove = number === 0 || compareBytes(this.keyAt(number - 1), this.keyAt(number)) < 0;
-      assert(isAbove, 'directory: chunks ascend');
-      if (this.#isGone(number)) gone++;
+    let previous: Uint8Array | undefined;
+    for (const page of this.#pages) {
+      let gone = 0;
+      for (let at = 0; at < page.count; at++) {
+        const key = page.keyAt(at);
+        assert(previous === undefined || compareBytes(previous, key) < 0, 'directory: keys ascend');
+        previous = key;
+        if (page.isGone(at)) gone++;
+        else assert(page.files.has(page.fileAt(at)), 'directory: a page knows its files');
+      }
+      assert(gone === page.gone, 'directory: chunks that are gone are counted');
+      assert(page.live >= Math.max(1, gone), 'directory: at most half of a page is gone');
     }
-    assert(gone === this.#gone, 'directory: chunks that are gone are counted');
+  }
+
+  #indexOf(number: number): number {
+    return Math.floor(number / this.#pageChunks);
+  }
+
+  #pageOf(number: number): DirectoryPage {
+    return this.#pages[this.#indexOf(number)] as DirectoryPage;
+  }
+
+  #isChunk(number: number): boolean {
+    const page = this.#pageOf(number);
+    const at = number % this.#pageChunks;
+    return at < page.count && !page.isGone(at);
+  }
+
+  #entryBefore(number: number): number {
+    if (number === 0 || number % this.#pageChunks > 0) return number - 1;
+    return number - this.#pageChunks + this.#pageOf(number - 1).count - 1;
   }
 
   /** As {@link floor}, but chunks that are gone count too. */
   #lastUpTo(key: Uint8Array): number {
-    let low = 0;
-    let high = this.#count;
+    const pages = this.#pages;
+    const last = pages.at(-1);
     // A start and nearly all commits append.
-    if (high > 0 && this.#compare(high - 1, key) <= 0) return high - 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#compare(middle, key) <= 0) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
-  }
-
-  /** The order of a chunk's key to `key`. Makes no view: each read of a row needs about twenty. */
-  #compare(number: number, key: Uint8Array): number {
-    const keys = this.#keys;
-    const start = this.#columns.keyAt[number] as number;
-    const length = this.#columns.keyBytes[number] as number;
-    for (let at = 0, end = Math.min(length, key.length); at < end; at++) {
-      const difference = (keys[start + at] as number) - (key[at] as number);
-      if (difference !== 0) return difference;
-    }
-    return length - key.length;
+    if (last === undefined || last.compare(last.count - 1, key) <= 0) return this.size - 1;
+    const index = lastWhere(pages.length, (i) => (pages[i] as DirectoryPage).compare(0, key) <= 0);
+    const page = pages[index];
+    if (page === undefined) return -1;
+    return index * this.#pageChunks + lastWhere(page.count, (at) => page.compare(at, key) <= 0);
   }
 
   #chunksOf(file: number): number[] {
-    const files = this.#columns.file.subarray(0, this.#count);
     const numbers: number[] = [];
-    for (let at = files.indexOf(file); at >= 0; at = files.indexOf(file, at + 1)) numbers.push(at);
+    for (const [index, page] of this.#pages.entries()) {
+      if (!page.files.has(file)) continue;
+      const before = numbers.length;
+      for (let at = 0; at < page.count; at++) {
+        if (page.fileAt(at) === file) numbers.push(index * this.#pageChunks + at);
+      }
+      if (numbers.length === before) page.files.delete(file);
+    }
     return numbers;
   }
 
-  #isGone(number: number): boolean {
-    return this.#columns.bytes[number] === 0;
+  #insertAfter(number: number, key: Uint8Array, address: ChunkAddress): void {
+    const isAppended = number === this.size - 1;
+    if (!isAppended) this.#replaced++;
+    const index = Math.max(0, this.#indexOf(number));
+    const page = this.#pages[index];
+    if (page !== undefined && page.count < this.#pageChunks) {
+      page.insert(number + 1 - index * this.#pageChunks, key, address);
+    } else if (isAppended) {
+      const added = new DirectoryPage(this.#pageChunks);
+      added.insert(0, key, address);
+      this.#pages.push(added);
+    } else {
+      this.#repack(index, index + 1, this.#pageChunks / 2);
+      this.set(key, address);
+    }
   }
 
-  #insert(number: number, key: Uint8Array, address: ChunkAddress): void {
-    if (this.#count === this.#columns.bytes.length) this.#growColumns();
-    if (number < this.#count) {
-      this.#replaced++;
-      for (const column of Object.values(this.#columns)) {
-        column.copyWithin(number + 1, number, this.#count);
+  /** Merges small neighbours too, so that the number of pages follows that of the chunks. */
+  #dropGone(index: number): void {
+    const isSmall = (page: DirectoryPage | undefined): boolean =>
+      page !== undefined && page.live <= this.#pageChunks / 4;
+    const start = isSmall(this.#pages[index - 1]) ? index - 1 : index;
+    const end = isSmall(this.#pages[index + 1]) ? index + 2 : index + 1;
+    this.#repack(start, end, this.#pageChunks);
+  }
+
+  /** Replaces the pages [start, end) with new ones of up to `fill` entries, none of them gone. */
+  #repack(start: number, end: number, fill: number): void {
+    const packed: DirectoryPage[] = [];
+    for (const page of this.#pages.slice(start, end)) {
+      for (let at = 0; at < page.count; at++) {
+        if (page.isGone(at)) continue;
+        if ((packed.at(-1)?.count ?? fill) === fill)
+          packed.push(new DirectoryPage(this.#pageChunks));
+        const target = packed.at(-1) as DirectoryPage;
+        target.insert(target.count, page.keyAt(at), page.addressAt(at));
       }
     }
-    this.#count++;
-    this.#fill(number, key, address);
-  }
-
-  #fill(number: number, key: Uint8Array, address: ChunkAddress): void {
-    while (this.#keysFill + key.length > this.#keys.length) this.#growKeys();
-    this.#keys.set(key, this.#keysFill);
-    this.#columns.keyAt[number] = this.#keysFill;
-    this.#columns.keyBytes[number] = key.length;
-    this.#keysFill += key.length;
-    this.#place(number, address);
-  }
-
-  #place(number: number, { file, offset, length, crc }: ChunkAddress): void {
-    this.#columns.file[number] = file;
-    this.#columns.offset[number] = offset;
-    this.#columns.bytes[number] = length;
-    this.#columns.crc[number] = crc;
-  }
-
-  #growColumns(): void {
-    const larger = newColumns(2 * this.#columns.bytes.length);
-    for (const name of COLUMNS) larger[name].set(this.#columns[name]);
-    this.#columns = larger;
-  }
-
-  #growKeys(): void {
-    const larger = new Uint8Array(2 * this.#keys.length);
-    larger.set(this.#keys.subarray(0, this.#keysFill));
-    this.#keys = larger;
-  }
-
-  /** Rebuilds the arrays from the chunks that are there: these get new numbers. */
-  #dropGone(): void {
-    const former = new ChunkDirectory();
-    former.#columns = this.#columns;
-    former.#keys = this.#keys;
-    former.#count = this.#count;
-    this.#columns = newColumns(Math.max(CHUNKS_INITIAL, this.#count - this.#gone));
-    this.#keys = new Uint8Array(KEY_BYTES_INITIAL);
-    this.#keysFill = 0;
-    this.#count = 0;
-    this.#gone = 0;
-    for (let number = former.next(-1); number < former.size; number = former.next(number)) {
-      this.#insert(this.#count, former.keyAt(number), former.addressAt(number));
-    }
+    this.#pages.splice(start, end - start, ...packed);
   }
 }
 
-function newColumns(count: number): Columns {
-  const column = (): Uint32Array<ArrayBuffer> => new Uint32Array(count);
-  return {
-    keyAt: column(),
-    keyBytes: column(),
-    file: column(),
-    offset: column(),
-    bytes: column(),
-    crc: column(),
-  };
+/** The last of 0 … `count` - 1 for which `holds`, which must be true only for a prefix; else -1. */
+function lastWhere(count: number, holds: (at: number) => boolean): number {
+  let low = 0;
+  for (let high = count; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (holds(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
 }

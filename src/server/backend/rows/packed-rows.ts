@@ -93,10 +93,10 @@ export class PackedRows {
     const { entries, bucket, files } = this.#ports;
     await files.open();
     const cursor = entries.scan({ bucket });
+    let next = cursor.next(ENTRIES_PER_READ);
     try {
-      for (;;) {
-        const rows = await cursor.next(ENTRIES_PER_READ);
-        if (rows.length === 0) break;
+      for (let rows = await next; rows.length > 0; rows = await next) {
+        next = cursor.next(ENTRIES_PER_READ);
         for (const { key, value } of rows) {
           const address = readAddress(value);
           this.#directory.set(key, address);
@@ -104,6 +104,7 @@ export class PackedRows {
         }
       }
     } finally {
+      await Promise.allSettled([next]);
       await cursor.close();
     }
     files.retireEmpty();
@@ -327,8 +328,10 @@ export class PackedRows {
       const former = this.#directory.set(key, address);
       if (former !== undefined) files.discount(former);
     }
-    for (const { address } of updates.fragments) files.count(address);
-    this.#directory.insertAll(updates.fragments);
+    for (const { key, address } of updates.fragments) {
+      files.count(address);
+      assert(this.#directory.set(key, address) === undefined, 'a fragment replaces no chunk');
+    }
     updates.release();
     files.retireEmpty();
     const { drainedFile } = updates;

@@ -57,22 +57,6 @@ describe('chunk directory', () => {
     assert.deepEqual([directory.filesIn({}), directory.endOf(1)], [new Set([1, 2]), 10]);
   });
 
-  test('insertAll: between chunks, after all, and in the place of one that is gone', () => {
-    const directory = new ChunkDirectory();
-    for (const key of 'adg') directory.set(b(key), address(key.charCodeAt(0)));
-    directory.set(b('d'), undefined);
-    directory.insertAll(
-      ['b', 'c', 'd', 'f', 'h'].map((key) => ({
-        key: b(key),
-        address: address(key.charCodeAt(0)),
-      })),
-    );
-    directory.checkInvariants();
-    for (const key of 'abcdfgh') {
-      assert.deepEqual(directory.addressAt(directory.floor(b(key))), address(key.charCodeAt(0)));
-    }
-  });
-
   test('hasOnlyGrown: since a mark, unless something changed in front of it', () => {
     const directory = new ChunkDirectory();
     directory.set(b('b'), address(1));
@@ -86,26 +70,55 @@ describe('chunk directory', () => {
     assert.equal(directory.hasOnlyGrown(later), false);
   });
 
-  test('thousands of chunks, added anywhere and removed -> as a sorted map, without those that are gone', () => {
-    const random = new SeededRandom(7);
-    const directory = new ChunkDirectory();
-    const model = new Map<string, ChunkAddress>();
-    for (let step = 0; step < 20_000; step++) {
-      const key = String(random.below(1_000_000)).padStart(7, '0');
-      // Removes more and more chunks, until most are gone.
-      const [known] = model.keys();
-      if (random.below(20_000) < step && known !== undefined) {
-        assert.deepEqual(directory.set(b(known), undefined), model.get(known));
-        model.delete(known);
-      } else {
-        directory.set(b(key), address(step));
-        model.set(key, address(step));
+  for (const pageChunks of [4, 16, 128]) {
+    test(`pages of ${pageChunks}, chunks added anywhere and removed -> as a sorted map`, () => {
+      const random = new SeededRandom(7);
+      const directory = new ChunkDirectory(pageChunks);
+      const model = new Map<string, ChunkAddress>();
+      const randomKey = (): string => String(random.below(1000)).padEnd(random.below(40), '.');
+      const steps = 6000;
+      for (let step = 0; step < steps; step++) {
+        // Removes more and more chunks, until all are gone.
+        const removes = random.below(steps) < 1.3 * step && model.size > 0;
+        const key = removes ? ([...model.keys()][random.below(model.size)] as string) : randomKey();
+        const set = removes ? undefined : address(step, 1 + random.below(5));
+        assert.deepEqual(directory.set(b(key), set), model.get(key));
+        if (set === undefined) model.delete(key);
+        else model.set(key, set);
+        if (step % 50 === 0) check(directory, model, randomKey());
+        assert.ok(directory.size <= 8 * model.size + 2 * pageChunks, `size ${directory.size}`);
       }
-    }
-    directory.checkInvariants();
-    assert.ok(directory.size < 2 * model.size + 1100, `${directory.size} for ${model.size}`);
-    for (const [key, expected] of model) {
-      assert.deepEqual(directory.addressAt(directory.floor(b(key))), expected);
-    }
+    });
+  }
+
+  test('a key stays valid while its page is repacked', () => {
+    const directory = new ChunkDirectory(4);
+    for (const key of 'abcd') directory.set(b(key), address(1));
+    const held = directory.keyAt(3);
+    for (const key of 'abc') directory.set(b(key), undefined);
+    for (const key of 'efgh') directory.set(b(key), address(2));
+    assert.deepEqual(held, b('d'));
   });
 });
+
+function check(directory: ChunkDirectory, model: Map<string, ChunkAddress>, sought: string): void {
+  directory.checkInvariants();
+  const keys = [...model.keys()].sort();
+  const listed = [];
+  for (let number = directory.next(-1); number < directory.size; number = directory.next(number)) {
+    listed.push([Buffer.from(directory.keyAt(number)).toString(), directory.addressAt(number)]);
+  }
+  assert.deepEqual(
+    listed,
+    keys.map((key) => [key, model.get(key)]),
+  );
+  assert.equal(
+    floorOf(directory, sought),
+    keys.findLast((key) => key <= sought),
+  );
+  assert.deepEqual(
+    directory.lastChunksOf(2).map((number) => directory.addressAt(number)),
+    [...model.values()].filter(({ file }) => file === 2).sort((x, y) => y.offset - x.offset),
+  );
+  assert.deepEqual(directory.filesIn({}), new Set([...model.values()].map(({ file }) => file)));
+}
