@@ -14,6 +14,7 @@ import { runFailover } from './run/run-failover.ts';
 import { runKubernetes } from './run/run-kubernetes.ts';
 import { runKubernetesModel } from './run/run-kubernetes-model.ts';
 import { runLargeMember } from './run/run-large-member.ts';
+import { runMemberMaintenance } from './run/run-member-maintenance.ts';
 import { runMemoryWorkload } from './run/run-memory-workload.ts';
 import { runRestart } from './run/run-restart.ts';
 import { runSnapshot } from './run/run-snapshot.ts';
@@ -33,6 +34,7 @@ const REAL_SIZE_RUNS = {
   'cluster-steady': runClusterSteady,
   'cluster-recovery': runClusterRecovery,
   'large-member': runLargeMember,
+  'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,
 } satisfies Record<RealSizeWorkload['kind'], unknown>;
 

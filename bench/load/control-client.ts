@@ -19,6 +19,8 @@ import { RequestSet } from './request-set.ts';
 
 /** What may take long: real etcd pauses 10 ms behind each 1000 revisions that it removes. */
 export const LONG_STALL_MS = 300_000;
+/** For a compaction, defragmentation or snapshot of tens of gigabytes. */
+export const MAINTENANCE_MS_MAX = 1_800_000;
 
 /** How much of the disk the store takes, and how much of that it needs. */
 export interface StoreSize {
@@ -149,7 +151,7 @@ export class ControlClient {
   }
 
   async #longCall(path: string, body: Uint8Array, member = 0): Promise<Uint8Array> {
-    const group = new ConnectionGroup(this.#endpoints.slice(member), 1, LONG_STALL_MS);
+    const group = new ConnectionGroup(this.#endpoints.slice(member), 1, MAINTENANCE_MS_MAX);
     try {
       return await callOnce(group, path, body);
     } finally {

@@ -6,6 +6,7 @@ import { MaintenanceService, SnapshotRequest, SnapshotResponse } from '../../src
 import { BenchError } from '../bench-error.ts';
 import { ClientStream, type StreamListener } from '../http2/client-stream.ts';
 import { ConnectionGroup, type Endpoint } from './connection-group.ts';
+import { MAINTENANCE_MS_MAX } from './control-client.ts';
 import { RequestSet } from './request-set.ts';
 
 const { path } = MaintenanceService.methods.Snapshot;
@@ -45,7 +46,7 @@ type OnBlob = (blob: Uint8Array) => void;
 
 /** Returns the length of the file. Throws BENCH_ANSWER unless its digest is right. */
 async function readSnapshot(endpoint: Endpoint, onBlob?: OnBlob): Promise<number> {
-  const group = new ConnectionGroup([endpoint], 1);
+  const group = new ConnectionGroup([endpoint], 1, MAINTENANCE_MS_MAX);
   const reading = new Reading(onBlob);
   const stream = new ClientStream(reading);
   const kind = { path, writes: false, streaming: false, check: () => undefined };

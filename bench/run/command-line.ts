@@ -109,7 +109,7 @@ export function parseCommandLine(argv: readonly string[]) {
       },
       'object-size': {
         type: 'number',
-        describe: 'bytes of a value in cluster-steady, cluster-recovery and large-member',
+        describe: 'bytes of a value in the real-size workloads, except kubernetes-model',
       },
       'compaction-interval-ms': {
         type: 'number',

@@ -49,7 +49,8 @@ const REAL_SIZE_QUOTA = `--quota-backend-bytes=${128 * 2 ** 30}`;
 
 function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<BenchOptions> {
   return {
-    members: kind === 'large-member' ? 1 : Math.max(3, options.members),
+    members:
+      kind === 'large-member' || kind === 'member-maintenance' ? 1 : Math.max(3, options.members),
     serverFlags: [REAL_SIZE_QUOTA, ...options.serverFlags],
   };
 }

@@ -47,6 +47,7 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   'cluster-steady': REAL_SIZE,
   'cluster-recovery': REAL_SIZE,
   'large-member': [...REAL_SIZE, 'cluster'],
+  'member-maintenance': [...REAL_SIZE, 'cluster'],
   'kubernetes-model': REAL_SIZE,
 };
 

@@ -19,6 +19,12 @@ import {
   MODEL_PHASES,
 } from './run-kubernetes-model.ts';
 import type { LargeMemberFigures, LargeMemberResult } from './run-large-member.ts';
+import {
+  MAINTENANCE_PHASES,
+  type MaintenancePhaseFigures,
+  type MemberMaintenanceFigures,
+  type MemberMaintenanceResult,
+} from './run-member-maintenance.ts';
 import { type Figure, mebibytes, tableText } from './table.ts';
 import type { WindowFigures } from './window.ts';
 
@@ -26,6 +32,7 @@ export type RealSizeResult =
   | ClusterSteadyResult
   | ClusterRecoveryResult
   | LargeMemberResult
+  | MemberMaintenanceResult
   | KubernetesModelResult;
 
 const USAGE_ROWS: readonly Figure<Usage>[] = [
@@ -63,15 +70,39 @@ const RECOVERY_ROWS: readonly Figure<ClusterRecoveryFigures>[] = [
   row('snapshot restore, s', 2, (all) => all.restoreMs / 1000),
 ];
 
-const LARGE_MEMBER_ROWS: readonly Figure<LargeMemberFigures>[] = [
+const RESTART_ROWS: readonly Figure<LargeMemberFigures | MemberMaintenanceFigures>[] = [
   ...PUT_ROWS,
   row('puts: peak RssAnon MiB', 0, (all) => mebibytes(all.putsPeakBytes)),
   row('restart after kill -9, s', 2, (all) => all.killedMs / 1000),
   row('restart: RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.steadyBytes)),
   row('restart: peak RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.peakBytes)),
+];
+
+const LARGE_MEMBER_ROWS: readonly Figure<LargeMemberFigures>[] = [
+  ...RESTART_ROWS,
   row('clean stop, s', 2, (all) => all.stopMs / 1000),
   row('member/snap/db MiB after it', 0, (all) => mebibytes(all.databaseBytes)),
   row('restart after clean stop, s', 2, (all) => all.stoppedMs / 1000),
+];
+
+const MAINTENANCE_PHASE_ROWS: readonly Figure<MaintenancePhaseFigures>[] = [
+  row('seconds', 1, ({ seconds }) => seconds),
+  row('put p99 ms', 1, ({ p99Ms }) => p99Ms),
+  row('put max ms', 0, ({ maxMs }) => maxMs),
+  row('failed puts', 0, ({ refused }) => refused),
+  row('longest turn ms', 0, ({ loopMs }) => loopMs),
+  row('peak RssAnon MiB', 0, ({ peakBytes }) => mebibytes(peakBytes)),
+];
+
+const MAINTENANCE_ROWS: readonly Figure<MemberMaintenanceFigures>[] = [
+  ...RESTART_ROWS,
+  ...MAINTENANCE_PHASES.flatMap((phase) =>
+    rowsOf(
+      `${phase}: `,
+      MAINTENANCE_PHASE_ROWS,
+      (all: MemberMaintenanceFigures) => all.phases[phase],
+    ),
+  ),
 ];
 
 const PHASE_ROWS: readonly Figure<PhaseFigures>[] = [
@@ -107,6 +138,8 @@ export function realSizeText(result: RealSizeResult): string {
       return tableText(title, result.servers, RECOVERY_ROWS);
     case 'large-member':
       return tableText(title, result.servers, LARGE_MEMBER_ROWS);
+    case 'member-maintenance':
+      return tableText(title, result.servers, MAINTENANCE_ROWS);
     case 'kubernetes-model':
       return tableText(title, result.servers, MODEL_ROWS);
   }

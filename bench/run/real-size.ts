@@ -38,8 +38,10 @@ const DATA = {
   'cluster-steady': { totalBytes: 100e6, valueBytes: 4000 },
   'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
+  'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
 } as const;
 const STEADY_PUTS_PER_SECOND = 200;
+const MAINTENANCE_PUTS_PER_SECOND = 500;
 /** The other half of the events' TTL is left for the preload and the other phases. */
 const MODEL_DURATION_MS_MAX = (EVENT_TTL_S * 1000) / 2;
 
@@ -58,6 +60,10 @@ export function steadyLoadOf(options: RealSizeOptions): Schedule & { readonly pe
   };
 }
 
+export function maintenancePutsPerSecond({ rateScale }: RealSizeOptions): number {
+  return MAINTENANCE_PUTS_PER_SECOND * rateScale;
+}
+
 /** By default the load outlasts the second compaction, which is the first that removes history. */
 export function modelLoadOf(options: RealSizeOptions): Schedule & KubernetesModel {
   const { compactionIntervalMs = 300_000 } = options;
@@ -71,6 +77,7 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
     check(Number.isFinite(options[name]) && options[name] > 0, `${name} must be a positive number`);
   }
   if (workloads.includes('cluster-steady')) checkRate(steadyLoadOf(options).perSecond);
+  if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);
   checkRate(writesPerSecond);

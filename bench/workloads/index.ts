@@ -98,6 +98,7 @@ export const REAL_SIZE_WORKLOADS: readonly RealSizeWorkload[] = [
     '3 members, 0.7 GB of 6 kB objects: restart, catch-up by snapshot, restore',
   ),
   realSize('large-member', '1 member, 2.2 GB of 200 kB objects: puts, restart, clean stop'),
+  realSize('member-maintenance', '1 member, 30 GB: restart, snapshot, compaction, defrag'),
   realSize('kubernetes-model', '3 members under the load of a Kubernetes cluster of --nodes nodes'),
 ];
 

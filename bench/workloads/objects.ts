@@ -10,6 +10,8 @@ export const PODS_PREFIX = '/registry/pods/';
 export interface ObjectSet {
   readonly count: number;
   readonly valueBytes: number;
+  /** The distance between the IDs of the objects; 1 unless given. */
+  readonly stride?: number;
 }
 
 /** Odd, so that multiplying by it permutes the 32-bit integers. */
@@ -25,9 +27,12 @@ export function objectKey(prefix: string, id: number): Uint8Array {
  * Puts the objects cyclically, each time with new random bytes. The values of `KeySpace` overlap,
  * which a compressor could exploit at these sizes.
  */
-export function objectPuts({ count, valueBytes }: ObjectSet, prefix = PODS_PREFIX): RequestSource {
+export function objectPuts(
+  { count, valueBytes, stride = 1 }: ObjectSet,
+  prefix = PODS_PREFIX,
+): RequestSource {
   return generatedRequests((index) => {
-    const key = objectKey(prefix, index % count);
+    const key = objectKey(prefix, (index % count) * stride);
     const request = PutRequest.create({ key, value: randomBytes(valueBytes) });
     return { kind: PUT, body: PutRequest.encode(request) };
   });

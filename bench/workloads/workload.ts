@@ -121,7 +121,12 @@ export interface CatchUpWorkload extends Described {
 
 /** Kubernetes' object sizes and data volumes. Each kind has its own sizes and number of members. */
 export interface RealSizeWorkload extends Described {
-  readonly kind: 'cluster-steady' | 'cluster-recovery' | 'large-member' | 'kubernetes-model';
+  readonly kind:
+    | 'cluster-steady'
+    | 'cluster-recovery'
+    | 'large-member'
+    | 'member-maintenance'
+    | 'kubernetes-model';
 }
 
 export type Workload =
