@@ -6,11 +6,36 @@
  * with a key each then cost one string and one map entry per key.
  */
 import { assert } from '../base/assert.ts';
-import { fromLatin1 } from '../base/bytes.ts';
+import { fromLatin1, keySuccessor } from '../base/bytes.ts';
 
 /** The part of a lease that says which keys it holds; changed by {@link Attachments} alone. */
 export interface KeyHolder {
-  keys: string | Set<string> | undefined;
+  keys: string | KeySet | undefined;
+}
+
+/** Several keys, with the lowest and the highest that the set has ever held. */
+class KeySet extends Set<string> {
+  lowest: string;
+  highest: string;
+
+  constructor(first: string) {
+    super();
+    this.lowest = first;
+    this.highest = first;
+    this.add(first);
+  }
+
+  include(key: string): void {
+    if (key > this.highest) this.highest = key;
+    else if (key < this.lowest) this.lowest = key;
+    this.add(key);
+  }
+}
+
+/** Keys from `key` on and below `rangeEnd`. */
+export interface KeyBounds {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
 }
 
 export class Attachments<Holder extends KeyHolder> {
@@ -27,9 +52,9 @@ export class Attachments<Holder extends KeyHolder> {
     if (former === holder) return;
     if (former !== undefined) forget(former, key);
     this.#holderOf.set(key, holder);
+    if (typeof holder.keys === 'string') holder.keys = new KeySet(holder.keys);
     if (holder.keys === undefined) holder.keys = key;
-    else if (typeof holder.keys === 'string') holder.keys = new Set([holder.keys, key]);
-    else holder.keys.add(key);
+    else holder.keys.include(key);
   }
 
   /** Releases `key`, if it is tied. */
@@ -72,6 +97,12 @@ export function sortedKeys(holder: KeyHolder): Uint8Array[] {
 /** Owned copies of the holder's keys, made one by one. */
 export function* unsortedKeys(holder: KeyHolder): Iterable<Uint8Array> {
   for (const key of keysOf(holder)) yield fromLatin1(key);
+}
+
+/** A range that contains all keys of the holder; undefined unless it has several. */
+export function keyBounds({ keys }: KeyHolder): KeyBounds | undefined {
+  if (typeof keys !== 'object' || keys.size < 2) return undefined;
+  return { key: fromLatin1(keys.lowest), rangeEnd: keySuccessor(fromLatin1(keys.highest)) };
 }
 
 function keysOf(holder: KeyHolder): Iterable<string> {

@@ -14,7 +14,14 @@ import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
 import { type LeaseCheckpoint, Lease as LeaseRow } from '../pb/index.ts';
-import { Attachments, type KeyHolder, sortedKeys, unsortedKeys } from './attachments.ts';
+import {
+  Attachments,
+  type KeyBounds,
+  type KeyHolder,
+  keyBounds,
+  sortedKeys,
+  unsortedKeys,
+} from './attachments.ts';
 import { CheckpointSchedule } from './checkpoint-schedule.ts';
 import { LeaseError } from './errors.ts';
 import { ExpiryHeap, type HeapEntry, NOT_IN_HEAP } from './expiry-heap.ts';
@@ -155,6 +162,15 @@ export class Lessor {
   /** As {@link keys}, but in any order, and lazily. They must not change during the iteration. */
   unsortedKeys(id: LeaseId): Iterable<Uint8Array> {
     return unsortedKeys(this.#found(id));
+  }
+
+  /**
+   * A range that contains all keys of the lease, in constant time; undefined unless it has several.
+   * The range does not shrink when keys are detached, so it may differ between members. Throws
+   * LEASE_NOT_FOUND.
+   */
+  keyBounds(id: LeaseId): KeyBounds | undefined {
+    return keyBounds(this.#found(id));
   }
 
   /** Removes the lease, whose keys are deleted by now. Throws LEASE_NOT_FOUND. */

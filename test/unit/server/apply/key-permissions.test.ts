@@ -176,6 +176,27 @@ describe('key permissions', () => {
     });
   }
 
+  it('APPLY-I9: one permission covers the bounds of a lease -> its keys are not read', (t) => {
+    const { auth, lessor, user } = setUp();
+    const ID = 9n;
+    lessor.grant(ID, 100, 0);
+    const code = () =>
+      keyRefusal({ kind: 'leaseRevoke', request: { ID } }, user, { auth, lessor })?.code;
+    const scans = t.mock.method(lessor, 'unsortedKeys').mock;
+    for (const name of ['w5', 'w', 'w}']) lessor.attach(ID, key(name));
+    assert.deepEqual([code(), scans.callCount()], [undefined, 0]);
+    // Just outside the permission; once detached, these keys only leave the bounds too wide.
+    for (const name of ['w~', 'v']) {
+      const [lease, outside] = [ID + BigInt(name.length), key(name)];
+      const request = { kind: 'leaseRevoke', request: { ID: lease } } as const;
+      lessor.grant(lease, 100, 0);
+      for (const one of [key('w1'), outside, key('w2')]) lessor.attach(lease, one);
+      assert.equal(keyRefusal(request, user, { auth, lessor })?.code, 'AUTH_PERMISSION_DENIED');
+      lessor.detach(outside);
+      assert.equal(keyRefusal(request, user, { auth, lessor }), undefined);
+    }
+  });
+
   it('APPLY-I9: nobody, or who was found good earlier -> refused, but for leases without keys', () => {
     const { auth, lessor, user } = setUp();
     lessor.grant(9n, 100, 0);
