@@ -4,7 +4,7 @@ import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import { NO_SLOT, type RevisionPair } from './key-index.ts';
-import type { HistoryRow } from './ports.ts';
+import { type HistoryRow, LONG_REVISION_ROWS } from './ports.ts';
 
 import type { RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
@@ -22,7 +22,7 @@ export class HistoryReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
-  /** Reads that wait for the disk. */
+  /** Reads that wait for the disk or for their next slice. */
   readonly #open = new Set<Promise<unknown>>();
 
   constructor(ports: StorePorts, values: StoredValues, revisions: RevisionState) {
@@ -33,34 +33,50 @@ export class HistoryReader {
 
   /** See `History.changes`. Values from memory are views of bytes that never change. */
   changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]> {
-    const { buffer } = this.#ports;
     const cut = new BytesCut(bytesMax);
-    if (from < buffer.memoryFrom) return this.#opened(this.#changesFromDisk(from, to, cut));
-    cut.addAll(buffer.rowsInMemory(from, to));
-    return cut.rows;
+    const next = this.#addFromMemory({ main: from, sub: 0 }, to, cut);
+    return next === undefined ? cut.rows : this.#opened(this.#changesInTurns(next, to, cut));
+  }
+
+  /**
+   * Adds rows from memory. Returns where to continue, if that is on disk or inside a long revision;
+   * undefined at the end.
+   */
+  #addFromMemory(from: RevisionPair, to: Revision, cut: BytesCut): RevisionPair | undefined {
+    const { buffer } = this.#ports;
+    if (from.main < buffer.memoryFrom) return from;
+    for (let next = from; ; ) {
+      const part = { fromSub: next.sub, rowsMax: LONG_REVISION_ROWS };
+      const rows = buffer.rowsInMemory(next.main, to, part);
+      const last = rows[LONG_REVISION_ROWS - 1];
+      if (!cut.addAll(rows) || last === undefined) return undefined;
+      next = { main: last.main, sub: last.sub + 1 };
+      if (last.sub >= LONG_REVISION_ROWS) return next;
+    }
   }
 
   /**
    * Reads the disk up to where memory begins, then memory. Rows move from memory to the disk
-   * meanwhile, never back: so where memory begins is looked up again after each scan.
+   * meanwhile, never back: so where memory begins is looked up again after each wait.
    */
-  async #changesFromDisk(from: Revision, to: Revision, cut: BytesCut): Promise<HistoryRow[]> {
+  async #changesInTurns(from: RevisionPair, to: Revision, cut: BytesCut): Promise<HistoryRow[]> {
     const { buffer } = this.#ports;
-    let next = from;
-    while (next <= to && next < buffer.memoryFrom) {
-      const end = Math.min(to + 1, buffer.memoryFrom);
-      if (!(await this.#scan(next, end, cut))) return cut.rows;
-      next = end;
+    for (let next: RevisionPair | undefined = from; next !== undefined; ) {
+      if (next.main < buffer.memoryFrom) {
+        const end = Math.min(to + 1, buffer.memoryFrom);
+        if (!(await this.#scan(next, end, cut)) || end > to) break;
+        next = { main: end, sub: 0 };
+      } else await this.#ports.yieldTurn();
+      next = this.#addFromMemory(next, to, cut);
     }
-    if (next <= to) cut.addAll(buffer.rowsInMemory(next, to));
     return cut.rows;
   }
 
-  /** Adds the rows on disk with main in [from, end); false when one was left out. */
-  async #scan(from: Revision, end: Revision, cut: BytesCut): Promise<boolean> {
+  /** Adds the rows on disk from `from` on, with main below `end`; false when one was left out. */
+  async #scan(from: RevisionPair, end: Revision, cut: BytesCut): Promise<boolean> {
     const cursor = this.#ports.backend.scan({
       bucket: Bucket.key,
-      from: revisionKey(from, 0),
+      from: revisionKey(from.main, from.sub),
       to: revisionKey(end, 0),
     });
     try {

@@ -50,6 +50,9 @@ export interface HistoryRow {
   readonly kv: Uint8Array;
 }
 
+/** A revision with more changes is read from history, and prepared for watchers, in slices. */
+export const LONG_REVISION_ROWS = 4096;
+
 /** The store, as the watch hub sees it when it brings late watchers up to date. */
 export interface History {
   readonly currentRevision: Revision;
@@ -57,7 +60,7 @@ export interface History {
   /**
    * All changes with revision in [from, to], in order; when `bytesMax` of their values have come,
    * it ends behind the revision that brought them. Answers at once (no promise) when all of them
-   * are still in memory.
+   * are still in memory, and no revision has more than {@link LONG_REVISION_ROWS}.
    */
   changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]>;
   /**
@@ -67,4 +70,6 @@ export interface History {
   valuesAt(
     lookups: readonly { key: Uint8Array; revision: Revision }[],
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]>;
+  /** Resolves in a later turn. */
+  yieldTurn(): Promise<void>;
 }

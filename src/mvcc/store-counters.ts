@@ -11,13 +11,18 @@ export class StoreCounters {
   putBytes = 0;
   #before = 0;
 
-  /** To be called when a request begins. */
-  begin(): void {
-    this.#before = this.ranges + this.puts + this.deletes;
+  /** Operations of the request that began last. */
+  get ofRequest(): number {
+    return this.ranges + this.puts + this.deletes - this.#before;
+  }
+
+  /** To be called when a request begins, or resumes after it has done `operations`. */
+  begin(operations = 0): void {
+    this.#before = this.ranges + this.puts + this.deletes - operations;
   }
 
   /** To be called when the request that began last has ended. */
   end(): void {
-    if (this.ranges + this.puts + this.deletes > this.#before + 1) this.txns++;
+    if (this.ofRequest > 1) this.txns++;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The multi-version key-value store: what every member keeps the same, one applied entry after
- * the other. Writes happen in apply, within one turn unless they delete many keys; reads at any
+ * the other. Writes happen in apply, within one turn unless they cover many keys; reads at any
  * time, at one revision.
  *
  * A user's mistake is an {@link MvccError} that is returned. What is thrown or rejected is a
@@ -15,7 +15,7 @@ import {
   type CompactionRequest,
   CompactionResponse,
   type DeleteRangeRequest,
-  DeleteRangeResponse,
+  type DeleteRangeResponse,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -36,7 +36,6 @@ import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
 import type { History, HistoryRow } from './ports.ts';
-import { keyOrSpan } from './range/key-or-span.ts';
 import type { RangeAnswer } from './range/range-answer.ts';
 import { RangeReader } from './range/range-reader.ts';
 import type { RangePart } from './range/range-scan.ts';
@@ -58,9 +57,9 @@ import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { NeededValues } from './txn/needed-values.ts';
-import { SlicedDelete, sortedInSlices } from './txn/sliced-delete.ts';
+import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
-import { isReadTxn } from './txn/txn-request.ts';
+import { isReadTxn, txnKeysMax } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
@@ -261,28 +260,22 @@ export class Store implements History {
    * write may begin before the last step.
    */
   *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
+    if (request.rangeEnd.length > 0) return yield* this.#beginSliced().deleteRange(request);
     const txn = this.#begin();
-    const range = keyOrSpan(request.key, request.rangeEnd);
-    if (range.kind === 'key') {
-      const response = this.#executor.deleteRange(request, txn);
-      this.#commit(txn);
-      return response;
-    }
-    this.counters.deletes++;
-    if (request.prevKv) this.counters.ranges++;
-    this.counters.end();
-    const prevKvs: Uint8Array[] = [];
-    const deletion = new SlicedDelete(txn, this.#ports.index, this.#walkOptions.sliceKeysMax);
-    yield* deletion.span(range.span, request.prevKv ? prevKvs : undefined);
-    const header = ResponseHeader.create({ revision: txn.commit() });
-    return DeleteRangeResponse.create({ header, deleted: deletion.deleted, prevKvs });
+    const response = this.#executor.deleteKey(request, txn);
+    this.#commit(txn);
+    return response;
   }
 
   /**
    * Applies a checked txn: compares first, then everything that can fail on the chosen path,
-   * then the writes.
+   * then the writes. A txn that may cover many keys returns its steps; no other write may begin
+   * before the last.
    */
-  txn(request: TxnRequest): OrMvccError<TxnResponse> {
+  txn(request: TxnRequest): OrMvccError<TxnResponse> | Steps<OrMvccError<TxnResponse>> {
+    if (txnKeysMax(request) > this.#walkOptions.sliceKeysMax) {
+      return this.#beginSliced().txn(request);
+    }
     this.counters.begin();
     const decided = this.#executor.decide(request);
     // etcd decides in a transaction of its own, too.
@@ -300,15 +293,11 @@ export class Store implements History {
    * lease. Returns how many were deleted. No other write may begin before the last step.
    */
   *deleteKeys(keys: Iterable<Uint8Array>): Steps<number> {
-    const { sliceKeysMax } = this.#walkOptions;
-    const sorted = yield* sortedInSlices(keys, sliceKeysMax);
-    const txn = this.#begin();
-    this.counters.deletes += sorted.length;
-    this.counters.end();
-    const deletion = new SlicedDelete(txn, this.#ports.index, sliceKeysMax);
-    yield* deletion.keys(sorted);
-    txn.commit();
-    return deletion.deleted;
+    return yield* this.#beginSliced().deleteKeys(keys);
+  }
+
+  #beginSliced(): SlicedTxn {
+    return new SlicedTxn(this.#executor, this.#begin(), this.#walkOptions.sliceKeysMax);
   }
 
   #begin(): WriteTxn {
@@ -425,6 +414,10 @@ export class Store implements History {
     lookups: readonly ValueLookup[],
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
     return this.#history.valuesAt(lookups);
+  }
+
+  yieldTurn(): Promise<void> {
+    return this.#ports.yieldTurn();
   }
 
   /**

@@ -21,7 +21,7 @@ import {
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
 import { BatchSeal } from './backend/batch-seal.ts';
 import { type BackendMeta, MetaKey } from './backend/meta.ts';
-import { RecentRows } from './backend/recent-rows.ts';
+import { RecentRows, type RowsPart } from './backend/recent-rows.ts';
 import { REVISION_KEY_BYTES, type RevisionKey, writeRevisionKey } from './backend/revision-key.ts';
 import type { HistoryRow } from './ports.ts';
 
@@ -167,8 +167,8 @@ export class WriteBuffer implements BucketWriter {
    * Rows in memory with main in [from, to], in order; `from` >= memoryFrom. Values are views of
    * memory that never changes; copy what outlives the turn, as a view keeps a whole slab alive.
    */
-  rowsInMemory(from: Revision, to: Revision): HistoryRow[] {
-    return this.#rows.between(from, to);
+  rowsInMemory(from: Revision, to: Revision, part?: RowsPart): HistoryRow[] {
+    return this.#rows.between(from, to, part);
   }
 
   /** Pins the unflushed rows and a view of the backend in one turn. */

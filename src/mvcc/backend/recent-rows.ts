@@ -7,6 +7,14 @@ import type { Revision } from '../../base/ids.ts';
 import type { HistoryRow } from '../ports.ts';
 import { RevisionRows } from './revision-rows.ts';
 
+/** Restricts a read to `rowsMax` rows, from sub-revision `fromSub` of its first revision on. */
+export interface RowsPart {
+  readonly fromSub: number;
+  readonly rowsMax: number;
+}
+
+const ALL_ROWS: RowsPart = { fromSub: 0, rowsMax: Infinity };
+
 export class RecentRows {
   readonly #keptBytesMax: number;
   /** The runs that are on disk, ascending, none empty. */
@@ -53,14 +61,15 @@ export class RecentRows {
   }
 
   /** Rows with main in [from, to], in order; from >= this.from. */
-  between(from: Revision, to: Revision): HistoryRow[] {
+  between(from: Revision, to: Revision, { fromSub, rowsMax }: RowsPart = ALL_ROWS): HistoryRow[] {
     assert(from >= this.#from, 'rows below memoryFrom are on disk only');
+    const span = { from, to, fromSub, rowsMax };
     const rows: HistoryRow[] = [];
     for (let run = this.#keptRunOf(from); run < this.#kept.length; run++) {
-      collect(defined(this.#kept[run], 'a kept run'), { from, to }, rows);
+      collect(defined(this.#kept[run], 'a kept run'), span, rows);
     }
-    if (this.#committing !== undefined) collect(this.#committing, { from, to }, rows);
-    collect(this.#filling, { from, to }, rows);
+    if (this.#committing !== undefined) collect(this.#committing, span, rows);
+    collect(this.#filling, span, rows);
     return rows;
   }
 
@@ -152,7 +161,8 @@ class PinnedRows {
 
   between(from: Revision, to: Revision): HistoryRow[] {
     const rows: HistoryRow[] = [];
-    for (const run of this.#runs) collect(run, { from, to: Math.min(to, this.#end - 1) }, rows);
+    const span = { from, to: Math.min(to, this.#end - 1), ...ALL_ROWS };
+    for (const run of this.#runs) collect(run, span, rows);
     return rows;
   }
 
@@ -170,11 +180,11 @@ function isIn(run: RevisionRows, main: Revision): boolean {
 /** Adds the rows of `run` with main in [from, to] to `rows`. */
 function collect(
   run: RevisionRows,
-  span: { from: Revision; to: Revision },
+  span: { from: Revision; to: Revision } & RowsPart,
   rows: HistoryRow[],
 ): void {
-  for (let index = run.lowerBound(span.from, 0); index < run.length; index++) {
-    if (run.mainAt(index) > span.to) return;
+  for (let index = run.lowerBound(span.from, span.fromSub); index < run.length; index++) {
+    if (run.mainAt(index) > span.to || rows.length >= span.rowsMax) return;
     rows.push(run.rowAt(index));
   }
 }

@@ -1,10 +1,11 @@
 /** Runs ranges: at once when memory has everything, else in slices off the main thread. */
 import type { Revision } from '../../base/ids.ts';
-import { runSteps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import { MvccError, type OrMvccError } from '../errors.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
+import type { TxnSlice } from '../txn/txn-slice.ts';
 import type { PinnedState } from '../write-buffer.ts';
 import type { RangeAnswer } from './range-answer.ts';
 import { RangeBudget, type RangeTicket } from './range-budget.ts';
@@ -66,14 +67,38 @@ export class RangeReader {
     return this.#readOn(new RangeScan(this.#sources, query), query, ticket);
   }
 
-  /** Reads a range within this turn, for apply: blocks on each value that is not in memory. */
+  /** Reads a single key within this turn, for apply: blocks if its value is not in memory. */
   readNow(query: RangeQuery): RangeAnswer {
     const scan = new RangeScan(this.#sources, query);
-    while (!scan.isDone) {
-      scan.collect(this.#ports.buffer, true);
-      scan.settle(scan.misses.map((at) => this.#values.fromDisk(at)));
-    }
+    scan.collect(this.#ports.buffer, true);
+    scan.settle(scan.misses.map((at) => this.#values.fromDisk(at)));
     return runSteps(scan.respond());
+  }
+
+  /**
+   * Reads a range for apply, in the slices of its txn; blocks on each value that is not in memory.
+   * Nothing is pinned: no write or new compaction comes between the slices.
+   */
+  *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<RangeAnswer> {
+    // A txn reads its own writes, so the index is never ahead of it.
+    const revisions = { ...this.#revisions, isIndexAhead: false };
+    const scan = new RangeScan({ ...this.#sources, revisions }, query);
+    for (;;) {
+      scan.collect(this.#ports.buffer, true);
+      const fetched: Uint8Array[] = [];
+      for (const at of scan.misses) {
+        if (slice.isFull) yield* slice.pause();
+        const row = this.#values.fromDisk(at);
+        slice.add(1, row.length);
+        fetched.push(row);
+      }
+      scan.settle(fetched);
+      if (scan.isDone) break;
+      yield* slice.pause();
+    }
+    const answer = yield* slice.run(scan.respond());
+    slice.add(answer.count, scan.bytesHeld);
+    return answer;
   }
 
   get bytesHeld(): number {

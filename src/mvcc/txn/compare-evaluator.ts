@@ -1,11 +1,13 @@
 /** Evaluates the compares of a txn against the newest state. */
 import { compareBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import { type Compare, CompareResult, CompareTarget, KeyValue } from '../../pb/index.ts';
 import { type KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { StoredValues } from '../stored-values.ts';
+import type { TxnSlice } from './txn-slice.ts';
 
 /** Keys of a ranged compare that are looked up at a time: it ends at the first that fails. */
 const COMPARE_SLICE_KEYS = 256;
@@ -26,21 +28,46 @@ export class CompareEvaluator {
     return compares.every((compare) => this.#holds(compare));
   }
 
+  /** As {@link holdAll}, for a write txn: the state must not change between the steps. */
+  *holdAllInSlices(compares: readonly Compare[], slice: TxnSlice): Steps<boolean> {
+    for (const compare of compares) {
+      if (slice.isFull) yield* slice.pause();
+      slice.add(1);
+      this.#counters.ranges++;
+      const range = keyOrSpan(compare.key, compare.rangeEnd);
+      const holds =
+        range.kind === 'span'
+          ? yield* this.#holdsInSpan(compare, range.span, slice)
+          : this.#holdsForKey(compare);
+      if (!holds) return false;
+    }
+    return true;
+  }
+
   #holds(compare: Compare): boolean {
     this.#counters.ranges++;
     const range = keyOrSpan(compare.key, compare.rangeEnd);
-    if (range.kind === 'span') return this.#holdsInSpan(compare, range.span);
-    const slot = this.#index.find(range.key);
+    if (range.kind === 'key') return this.#holdsForKey(compare);
+    return runSteps(this.#holdsInSpan(compare, range.span));
+  }
+
+  #holdsForKey(compare: Compare): boolean {
+    const slot = this.#index.find(compare.key);
     const isLive = slot !== NO_SLOT && this.#index.isLive(slot);
     return this.#holdsFor(isLive ? slot : NO_SLOT, compare);
   }
 
   /** Whether the compare holds for all keys of a span. An empty span counts as one missing key. */
-  #holdsInSpan(compare: Compare, { start, end }: KeySpan): boolean {
+  *#holdsInSpan(compare: Compare, { start, end }: KeySpan, slice?: TxnSlice): Steps<boolean> {
+    const readsRows = readsRow(compare);
     let slots = this.#index.liveSlots({ start, end }, COMPARE_SLICE_KEYS);
     if (slots.length === 0) return this.#holdsFor(NO_SLOT, compare);
     for (;;) {
-      if (!slots.every((slot) => this.#holdsFor(slot, compare))) return false;
+      for (const slot of slots) {
+        if (slice?.isFull === true) yield* slice.pause();
+        slice?.add(1, readsRows ? this.#index.rowBytes(slot) : 0);
+        if (!this.#holdsFor(slot, compare)) return false;
+      }
       const last = slots.at(-1);
       if (last === undefined) return true;
       const next = keySuccessor(this.#index.key(last));
@@ -80,6 +107,11 @@ export class CompareEvaluator {
   #stored(slot: Slot): KeyValue {
     return KeyValue.decode(this.#values.newest(slot));
   }
+}
+
+/** Whether the compare needs a key's row; the index has all other targets. */
+export function readsRow({ target }: Compare): boolean {
+  return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
 }
 
 /** Whether `difference` is the result asked for; an unknown result holds always. */

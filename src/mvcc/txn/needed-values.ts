@@ -14,6 +14,7 @@ import {
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { StorePorts } from '../store-ports.ts';
+import { readsRow } from './compare-evaluator.ts';
 
 /** The most values that one prediction lists, which bounds its time. */
 export const NEEDED_VALUES_MAX = 4096;
@@ -48,10 +49,7 @@ export class NeededValues {
 
   /** Takes both branches, unless the compares are Kubernetes' and can be decided by the index. */
   txn({ compare, success, failure }: TxnRequest): void {
-    for (const { target, key, rangeEnd } of compare) {
-      const readsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
-      if (readsRow) this.#addRange(key, rangeEnd);
-    }
+    for (const one of compare) if (readsRow(one)) this.#addRange(one.key, one.rangeEnd);
     for (const op of success) this.#op(op);
     if (compare.every((one) => this.#isCurrentRevision(one))) return;
     for (const op of failure) this.#op(op);

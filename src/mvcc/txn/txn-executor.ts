@@ -10,7 +10,6 @@ import {
   type PutRequest,
   type PutResponse,
   type RangeRequest,
-  type RangeResponse,
   type RequestOp,
   ResponseHeader,
   ResponseOp,
@@ -20,8 +19,8 @@ import {
 import { MvccError } from '../errors.ts';
 import { type KeyIndex, NO_SLOT, type Slot } from '../key-index.ts';
 import type { LeaseAttacher } from '../ports.ts';
-import { keyOrSpan } from '../range/key-or-span.ts';
 import type { RangeReader } from '../range/range-reader.ts';
+import type { RangeQuery } from '../range/range-scan.ts';
 import { type RevisionState, unreadable } from '../revision-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { CompareEvaluator } from './compare-evaluator.ts';
@@ -45,15 +44,15 @@ export interface ExecutorParts {
 }
 
 export class TxnExecutor {
-  readonly #parts: ExecutorParts;
+  readonly parts: ExecutorParts;
 
   constructor(parts: ExecutorParts) {
-    this.#parts = parts;
+    this.parts = parts;
   }
 
   /** Chooses branches, nested ones too, by the state before the txn. */
   decide(request: TxnRequest): DecidedTxn {
-    const succeeded = this.#parts.compares.holdAll(request.compare);
+    const succeeded = this.parts.compares.holdAll(request.compare);
     const ops = succeeded ? request.success : request.failure;
     const nested = ops.map(({ requestTxn }) =>
       requestTxn === undefined ? undefined : this.decide(requestTxn),
@@ -83,7 +82,7 @@ export class TxnExecutor {
    */
   #checkRange({ revision }: RangeRequest): MvccError | undefined {
     if (revision === 0) return undefined;
-    return unreadable(revision, this.#parts.revisions);
+    return unreadable(revision, this.parts.revisions);
   }
 
   /** Why a put cannot run: as in etcd, a missing lease is noticed before a missing key. */
@@ -92,7 +91,7 @@ export class TxnExecutor {
   }
 
   #missingLease({ lease }: PutRequest): MvccError | undefined {
-    if (lease === 0n || this.#parts.leases.exists(lease)) return undefined;
+    if (lease === 0n || this.parts.leases.exists(lease)) return undefined;
     return new MvccError('MVCC_LEASE_NOT_FOUND', `no lease ${lease}`);
   }
 
@@ -102,9 +101,9 @@ export class TxnExecutor {
     return new MvccError('MVCC_KEY_NOT_FOUND', 'ignore_value or ignore_lease on a missing key');
   }
 
-  /** Runs a checked txn. */
+  /** Runs a checked txn on single keys, in this turn. `SlicedTxn` runs all others. */
   execute(decided: DecidedTxn, txn: WriteTxn): TxnResponse {
-    const responses = decided.ops.map((op, i) => this.#executeOp(op, decided.nested[i], txn));
+    const responses = decided.ops.map((op, i) => this.executeOp(op, decided.nested[i], txn));
     // The outermost header is filled in at the end; those of nested txns stay empty.
     return TxnResponse.create({
       header: ResponseHeader.create(),
@@ -113,34 +112,36 @@ export class TxnExecutor {
     });
   }
 
-  #executeOp(op: RequestOp, nested: DecidedTxn | undefined, txn: WriteTxn): ResponseOp {
+  executeOp(op: RequestOp, nested: DecidedTxn | undefined, txn: WriteTxn): ResponseOp {
     if (nested !== undefined) {
       return ResponseOp.create({ responseTxn: this.execute(nested, txn) });
     }
     if (op.requestRange !== undefined) {
-      return ResponseOp.create({ responseRange: this.#range(op.requestRange, txn) });
+      const query = this.countedQuery(op.requestRange, txn);
+      return ResponseOp.create({ responseRange: this.parts.ranges.readNow(query) });
     }
     if (op.requestPut !== undefined) {
       return ResponseOp.create({ responsePut: this.put(op.requestPut, txn) });
     }
     if (op.requestDeleteRange !== undefined) {
-      const response = this.deleteRange(op.requestDeleteRange, txn);
+      const response = this.deleteKey(op.requestDeleteRange, txn);
       return ResponseOp.create({ responseDeleteRange: response });
     }
     return ResponseOp.create();
   }
 
-  #range(request: RangeRequest, txn: WriteTxn): RangeResponse {
-    this.#parts.counters.ranges++;
+  /** Resolves the revision of a range in `txn`, and counts the range for the metrics. */
+  countedQuery(request: RangeRequest, txn: WriteTxn): RangeQuery {
+    this.parts.counters.ranges++;
     const current = txn.revision;
     const revision = request.revision > 0 ? request.revision : current;
-    return this.#parts.ranges.readNow({ request, revision, current, part: undefined });
+    return { request, revision, current, part: undefined };
   }
 
   /** Runs a checked put. */
   put(request: PutRequest, txn: WriteTxn): PutResponse {
     const { key, ignoreValue, ignoreLease } = request;
-    const { counters } = this.#parts;
+    const { counters } = this.parts;
     const needsFormer = ignoreValue || ignoreLease || request.prevKv;
     if (needsFormer) counters.ranges++;
     counters.puts++;
@@ -160,30 +161,26 @@ export class TxnExecutor {
     };
   }
 
-  deleteRange(request: DeleteRangeRequest, txn: WriteTxn): DeleteRangeResponse {
-    const { counters } = this.#parts;
+  /** Runs a delete without a range end. */
+  deleteKey(request: DeleteRangeRequest, txn: WriteTxn): DeleteRangeResponse {
+    this.countDelete(request);
+    const slot = this.#liveSlot(request.key);
+    const exists = slot !== NO_SLOT;
+    const prevKvs = exists && request.prevKv ? [txn.value(slot)] : [];
+    if (exists) txn.delete(slot);
+    const header = ResponseHeader.create({ revision: txn.revision });
+    return DeleteRangeResponse.create({ header, deleted: Number(exists), prevKvs });
+  }
+
+  countDelete({ prevKv }: DeleteRangeRequest): void {
+    const { counters } = this.parts;
     counters.deletes++;
-    if (request.prevKv) counters.ranges++;
-    const slots = this.#liveSlots(request);
-    const prevKvs = request.prevKv ? slots.map((slot) => txn.value(slot)) : [];
-    for (const slot of slots) txn.delete(slot);
-    return DeleteRangeResponse.create({
-      header: ResponseHeader.create({ revision: txn.revision }),
-      deleted: slots.length,
-      prevKvs,
-    });
+    if (prevKv) counters.ranges++;
   }
 
   #liveSlot(key: Uint8Array): Slot {
-    const { index } = this.#parts;
+    const { index } = this.parts;
     const slot = index.find(key);
     return slot !== NO_SLOT && index.isLive(slot) ? slot : NO_SLOT;
-  }
-
-  #liveSlots({ key, rangeEnd }: DeleteRangeRequest): Slot[] {
-    const range = keyOrSpan(key, rangeEnd);
-    if (range.kind === 'span') return this.#parts.index.liveSlots(range.span, 0);
-    const slot = this.#liveSlot(range.key);
-    return slot === NO_SLOT ? [] : [slot];
   }
 }

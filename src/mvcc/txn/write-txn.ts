@@ -32,7 +32,7 @@ function encodedHere(kv: KeyValue): Uint8Array {
 }
 
 export class WriteTxn {
-  /** Bytes of the previous values that were read for responses and events. */
+  /** Bytes of the values that were read for compares, responses and events. */
   bytesRead = 0;
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
@@ -132,11 +132,11 @@ export class WriteTxn {
   }
 
   /**
-   * To be called after the first write, each time before the txn yields its turn. Until the commit,
+   * To be called each time before the txn yields its turn. Until the commit,
    * its changes stay hidden from readers and watchers, and none of them is written to the backend.
    */
   suspend(): void {
-    assert(this.#nextSub > 0, 'only a txn that will commit is suspended');
+    if (this.#nextSub === 0) return;
     this.#revisions.isIndexAhead = true;
     this.#ports.buffer.hold();
     this.#ports.sink.stage(this.#main, this.#changes.splice(0));

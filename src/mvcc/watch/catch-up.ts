@@ -1,9 +1,10 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Steps } from '../../base/steps.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { storedKey } from '../backend/stored-key.ts';
-import type { History, HistoryRow } from '../ports.ts';
+import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import { PASS_REVISIONS_MAX } from './catch-up-queue.ts';
 import { EventBatches } from './event-batches.ts';
 import { WatchEvent } from './watch-event.ts';
@@ -22,6 +23,14 @@ export const RESPONSE_REVISIONS_MAX = 1000;
  * Bytes of values that one read asks history for; a pass over small values needs no second read.
  */
 const READ_BYTES_MAX = 2 * 1024 * 1024;
+/** Events of a long revision whose `prev_kv` is read, or that are encoded, in one turn. */
+const SLICE_EVENTS_MAX = 1024;
+
+/** An event whose `prev_kv` is wanted, and its key. */
+interface Lookup {
+  readonly event: WatchEvent;
+  readonly key: Uint8Array;
+}
 
 /**
  * One pass of the catch-up: reads a stretch of history once, for all the watchers that need it,
@@ -29,7 +38,7 @@ const READ_BYTES_MAX = 2 * 1024 * 1024;
  *
  * As long as history answers at once, the pass runs to its end without giving up the turn. So a
  * watcher whose remaining events are in memory joins the synced ones at exactly the current
- * revision, however fast new ones arrive.
+ * revision, however fast new ones arrive. Only a pass that meets a long revision runs in slices.
  *
  * The store may be replaced meanwhile: each read is of the one that is there when it begins.
  */
@@ -39,12 +48,13 @@ export class CatchUpPass {
   readonly #readers = new Map<Watcher, WatcherSet>();
   readonly #index: WatcherIndex = new WatcherIndex();
   readonly #batches: EventBatches = new EventBatches(this.#index);
-  /** Events whose former value is wanted, and their keys. */
-  readonly #lookups: { readonly event: WatchEvent; readonly key: Uint8Array }[] = [];
+  readonly #lookups: Lookup[] = [];
   /** The stretch collected so far is [start, end). */
   #start: Revision = Number.MAX_SAFE_INTEGER;
   #end: Revision = 0;
   #bytes = 0;
+  /** Whether the pass has met a revision of more than `LONG_REVISION_ROWS` changes. */
+  #isLong = false;
 
   constructor(groups: WatcherGroups, history: () => History) {
     this.#groups = groups;
@@ -58,14 +68,19 @@ export class CatchUpPass {
       while (this.#wantsMore()) {
         const to = this.#readEnd();
         const rows = this.#history().changes(this.#end, to, READ_BYTES_MAX);
-        this.#collect(rows instanceof Promise ? await rows : rows, to);
+        const steps = this.#collect(rows instanceof Promise ? await rows : rows, to);
+        while (steps.next().done !== true) await this.#history().yieldTurn();
       }
-      if (this.#lookups.length > 0) {
+      const lookupsMax = this.#isLong ? SLICE_EVENTS_MAX : Infinity;
+      for (let at = 0; at < this.#lookups.length; at += lookupsMax) {
+        const lookups = this.#lookups.slice(at, at + lookupsMax);
         const values = this.#history().valuesAt(
-          this.#lookups.map(({ event, key }) => ({ key, revision: event.revision - 1 })),
+          lookups.map(({ event, key }) => ({ key, revision: event.revision - 1 })),
         );
-        this.#supplyPrevKvs(values instanceof Promise ? await values : values);
+        supplyPrevKvs(lookups, values instanceof Promise ? await values : values);
+        if (this.#isLong) await this.#history().yieldTurn();
       }
+      if (this.#isLong) await this.#encodeInSlices();
     } catch (error) {
       for (const reader of this.#readers.keys())
         if (reader.state === 'reading') this.#groups.place(reader);
@@ -122,7 +137,7 @@ export class CatchUpPass {
   }
 
   /** Takes whole revisions of what was read up to `to`, until the pass is full. */
-  #collect(rows: readonly HistoryRow[], to: Revision): void {
+  *#collect(rows: readonly HistoryRow[], to: Revision): Steps {
     let last = this.#end;
     let bytes = 0;
     for (const row of rows) {
@@ -130,6 +145,10 @@ export class CatchUpPass {
       if (row.main > last && this.#isFull) {
         this.#end = row.main;
         return;
+      }
+      if (row.sub > 0 && row.sub % LONG_REVISION_ROWS === 0) {
+        this.#isLong = true;
+        yield;
       }
       last = row.main;
       bytes += row.kv.length;
@@ -151,9 +170,18 @@ export class CatchUpPass {
     if (createRevision !== row.main) this.#lookups.push({ event, key });
   }
 
-  #supplyPrevKvs(values: readonly (Uint8Array | undefined)[]): void {
-    assert(values.length === this.#lookups.length, 'watch: a former value for each that is wanted');
-    for (const [i, { event }] of this.#lookups.entries()) event.supplyPrevKv(values[i]);
+  /** Encodes the events of each reader, so that the delivery only copies bytes. */
+  async #encodeInSlices(): Promise<void> {
+    let eventsLeft = SLICE_EVENTS_MAX;
+    for (const [watcher, watcherSet] of this.#readers) {
+      const due = this.#batches.of(watcherSet)?.dueTo(watcher);
+      while (due !== undefined && watcher.state === 'reading') {
+        eventsLeft -= due.encodeAhead(watcher.options.withPrevKv, eventsLeft);
+        if (eventsLeft > 0) break;
+        await this.#history().yieldTurn();
+        eventsLeft = SLICE_EVENTS_MAX;
+      }
+    }
   }
 
   /**
@@ -177,4 +205,12 @@ export class CatchUpPass {
     if (due !== undefined) watcher.outlet.deliver(watcher, this.#groups.revision, due);
     watcher.next = Math.max(watcher.next, this.#end);
   }
+}
+
+function supplyPrevKvs(
+  lookups: readonly Lookup[],
+  values: readonly (Uint8Array | undefined)[],
+): void {
+  assert(values.length === lookups.length, 'watch: a former value for each that is wanted');
+  for (const [i, { event }] of lookups.entries()) event.supplyPrevKv(values[i]);
 }

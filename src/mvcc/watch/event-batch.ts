@@ -41,16 +41,24 @@ export class EventBatch {
     this.#events.push(event);
   }
 
-  /** Encodes the events that were added since the last call, so that `response` only copies them. */
-  encodeAhead(withPrevKv: boolean): EncodedEvents {
-    this.#ahead ??= [];
-    const encoded = (this.#ahead[Number(withPrevKv)] ??= { parts: [], events: 0 });
-    if (encoded.events === this.#events.length) return encoded;
+  /**
+   * Encodes up to `eventsMax` events that are not encoded yet, so that `response` only copies them.
+   * Returns how many.
+   */
+  encodeAhead(withPrevKv: boolean, eventsMax = Infinity): number {
+    const encoded = this.#encoded(withPrevKv);
+    const events = this.#events.slice(encoded.events, encoded.events + eventsMax);
+    if (events.length === 0) return 0;
     writer.reset();
-    writeEvents(writer, this.#events.slice(encoded.events), withPrevKv);
+    writeEvents(writer, events, withPrevKv);
     encoded.parts.push(writer.finishBrief());
-    encoded.events = this.#events.length;
-    return encoded;
+    encoded.events += events.length;
+    return events.length;
+  }
+
+  #encoded(withPrevKv: boolean): EncodedEvents {
+    this.#ahead ??= [];
+    return (this.#ahead[Number(withPrevKv)] ??= { parts: [], events: 0 });
   }
 
   /** The events that are due to `watcher`, which watches their keys; undefined for none. */
@@ -80,7 +88,8 @@ export class EventBatch {
     const { withPrevKv } = options;
     const former = withPrevKv ? this.#withPrevKv : this.#plain;
     if (former?.header === header) return former.of(id);
-    const events = this.#ahead === undefined ? this.#events : this.encodeAhead(withPrevKv);
+    if (this.#ahead !== undefined) this.encodeAhead(withPrevKv);
+    const events = this.#ahead === undefined ? this.#events : this.#encoded(withPrevKv);
     const responses = new EventResponses(header, id, events, withPrevKv);
     if (withPrevKv) this.#withPrevKv = responses;
     else this.#plain = responses;

@@ -1,3 +1,4 @@
+import { concatBytes } from '../../base/bytes.ts';
 import type { ClusterId, MemberId, Revision, Term } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import { type EventBatch, writeEvents } from './event-batch.ts';
@@ -49,8 +50,7 @@ export class ResponseEncoder {
     if (!options.isFragmented || batch.events.length < 2 || whole.length < fragmentBytesMin) {
       return [whole];
     }
-    const events = batch.events.map((event) => event.encoded(options.withPrevKv));
-    return fragments(WatchResponse.create({ header, watchId, events }), fragmentBytesMin);
+    return fragments(whole, WatchResponse.create({ header, watchId }), fragmentBytesMin);
   }
 
   /** A whole response for each batch, stamped with the revision of its events. */
@@ -81,30 +81,32 @@ export class ResponseEncoder {
 }
 
 /**
- * Splits the response into parts, all but the last marked: as many events in each as keep it below
- * `bytesMin`, but at least one.
+ * Splits `whole`, which is `head` and encoded events, into parts, all but the last marked: as many
+ * events in each as keep it below `bytesMin`, but at least one.
  */
-function fragments(response: WatchResponse, bytesMin: number): Uint8Array[] {
-  const envelopeBytes = WatchResponse.encode({ ...response, events: [], fragment: true }).length;
+function fragments(whole: Uint8Array, head: WatchResponse, bytesMin: number): Uint8Array[] {
+  const lastHead = WatchResponse.encode(head);
+  const markedHead = WatchResponse.encode({ ...head, fragment: true });
   const parts: Uint8Array[] = [];
-  for (let from = 0; from < response.events.length; ) {
-    let to = from;
-    let bytes = envelopeBytes;
-    for (; to < response.events.length; to++) {
-      bytes += eventBytes(response.events[to] as Uint8Array);
-      if (to > from && bytes >= bytesMin) break;
+  for (let from = lastHead.length; from < whole.length; ) {
+    let to = eventEnd(whole, from);
+    while (to < whole.length) {
+      const end = eventEnd(whole, to);
+      if (markedHead.length + end - from >= bytesMin) break;
+      to = end;
     }
-    const events = response.events.slice(from, to);
-    const fragment = to < response.events.length;
-    parts.push(WatchResponse.encode({ ...response, events, fragment }));
+    parts.push(concatBytes([to < whole.length ? markedHead : lastHead, whole.subarray(from, to)]));
     from = to;
   }
   return parts;
 }
 
-/** Size of an event in its response: a tag of one byte, the length, the event. */
-function eventBytes(event: Uint8Array): number {
-  let lengthBytes = 1;
-  for (let rest = event.length; rest >= 0x80; rest >>>= 7) lengthBytes++;
-  return 1 + lengthBytes + event.length;
+/** The offset after the event at `start`: a tag of one byte, the length as a varint, the event. */
+function eventEnd(response: Uint8Array, start: number): number {
+  let length = 0;
+  for (let at = start + 1, shift = 0; ; at++, shift += 7) {
+    const byte = response[at] as number;
+    length |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return at + 1 + length;
+  }
 }

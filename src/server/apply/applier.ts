@@ -81,7 +81,7 @@ export class Applier {
    * Applies the next entry. `nowMs` is monotonic time; it reaches nothing that is replicated. `known` is
    * the request in the entry, where this member has made it.
    *
-   * Returns the remaining steps of an entry that deletes too many keys for one turn. They must all
+   * Returns the remaining steps of an entry that covers too many keys for one turn. They must all
    * run before the next entry is applied.
    */
   apply(entry: Entry, nowMs: number, known?: LoggedRequest): Steps | undefined {

@@ -8,7 +8,6 @@ import {
   type AlarmRequest,
   AlarmResponse,
   AlarmType,
-  type DeleteRangeRequest,
   type LeaseCheckpointRequest,
   LeaseCheckpointResponse,
   type LeaseGrantRequest,
@@ -36,7 +35,7 @@ export interface EntryContext {
 
 /**
  * Applies one request. A user's mistake comes back as the outcome's error, never as an exception.
- * A request that may delete many keys returns its steps, none of which has run yet.
+ * A request that may cover many keys returns its steps, none of which has run yet.
  */
 export function applyRequest(
   logged: LoggedRequest,
@@ -50,10 +49,12 @@ export function applyRequest(
   switch (logged.kind) {
     case 'put':
       return outcomeOf(store.put(logged.request));
-    case 'txn':
-      return outcomeOf(store.txn(logged.request));
+    case 'txn': {
+      const result = store.txn(logged.request);
+      return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
+    }
     case 'deleteRange':
-      return deleteRange(logged.request, state);
+      return slicedOutcome(store.deleteRange(logged.request));
     case 'compaction':
       return outcomeOf(store.compact(logged.request));
     case 'leaseGrant':
@@ -142,8 +143,8 @@ function* revoke(
   return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
 }
 
-function* deleteRange(request: DeleteRangeRequest, { store }: ReplicatedState): Steps<Outcome> {
-  return { response: yield* store.deleteRange(request) };
+function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {
+  return outcomeOf(yield* steps);
 }
 
 /** From this cluster version on, all members keep checkpoints of leases on disk. */
@@ -197,6 +198,8 @@ function headerOf({ store }: ReplicatedState): ResponseHeader {
   return ResponseHeader.create({ revision: store.currentRevision });
 }
 
-function outcomeOf(result: ResponseOf['put' | 'txn' | 'compaction'] | MvccError): Outcome {
+type StoreResult = ResponseOf['put' | 'deleteRange' | 'txn' | 'compaction'] | MvccError;
+
+function outcomeOf(result: StoreResult): Outcome {
   return result instanceof MvccError ? { error: result } : { response: result };
 }

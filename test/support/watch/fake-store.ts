@@ -107,6 +107,10 @@ export class FakeStore implements History {
     );
   }
 
+  yieldTurn(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
   /** Answers the reads that wait, and lets what waits for them run. */
   async answerReads(): Promise<void> {
     for (const answer of this.#waiting.splice(0)) answer();

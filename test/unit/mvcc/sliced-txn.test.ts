@@ -10,21 +10,50 @@ import {
   CompareTarget,
   DeleteRangeRequest,
   KeyValue,
+  PutRequest,
   RangeRequest,
+  RequestOp,
+  SortOrder,
+  SortTarget,
   TxnRequest,
+  TxnResponse,
 } from '../../../src/pb/index.ts';
 import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
 
 const KEYS = Array.from({ length: 9 }, (_, at) => `k${at}`);
 const ALL = { key: b('k'), rangeEnd: b('l') };
 
+const put = (key: string, more: Partial<PutRequest> = {}): RequestOp =>
+  RequestOp.create({ requestPut: PutRequest.create({ key: b(key), value: b('new'), ...more }) });
+const range = (more: Partial<RangeRequest> = {}): RequestOp =>
+  RequestOp.create({ requestRange: RangeRequest.create({ ...ALL, ...more }) });
+const remove = (more: Partial<DeleteRangeRequest> = {}): RequestOp =>
+  RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ ...ALL, ...more }) });
+const nested = (fields: Partial<TxnRequest>): RequestOp =>
+  RequestOp.create({ requestTxn: TxnRequest.create(fields) });
+const noValueIs = (value: string): Compare =>
+  Compare.create({
+    ...ALL,
+    target: CompareTarget.VALUE,
+    result: CompareResult.NOT_EQUAL,
+    value: b(value),
+  });
+
+function txnSteps(store: Store, fields: Partial<TxnRequest>): Steps<TxnResponse | MvccError> {
+  const steps = store.txn(TxnRequest.create(fields));
+  assert.ok('next' in steps, 'the txn runs in slices');
+  return steps;
+}
+
 const DELETIONS: Record<string, (store: Store) => Steps<unknown>> = {
   'a range': (store) => store.deleteRange(DeleteRangeRequest.create({ ...ALL, prevKv: true })),
   'the keys of a lease': (store) => store.deleteKeys(KEYS.toReversed().map(b)),
+  'a range in a nested txn': (store) =>
+    txnSteps(store, { success: [nested({ success: [remove({ prevKv: true })] })] }),
 };
 
-async function filled(): Promise<StoreHarness> {
-  const options = { store: { sliceKeysMax: 2 }, valueBytesMax: VALUE_BYTES_TINY };
+async function filled(sliceKeysMax = 2): Promise<StoreHarness> {
+  const options = { store: { sliceKeysMax }, valueBytesMax: VALUE_BYTES_TINY };
   const harness = await StoreHarness.open(options);
   for (const key of KEYS) harness.put(key, key.repeat(50));
   await harness.now.buffer.flush();
@@ -121,4 +150,86 @@ it('a slice of a deletion also ends after a megabyte of previous values', async 
   for (const key of KEYS) harness.put(key, 'v'.repeat(400_000));
   assert.equal([...harness.store.deleteKeys(KEYS.map(b))].length, 2);
   await harness.close();
+});
+
+describe('a txn in slices', () => {
+  const MIXED: Partial<TxnRequest> = {
+    compare: [noValueIs('x'), noValueIs('y')],
+    success: [
+      put('k7', { prevKv: true, lease: 7n }),
+      put('k9'),
+      range(),
+      nested({
+        compare: [noValueIs('k8'.repeat(50))],
+        failure: [remove({ rangeEnd: b('k6'), prevKv: true })],
+      }),
+      range({ revision: 10 }),
+      range({ countOnly: true }),
+      range({ limit: 2, sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND }),
+      remove({ key: b('k6'), rangeEnd: b('') }),
+    ],
+  };
+
+  /** Applies MIXED, calls `between` after each slice, and returns all that the txn has caused. */
+  async function applied(sliceKeysMax: number, between: (store: Store) => Promise<void>) {
+    const harness = await filled(sliceKeysMax);
+    const { store, sink, lessor } = harness.now;
+    const steps = txnSteps(store, MIXED);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await between(store);
+    assert.ok(!(step.value instanceof MvccError));
+    const { txns, puts, deletes } = store.counters;
+    const effects = {
+      response: TxnResponse.encode(step.value),
+      commits: sink.commits,
+      attached: lessor.attached,
+      hash: await store.hashKv(0),
+      counters: { txns, puts, deletes },
+      after: await listed(store),
+    };
+    await harness.close();
+    return effects;
+  }
+
+  it('MVCC-I13: readers see none of it until the last slice, then the same as without slices', async () => {
+    const whole = await applied(1024, () => assert.fail('it fits into one slice'));
+    assert.deepEqual(whole.after, { revision: 11, count: 3, keys: ['k7', 'k8', 'k9'] });
+    assert.deepEqual(whole.counters, { txns: 2, puts: 11, deletes: 2 });
+    for (const sliceKeysMax of [1, 2, 3]) {
+      let slices = 0;
+      const sliced = await applied(sliceKeysMax, async (store) => {
+        slices++;
+        assert.deepEqual(await listed(store), { revision: 10, count: 9, keys: KEYS });
+        const changed = await store.range(RangeRequest.create({ key: b('k7') }));
+        assert.ok(!(changed instanceof MvccError));
+        assert.equal(KeyValue.decode(changed.kvs[0] ?? b('')).modRevision, 9);
+      });
+      assert.deepEqual(sliced, whole);
+      assert.ok(slices >= 50 / sliceKeysMax, `${slices} slices`);
+    }
+  });
+
+  it('compares, ranges and many single keys each yield; a small txn takes no steps', async () => {
+    const harness = await filled();
+    const { store } = harness;
+    for (const fields of [
+      { compare: [noValueIs('x')] },
+      { success: [range({ keysOnly: true })] },
+      { success: KEYS.map((key) => put(key)) },
+    ]) {
+      assert.equal([...txnSteps(store, fields)].length, 4);
+    }
+    assert.ok(!('next' in store.txn(TxnRequest.create({ success: [put('a'), put('b')] }))));
+    await harness.close();
+  });
+
+  it('an invalid operation after a long compare -> nothing has changed', async () => {
+    const harness = await filled();
+    const success = [remove(), put('x', { lease: 99n })];
+    const result = runSteps(txnSteps(harness.store, { compare: [noValueIs('x')], success }));
+    assert.equal((result as MvccError).code, 'MVCC_LEASE_NOT_FOUND');
+    assert.deepEqual(await listed(harness.store), { revision: 10, count: 9, keys: KEYS });
+    await harness.now.buffer.flush();
+    await harness.close();
+  });
 });

@@ -1,0 +1,80 @@
+/** Catch-up over a revision with more changes than one turn may handle. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { LONG_REVISION_ROWS } from '../../../../src/mvcc/ports.ts';
+import { FilterType, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
+import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
+import { WatchBench } from '../../../support/watch/watch-bench.ts';
+
+const ALL = { key: 'k', rangeEnd: 'l' };
+const keysOf = (length: number): string[] => Array.from({ length }, (_, at) => `k${at}`);
+
+describe('watch catch-up: a long revision', () => {
+  const KEYS = keysOf(LONG_REVISION_ROWS + 1);
+
+  it('WATCH-I12: takes several turns, and each watcher gets it in one response', async () => {
+    const bench = new WatchBench();
+    bench.commit(...KEYS.map((key) => ({ key, value: 'v' })));
+    bench.commit(...KEYS.map((key) => ({ key })));
+    const [withPrev, filtered, cancelled] = [bench.client(), bench.client(), bench.client()];
+    filtered.create({ ...ALL, startRevision: 2, filters: [FilterType.NODELETE] });
+    withPrev.create({ ...ALL, startRevision: 3, prevKv: true });
+    cancelled.create({ ...ALL, startRevision: 2 });
+    const pass = bench.hub.catchUp();
+    cancelled.cancel(0n);
+    for (const client of [withPrev, filtered, cancelled]) client.take();
+    bench.put('k', 'meanwhile');
+    let turns = 0;
+    for (; bench.readsWaiting > 0; turns++) await bench.store.answerReads();
+    await pass;
+    // Two to collect, five to read previous values, and four to encode for each of two watchers.
+    assert.equal(turns, 15);
+    const events = [withPrev, filtered, cancelled].map((client) =>
+      client.take().map((response) => response.events),
+    );
+    assert.deepEqual(events, [
+      [[...KEYS.map((key) => `delete ${key} @3 was v`), 'put k=meanwhile @4']],
+      [[...KEYS.map((key) => `put ${key}=v @2`), 'put k=meanwhile @4']],
+      [],
+    ]);
+  });
+
+  it('WATCH-I8: many rows in shorter revisions -> one turn', () => {
+    const bench = new WatchBench();
+    for (const value of 'ab') bench.commit(...KEYS.slice(1).map((key) => ({ key, value })));
+    const client = bench.client();
+    client.create({ ...ALL, startRevision: 2 });
+    void bench.hub.catchUp();
+    assert.equal(client.take().at(-1)?.events?.length, 2 * LONG_REVISION_ROWS);
+  });
+});
+
+describe('history: a long revision in memory', () => {
+  for (const isFlushed of [false, true]) {
+    it(`is read in slices${isFlushed ? ', and from the disk once it has moved there' : ''}`, async () => {
+      const buffer = { backendBatchLimit: 1e6, batchBytesMax: 1e9, keptBytesMax: 0 };
+      const harness = await StoreHarness.open({ buffer });
+      const { store, turns } = harness.now;
+      const keys = keysOf(3 * LONG_REVISION_ROWS);
+      const success = keys.map((key) =>
+        RequestOp.create({ requestPut: PutRequest.create({ key: fromLatin1(key) }) }),
+      );
+      harness.put('before', 'v');
+      harness.txn({ success });
+      harness.put('after', 'v');
+      turns.hold();
+      const reading = store.changes(2, 4, Infinity);
+      await turn();
+      assert.equal(turns.waiting, 1);
+      if (isFlushed) await harness.now.buffer.flush();
+      assert.equal(harness.now.buffer.memoryFrom, isFlushed ? 5 : 2);
+      turns.release();
+      assert.deepEqual(
+        (await reading).map(({ main, sub }) => `${main}/${sub}`),
+        ['2/0', ...keys.map((_, sub) => `3/${sub}`), '4/0'],
+      );
+      await harness.close();
+    });
+  }
+});
