@@ -26,6 +26,7 @@ export {
   type FinishedCompaction,
   STORE_OPTIONS_DEFAULT,
 } from './store-ports.ts';
+export { encodeResponse, responseBytes } from './txn/long-responses.ts';
 export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
 export { ValueCache } from './value-cache.ts';

@@ -19,6 +19,10 @@ export class RangeAnswer implements RangeResponse {
     this.#rows = rows;
   }
 
+  get rowCount(): number {
+    return this.#rows.length;
+  }
+
   /** The encoded KeyValue of each row. */
   get kvs(): Uint8Array[] {
     this.#kvs ??= this.#rows.rows();

@@ -31,6 +31,12 @@ export class RowPages {
   /** `[start, fill)` is the part of the page that is filled and not in `#pieces` yet. */
   #start = 0;
   #fill = 0;
+  readonly #tag: number;
+
+  /** With another `tag`, the rows are a field of another message, and {@link rows} finds none. */
+  constructor(tag: number = KVS_TAG) {
+    this.#tag = tag;
+  }
 
   /**
    * Adds an encoded KeyValue, copied unless it lasts. `follow` is a guess at how many rows come
@@ -84,7 +90,7 @@ export class RowPages {
     if (this.#fill + size > this.#page.length) this.#turn(size, follow);
     const page = this.#page;
     let at = this.#fill;
-    page[at++] = KVS_TAG;
+    page[at++] = this.#tag;
     let rest = length;
     for (; rest >= 0x80; rest >>>= 7) page[at++] = (rest & 0x7f) | 0x80;
     page[at++] = rest;

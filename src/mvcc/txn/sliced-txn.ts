@@ -21,6 +21,7 @@ import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import { sortInSlices } from '../range/sliced-sort.ts';
+import { LongDeleteResponse, SHORT_RESPONSE_ROWS } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
 import type { WriteTxn } from './write-txn.ts';
@@ -133,21 +134,23 @@ export class SlicedTxn {
       return this.#executor.deleteKey(request, txn);
     }
     this.#executor.countDelete(request);
-    const prevKvs: Uint8Array[] = [];
-    let deleted = 0;
-    for (let isMore = true; isMore; ) {
+    const { index } = this.#parts;
+    const deleted = index.countLive(range.span);
+    const long =
+      request.prevKv && deleted > SHORT_RESPONSE_ROWS ? new LongDeleteResponse() : undefined;
+    const response = long ?? DeleteRangeResponse.create({ deleted });
+    for (let left = deleted; left > 0; ) {
       // Deleted keys are no longer live, so each search may begin at the start of the span.
-      const slots = this.#parts.index.liveSlots(range.span, slice.keysMax);
-      for (const slot of slots) {
+      for (const slot of index.liveSlots(range.span, slice.keysMax)) {
         if (slice.isFull) yield* slice.pause();
-        if (request.prevKv) prevKvs.push(txn.value(slot));
+        left--;
+        if (long !== undefined) long.add(txn.value(slot), left);
+        else if (request.prevKv) response.prevKvs.push(txn.value(slot));
         txn.delete(slot);
         slice.add(1);
       }
-      deleted += slots.length;
-      isMore = slots.length === slice.keysMax;
     }
-    const header = ResponseHeader.create({ revision: txn.revision });
-    return DeleteRangeResponse.create({ header, deleted, prevKvs });
+    response.header = ResponseHeader.create({ revision: txn.revision });
+    return response;
   }
 }

@@ -8,6 +8,7 @@ import {
   checkPutRequest,
   checkRangeRequest,
   checkTxnRequest,
+  encodeResponse,
   isReadTxn,
   isSerializableTxn,
   MvccError,
@@ -20,7 +21,6 @@ import {
   CompactionResponse,
   DeleteRangeRequest,
   DeleteRangeResponse,
-  encodeBrief,
   type MessageCodec,
   PutRequest,
   PutResponse,
@@ -107,7 +107,7 @@ class KvService {
         serializable: isSerializableTxn(request),
         request: wanted,
         read: () => this.#member.store.readTxn(request),
-        encode: (response) => encodeBrief(TxnResponse, response),
+        encode: (response) => encodeResponse(TxnResponse, response),
       });
       return;
     }
@@ -186,7 +186,7 @@ class KvService {
     codec: MessageCodec<Response>,
     response: Response,
   ): Uint8Array {
-    return encodeBrief(codec, this.#complete(response));
+    return encodeResponse(codec, this.#complete(response));
   }
 
   #complete<Response extends WithHeader>(response: Response): Response {

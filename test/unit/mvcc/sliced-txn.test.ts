@@ -2,16 +2,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 as b, latin1 } from '../../../src/base/bytes.ts';
 import { runSteps, type Steps } from '../../../src/base/steps.ts';
-import { MvccError, type Store } from '../../../src/mvcc/index.ts';
+import { encodeResponse, MvccError, responseBytes, type Store } from '../../../src/mvcc/index.ts';
 import { SharedRowsReader, SharedRowsWriter } from '../../../src/mvcc/shared-rows.ts';
 import {
   Compare,
   CompareResult,
   CompareTarget,
   DeleteRangeRequest,
+  DeleteRangeResponse,
   KeyValue,
   PutRequest,
   RangeRequest,
+  RangeResponse,
   RequestOp,
   SortOrder,
   SortTarget,
@@ -230,6 +232,49 @@ describe('a txn in slices', () => {
     assert.equal((result as MvccError).code, 'MVCC_LEASE_NOT_FOUND');
     assert.deepEqual(await listed(harness.store), { revision: 10, count: 9, keys: KEYS });
     await harness.now.buffer.flush();
+    await harness.close();
+  });
+});
+
+describe('a response with many rows', () => {
+  const MANY = Array.from({ length: 600 }, (_, at) => `k${1000 + at}`);
+
+  async function withMany(): Promise<StoreHarness> {
+    const harness = await StoreHarness.open();
+    for (const key of MANY) harness.put(key, key.repeat(50));
+    return harness;
+  }
+
+  const keysOf = (rows: readonly Uint8Array[] = []): string[] =>
+    rows.map((row) => latin1(KeyValue.decode(row).key));
+
+  it('of a txn -> the bytes of the generated codec, without decoding a row', async (t) => {
+    const harness = await withMany();
+    const inner = nested({ success: [range({ limit: 1 }), remove({ prevKv: true })] });
+    const response = harness.txn({ success: [range({ limit: 599 }), inner, put('x')] });
+    assert.ok(!(response instanceof MvccError));
+    const decodes = [RangeResponse, DeleteRangeResponse].map(
+      (c) => t.mock.method(c, 'decode').mock,
+    );
+    const encoded = encodeResponse(TxnResponse, response);
+    assert.equal(responseBytes(TxnResponse, response), encoded.length);
+    // Only the short range takes the usual way.
+    assert.deepEqual(
+      decodes.map((mock) => mock.callCount()),
+      [1, 0],
+    );
+    assert.deepEqual(encoded, TxnResponse.encode(response));
+    const [read, txn] = TxnResponse.decode(encoded).responses;
+    assert.deepEqual(keysOf(read?.responseRange?.kvs), MANY.slice(0, 599));
+    assert.deepEqual(keysOf(txn?.responseTxn?.responses[1]?.responseDeleteRange?.prevKvs), MANY);
+    await harness.close();
+  });
+
+  it('of a delete -> its revision, count and previous values', async () => {
+    const harness = await withMany();
+    const encoded = encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true));
+    const { header, deleted, prevKvs } = DeleteRangeResponse.decode(encoded);
+    assert.deepEqual([header?.revision, deleted, keysOf(prevKvs)], [602, 600, MANY]);
     await harness.close();
   });
 });

@@ -1,6 +1,7 @@
 /** The warning "apply request took too long", with etcd's text and fields. */
 import type { BoundedLog } from '../../../base/bounded-log.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
+import { responseBytes } from '../../../mvcc/index.ts';
 import {
   InternalRaftRequest,
   type MessageCodec,
@@ -85,5 +86,5 @@ const RESPONSES: ReadonlyMap<MessageCodec<object>, MessageCodec<object>> = new M
 function responseText(request: MessageCodec<object> | undefined, outcome: Outcome): string {
   const codec = request === undefined ? undefined : RESPONSES.get(request);
   if (codec === undefined || outcome.error !== undefined) return '';
-  return outcome.response === undefined ? '' : `size:${codec.encode(outcome.response).length}`;
+  return outcome.response === undefined ? '' : `size:${responseBytes(codec, outcome.response)}`;
 }

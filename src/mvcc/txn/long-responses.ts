@@ -1,0 +1,104 @@
+/**
+ * Encodes responses to txns and deletes that hold many rows. Their slices have encoded the rows
+ * already; the generated codecs would handle each row again, all in one turn.
+ */
+import { concatBytes } from '../../base/bytes.ts';
+import {
+  DeleteRangeResponse,
+  encodeBrief,
+  type MessageCodec,
+  type ResponseHeader,
+  ResponseOp,
+  TxnResponse,
+  Writer,
+} from '../../pb/index.ts';
+import { RangeAnswer } from '../range/range-answer.ts';
+import { RowPages } from '../range/row-pages.ts';
+
+/** Tags of fields that are delimited by their length. */
+const PREV_KVS_TAG = 0x1a;
+const RESPONSES_TAG = 0x1a;
+const OP_RANGE_TAG = 0x0a;
+const OP_DELETE_TAG = 0x1a;
+const OP_TXN_TAG = 0x22;
+
+/** Up to this many rows, the generated codec is fast enough. */
+export const SHORT_RESPONSE_ROWS = 256;
+
+type Chunks = readonly Uint8Array[];
+
+const writer = new Writer();
+
+/** The response to a delete of many keys with `prev_kv`, whose rows are encoded already. */
+export class LongDeleteResponse implements DeleteRangeResponse {
+  header: ResponseHeader | undefined;
+  readonly #rows = new RowPages(PREV_KVS_TAG);
+
+  /** Adds the encoded KeyValue of a deleted key; about `follow` more come after it. */
+  add(prevKv: Uint8Array, follow: number): void {
+    this.#rows.add(prevKv, follow);
+  }
+
+  get deleted(): number {
+    return this.#rows.length;
+  }
+
+  get prevKvs(): Uint8Array[] {
+    return DeleteRangeResponse.decode(concatBytes(this.#rows.pieces())).prevKvs;
+  }
+
+  encode(): Chunks {
+    const head = { header: this.header, deleted: this.deleted, prevKvs: [] };
+    return [DeleteRangeResponse.encode(head), ...this.#rows.pieces()];
+  }
+}
+
+/** As `encodeBrief`, for any response of the store. */
+export function encodeResponse<T extends object>(codec: MessageCodec<T>, response: T): Uint8Array {
+  return isLong(response) ? concatBytes(chunksOf(response)) : encodeBrief(codec, response);
+}
+
+/** The length of {@link encodeResponse}'s result, without copying the rows of a long response. */
+export function responseBytes<T extends object>(codec: MessageCodec<T>, response: T): number {
+  return isLong(response) ? bytesOf(chunksOf(response)) : codec.encode(response).length;
+}
+
+function isLong(response: object): boolean {
+  if ('responses' in response) return (response as TxnResponse).responses.some(isLongOp);
+  if (response instanceof RangeAnswer) return response.rowCount > SHORT_RESPONSE_ROWS;
+  return response instanceof LongDeleteResponse;
+}
+
+function isLongOp({ responseRange, responseDeleteRange, responseTxn }: ResponseOp): boolean {
+  const response = responseRange ?? responseDeleteRange ?? responseTxn;
+  return response !== undefined && isLong(response);
+}
+
+/** The encoding of a response that {@link isLong}. */
+function chunksOf(response: object): Chunks {
+  if (response instanceof RangeAnswer || response instanceof LongDeleteResponse) {
+    return [response.encode()].flat();
+  }
+  const { header, succeeded, responses } = response as TxnResponse;
+  const head = TxnResponse.encode({ header, succeeded, responses: [] });
+  return [head, ...responses.flatMap((op) => delimited(RESPONSES_TAG, opChunks(op)))];
+}
+
+function opChunks(op: ResponseOp): Chunks {
+  if (!isLongOp(op)) return [ResponseOp.encode(op)];
+  const { responseRange, responseDeleteRange, responseTxn } = op;
+  if (responseRange !== undefined) return delimited(OP_RANGE_TAG, chunksOf(responseRange));
+  if (responseTxn !== undefined) return delimited(OP_TXN_TAG, chunksOf(responseTxn));
+  return delimited(OP_DELETE_TAG, chunksOf(responseDeleteRange as DeleteRangeResponse));
+}
+
+function delimited(tag: number, chunks: Chunks): Chunks {
+  writer.reset();
+  writer.uint32(bytesOf(chunks));
+  writer.tag(tag);
+  return [writer.finish(), ...chunks];
+}
+
+function bytesOf(chunks: Chunks): number {
+  return chunks.reduce((bytes, { length }) => bytes + length, 0);
+}
