@@ -22,6 +22,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
   readonly skew: ClockSkew;
   #life = 0;
   #size = 0;
+  #nextDeferMs = 0;
   /** Tasks that came due during a pause; undefined while there is none. */
   #held: SimTask[] | undefined;
 
@@ -39,7 +40,13 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
   }
 
   defer(run: () => void): void {
-    this.#add(0, run, undefined);
+    this.#add(this.#nextDeferMs, run, undefined);
+    this.#nextDeferMs = 0;
+  }
+
+  /** Delays only the task that is deferred next, as if its work took many turns. */
+  delayNextDefer(ms: number): void {
+    this.#nextDeferMs = ms;
   }
 
   after(delayMs: number, run: () => void): Timer {

@@ -85,6 +85,8 @@ export interface MemberOptions {
   /** Rows that a compaction removes before it pauses for `compactionSleepIntervalMs`. */
   readonly compactionBatchLimit: number;
   readonly compactionSleepIntervalMs: number;
+  /** Replaces the store's `sliceKeysMax`; simulations have too few keys to fill its slices. */
+  readonly sliceKeysMax?: number;
   /** Requests that take longer to apply or to read are logged as slow. */
   readonly warningApplyDurationMs: number;
   readonly snapshots: LogSnapshotOptions;

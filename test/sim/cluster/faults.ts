@@ -46,6 +46,9 @@ const UNSEATED_MAX = 6;
 const UNSEAT_MS = 300;
 const UNSEAT_AT_ONCE_MS = 20;
 const UNSEAT_LOOK_MS = 2;
+/** How often a suspended write stays so for long, and how long at most. */
+const LONG_WRITE_PERMILLE = 150;
+const LONG_WRITE_MS = 4000;
 /** Between two looks who is missing, once all is whole again. */
 const LOOK_MS = 500;
 
@@ -59,6 +62,7 @@ export class Faults {
   readonly #clients: () => readonly Host[];
   #isOver = false;
   #strikesSnapshots = false;
+  #longWriteEndMs = 0;
 
   constructor(cluster: SimCluster, random: SeededRandom, clients: () => readonly Host[]) {
     this.#cluster = cluster;
@@ -97,6 +101,40 @@ export class Faults {
   snapshotSaved(machine: SimMachine): void {
     if (!this.#strikesSnapshots || this.#isOver || this.#random.below(3) > 0) return;
     machine.losePowerAfter(this.#random.below(SNAPSHOT_CALLS));
+  }
+
+  /**
+   * A slice takes no simulated time, so nothing would happen before the next one. Some writes
+   * therefore stay suspended for long, and the member may crash, stop or fall behind meanwhile.
+   */
+  writeSuspended(machine: SimMachine): void {
+    const { nowMs } = this.#cluster.time;
+    // One at a time, so that the other members make progress meanwhile.
+    if (this.#isOver || machine.isStopping || nowMs < this.#longWriteEndMs) return;
+    if (!this.#random.chance(LONG_WRITE_PERMILLE)) return;
+    const fault = this.#random.pick(['none', 'kill', 'power', 'stop', 'cut', 'cut'] as const);
+    const ms = fault === 'cut' ? LONG_WRITE_MS : this.#random.upTo(LONG_WRITE_MS);
+    this.#longWriteEndMs = nowMs + ms;
+    machine.host.time.delayNextDefer(ms);
+    this.#cluster.trace.note(`fault: ${machine.name} suspends a write for long, then: ${fault}`);
+    if (fault === 'cut') {
+      // The member misses so many entries that it may need a snapshot before the write resumes.
+      const { network, control } = this.#cluster;
+      const links = this.#others([machine.host]).flatMap((other) => [
+        [other, machine.host] as const,
+        [machine.host, other] as const,
+      ]);
+      for (const [from, to] of links) network.cut(from, to, 'refused');
+      control.after(0.8 * ms, () => {
+        for (const [from, to] of links) network.mend(from, to);
+      });
+    } else if (fault !== 'none') {
+      this.#cluster.control.after(this.#random.upTo(ms), () => {
+        if (this.#isOver || !machine.isUp || machine.isStopping) return;
+        if (fault === 'stop') machine.stop(() => this.bootLater(machine));
+        else this.#end(machine, fault);
+      });
+    }
   }
 
   /** Has a life begin after a while, if the machine is wanted by then. */

@@ -51,16 +51,21 @@ export interface SafetyEvents {
   failed(text: string): void;
   /** An entry with a request was applied for the first time. */
   applied(index: LogIndex, logged: LoggedRequest): void;
+  /** A write has changed keys, and is about to yield its turn. */
+  suspended(machine: SimMachine): void;
 }
 
 export class SafetyMonitor {
   elections = 0;
   /** States of other members that were put in place. */
   installed = 0;
+  /** Members that crashed, and members that accepted a snapshot, while a write was suspended. */
+  readonly whileSuspended = { crashes: 0, snapshots: 0 };
   readonly #events: SafetyEvents;
   readonly #facts = new RaftFacts();
   readonly #reads = new ReadMonitor();
   readonly #watched = new Map<SimMachine, Watched>();
+  readonly #suspended = new Set<SimMachine>();
   /** Those that have ended, too. */
   readonly #byId = new Map<MemberId, Watched>();
   readonly #revisions: AppliedRevision[] = [];
@@ -93,7 +98,9 @@ export class SafetyMonitor {
   }
 
   ended(machine: SimMachine): void {
-    this.#watched.delete(machine);
+    if (this.#watched.delete(machine) && this.#suspended.has(machine))
+      this.whileSuspended.crashes++;
+    this.#suspended.delete(machine);
   }
 
   appended(machine: SimMachine, batch: WalBatch): void {
@@ -249,9 +256,13 @@ export class SafetyMonitor {
     const staged: Parameters<typeof stage>[1][number][] = [];
     hub.stage = (revision, changes) => {
       staged.push(...changes);
+      this.#suspended.add(machine);
+      this.#events.suspended(machine);
       stage(revision, changes);
     };
     hub.committed = (revision, rest) => {
+      if (this.#suspended.delete(machine) && member.meters.isInstalling)
+        this.whileSuspended.snapshots++;
       const changes = [...staged.splice(0), ...rest];
       // It is told of while the entry is being applied.
       const index = member.raft.appliedIndex + 1;

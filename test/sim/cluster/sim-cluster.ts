@@ -43,6 +43,8 @@ export interface SimClusterEvents {
   applied(index: LogIndex, logged: LoggedRequest): void;
   /** A snapshot, its own or another member's, is in the log of a machine. */
   snapshotSaved(machine: SimMachine): void;
+  /** A write has changed keys, and is about to yield its turn. */
+  writeSuspended?(machine: SimMachine): void;
   /** A life has ended by itself. */
   ended(machine: SimMachine): void;
 }
@@ -87,6 +89,7 @@ export class SimCluster {
     this.monitor = new SafetyMonitor({
       failed: (text) => this.fail(text),
       applied: (index, logged) => ports.events.applied(index, logged),
+      suspended: (machine) => ports.events.writeSuspended?.(machine),
     });
   }
 

@@ -59,6 +59,11 @@ const CRAMPED = {
   memory: { ...MEMORY_PLAN_DEFAULT, shares: { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 1024 } },
   scrubIntervalMs: 500,
 };
+/**
+ * A fifth of the seeds: deletes, txns, ranges and compactions yield after each key. The seed itself
+ * selects them, since a draw would change the runs of all other seeds.
+ */
+const SLICED = { sliceKeysMax: 1 };
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -92,6 +97,7 @@ class Simulation {
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),
         ...(isCramped && CRAMPED),
+        ...(seed % 5 === 2 && SLICED),
         snapshots: {
           snapshotCount: 5 + random.below(60),
           snapshotCatchupEntries: 1 + random.below(15),
@@ -109,6 +115,7 @@ class Simulation {
           this.#ends.push({ lease: request.ID, kind: 'gone', atMs: this.#cluster.time.nowMs });
         },
         snapshotSaved: (machine) => this.#faults.snapshotSaved(machine),
+        writeSuspended: (machine) => this.#faults.writeSuspended(machine),
         ended: (machine) => this.#faults.bootLater(machine),
       },
     });
@@ -156,6 +163,9 @@ class Simulation {
     figures.add('steps', cluster.steps);
     figures.add('elections', cluster.monitor.elections);
     figures.add('snapshots installed', cluster.monitor.installed);
+    for (const [kind, count] of Object.entries(cluster.monitor.whileSuspended)) {
+      figures.add(`${kind} in a suspended write`, count);
+    }
     figures.add('revisions', cluster.monitor.revisions.length);
     for (const machine of cluster.machines) {
       if (machine.member !== undefined)

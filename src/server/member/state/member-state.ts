@@ -40,6 +40,7 @@ export interface MemberStateOptions {
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly compactionBatchLimit: number;
   readonly backendBatchLimit: number;
+  readonly sliceKeysMax?: number | undefined;
   /** Offline tools leave it out, and get the default. */
   readonly memory?: MemoryPlan;
 }
@@ -129,7 +130,7 @@ function restoreStore(
   const report = restoreReporter(logger);
   return Store.restore(
     {
-      ...STORE_OPTIONS_DEFAULT,
+      sliceKeysMax: options.sliceKeysMax ?? STORE_OPTIONS_DEFAULT.sliceKeysMax,
       compactionBatchLimit: options.compactionBatchLimit,
       rangeBytesMax: shares.ranges,
     },

@@ -54,6 +54,7 @@ export function stateRestorer(
     leaseCheckpoints: options.leaseCheckpoints,
     compactionBatchLimit: options.compactionBatchLimit,
     backendBatchLimit: options.backendBatchLimit,
+    sliceKeysMax: options.sliceKeysMax,
     memory: options.memory,
   };
   return ({ backend, meta }, former) =>
