@@ -54,6 +54,7 @@ export class DatabaseFile {
     const former = readablePrint(EtcdDbFiles.find(this.#directory, files, logger));
     const isKnown = former !== undefined && knownFingerprints(backend).includes(former.digest);
     if (isKnown && former.index === buffer.durableIndex) return;
+    how.stop.throwIfAborted();
     const path = `${this.#directory}/${UNFINISHED}`;
     removeIfThere(path, files);
     const fields = {

@@ -2,14 +2,13 @@
  * Decides when the state is written to `member/snap/db`: at a stop, so that a real etcd can go on
  * from there, and on a schedule, for those who copy that file from a running member.
  */
+import { humanBytes } from '../../../base/human-bytes.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { DatabaseFile } from '../../storage/database-file.ts';
 import type { MemberState } from './member-state.ts';
-import { WritePace } from './write-pace.ts';
-
-const PACE_CHECK_MS = 200;
+import { isTooLarge, PACE_CHECK_MS, WritePace } from './write-pace.ts';
 
 export interface DatabaseCopiesPorts {
   /** Undefined for a member that never writes one. */
@@ -57,7 +56,10 @@ export class DatabaseCopies {
     if (databaseFile === undefined || msMax <= 0) return;
     const stop = new AbortController();
     const timer = scheduler.after(msMax, () => stop.abort());
-    const pace = new WritePace(state().size.inUseBytes, msMax, clock.monotonicMs());
+    const { inUseBytes } = state().size;
+    // `write` is still called: it succeeds if the file is current already.
+    if (isTooLarge(inUseBytes, msMax)) stop.abort();
+    const pace = new WritePace(inUseBytes, msMax, clock.monotonicMs());
     const check = scheduler.every(PACE_CHECK_MS, () => {
       if (pace.isHopeless(databaseFile.writtenBytes, clock.monotonicMs())) stop.abort();
     });
@@ -66,7 +68,11 @@ export class DatabaseCopies {
     } catch (error) {
       const advice = 'no etcd can start on this data directory before `etcdutl-ts migrate` has run';
       if (stop.signal.aborted) {
-        logger.warn(`no time to write member/snap/db: ${advice}`, { 'timeout-ms': msMax });
+        logger.warn(`no time to write member/snap/db: ${advice}`, {
+          size: humanBytes(inUseBytes),
+          'timeout-ms': Math.round(msMax),
+          hint: 'etcd-ts does not need this file; raise --write-db-at-stop-timeout to get it, or set it to 0s to skip the attempt',
+        });
       } else logger.error(`could not write member/snap/db: ${advice}`, { error });
     } finally {
       timer.cancel();

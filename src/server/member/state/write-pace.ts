@@ -1,31 +1,69 @@
-/** Tells early that a file will not be complete by its deadline, from how fast it grows. */
+/** Predicts that a file will not be complete by its deadline. In doubt, the write continues. */
 
-/** Samples before a decision: the first writes run code that is not compiled yet. */
-const GROWTHS_MIN = 3;
-/** How much faster than its best interval so far the rest may go. In doubt, the write continues. */
-const SPEEDUP = 1.25;
+export const PACE_CHECK_MS = 50;
+
+/** 4 GB/s: far more than one thread reads, verifies, writes and syncs. */
+const BYTES_PER_MS_MAX = 4e6;
+
+/** A prediction from the best pace so far. The earlier it decides, the wider is its margin. */
+interface Rule {
+  /** Checks in one interval. Short intervals have no sync, so they overestimate the pace. */
+  readonly checks: number;
+  /** Intervals with growth before a decision: the first writes run code that is not compiled yet. */
+  readonly growthsMin: number;
+  /** How much faster than its best interval the rest may go. */
+  readonly speedup: number;
+}
+
+const RULES: readonly Rule[] = [
+  { checks: 1, growthsMin: 4, speedup: 2 },
+  { checks: 1, growthsMin: 8, speedup: 1.5 },
+  { checks: 4, growthsMin: 3, speedup: 1.25 },
+];
+
+/** Whether no machine writes `totalBytes` within `msMax`. */
+export function isTooLarge(totalBytes: number, msMax: number): boolean {
+  return totalBytes > BYTES_PER_MS_MAX * msMax;
+}
 
 export class WritePace {
   readonly #totalBytes: number;
   readonly #deadlineMs: number;
-  #last = { bytes: 0, ms: 0 };
-  #growths = 0;
-  #bestBytesPerMs = 0;
+  readonly #estimates = RULES.map((rule) => new PaceEstimate(rule));
 
   constructor(totalBytes: number, msMax: number, nowMs: number) {
     this.#totalBytes = totalBytes;
     this.#deadlineMs = nowMs + msMax;
   }
 
-  /** To be called at regular intervals. */
+  /** To be called every {@link PACE_CHECK_MS}. */
   isHopeless(writtenBytes: number, nowMs: number): boolean {
-    const { bytes, ms } = this.#last;
-    this.#last = { bytes: writtenBytes, ms: nowMs };
+    if (writtenBytes === 0) return false;
+    const paces = this.#estimates.map((estimate) => estimate.update(writtenBytes, nowMs));
+    return writtenBytes + Math.min(...paces) * (this.#deadlineMs - nowMs) < this.#totalBytes;
+  }
+}
+
+class PaceEstimate {
+  readonly #rule: Rule;
+  #checks = 0;
+  #last: { readonly bytes: number; readonly ms: number } | undefined;
+  #growths = 0;
+  #bestBytesPerMs = 0;
+
+  constructor(rule: Rule) {
+    this.#rule = rule;
+  }
+
+  /** Returns the most bytes per millisecond to expect; infinite if this check cannot decide. */
+  update(bytes: number, ms: number): number {
+    const { checks, growthsMin, speedup } = this.#rule;
+    if (this.#checks++ % checks !== 0) return Infinity;
+    const last = this.#last;
+    this.#last = { bytes, ms };
     // A file that does not grow is waiting for one sync, which says nothing about the rest.
-    if (bytes === 0 || writtenBytes <= bytes) return false;
-    this.#bestBytesPerMs = Math.max(this.#bestBytesPerMs, (writtenBytes - bytes) / (nowMs - ms));
-    if (++this.#growths < GROWTHS_MIN) return false;
-    const reachableBytes = SPEEDUP * this.#bestBytesPerMs * (this.#deadlineMs - nowMs);
-    return writtenBytes + reachableBytes < this.#totalBytes;
+    if (last === undefined || bytes <= last.bytes) return Infinity;
+    this.#bestBytesPerMs = Math.max(this.#bestBytesPerMs, (bytes - last.bytes) / (ms - last.ms));
+    return ++this.#growths < growthsMin ? Infinity : speedup * this.#bestBytesPerMs;
   }
 }
