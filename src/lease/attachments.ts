@@ -1,35 +1,27 @@
 /**
- * The ties between keys and leases: a key has at most one lease, a lease any number of keys.
+ * Which keys are attached to which lease: a key has at most one lease, a lease any number of keys.
  *
- * Keys are latin1 strings, one per key, shared by both directions. Most leases hold a single
- * key, so a lease keeps that one bare and gets a set only with the second: a million leases
- * with a key each then cost one string and one map entry per key.
+ * Kubernetes attaches millions of events to leases. A string and map entries for each would take
+ * more memory than the key index, and growing such a map blocks the thread. So a key is known by its
+ * slot in the index, and the keys of a lease form a doubly linked list through their slots.
  */
 import { assert } from '../base/assert.ts';
-import { fromLatin1, keySuccessor } from '../base/bytes.ts';
+import { compareBytes, copyBytes, keySuccessor } from '../base/bytes.ts';
+
+export const NO_KEY = -1;
+const PAGE_SHIFT = 10;
+const PAGE_SLOTS = 2 ** PAGE_SHIFT;
+const ROW_MASK = PAGE_SLOTS - 1;
+
+/** Returns an owned copy of the key that has this slot in the key index. */
+export type KeyOfSlot = (slot: number) => Uint8Array;
 
 /** The part of a lease that says which keys it holds; changed by {@link Attachments} alone. */
 export interface KeyHolder {
-  keys: string | KeySet | undefined;
-}
-
-/** Several keys, with the lowest and the highest that the set has ever held. */
-class KeySet extends Set<string> {
-  lowest: string;
-  highest: string;
-
-  constructor(first: string) {
-    super();
-    this.lowest = first;
-    this.highest = first;
-    this.add(first);
-  }
-
-  include(key: string): void {
-    if (key > this.highest) this.highest = key;
-    else if (key < this.lowest) this.lowest = key;
-    this.add(key);
-  }
+  /** The slot of the key that was attached last, or NO_KEY. */
+  head: number;
+  /** The lowest and the highest key since the lease got its second one. */
+  extremes: { lowest: Uint8Array; highest: Uint8Array } | undefined;
 }
 
 /** Keys from `key` on and below `rangeEnd`. */
@@ -38,83 +30,105 @@ export interface KeyBounds {
   readonly rangeEnd: Uint8Array;
 }
 
+class Page<Holder> {
+  readonly holder = new Array<Holder | undefined>(PAGE_SLOTS).fill(undefined);
+  readonly previous = new Int32Array(PAGE_SLOTS);
+  readonly next = new Int32Array(PAGE_SLOTS);
+}
+
 export class Attachments<Holder extends KeyHolder> {
-  readonly #holderOf = new Map<string, Holder>();
+  readonly #keyOf: KeyOfSlot;
+  /** By slot; a page exists once one of its keys has had a lease. */
+  readonly #pages: (Page<Holder> | undefined)[] = [];
 
-  /** Number of tied keys. */
-  get size(): number {
-    return this.#holderOf.size;
+  constructor(keyOf: KeyOfSlot) {
+    this.#keyOf = keyOf;
   }
 
-  /** Ties `key` to `holder`, releasing it from any other. */
-  attach(holder: Holder, key: string): void {
-    const former = this.#holderOf.get(key);
-    if (former === holder) return;
-    if (former !== undefined) forget(former, key);
-    this.#holderOf.set(key, holder);
-    if (typeof holder.keys === 'string') holder.keys = new KeySet(holder.keys);
-    if (holder.keys === undefined) holder.keys = key;
-    else holder.keys.include(key);
+  /** Attaches `key`, which has `slot`, to `holder`, and detaches it from any other. */
+  attach(holder: Holder, slot: number, key: Uint8Array): void {
+    while (this.#pages.length <= slot >>> PAGE_SHIFT) this.#pages.push(undefined);
+    const page = (this.#pages[slot >>> PAGE_SHIFT] ??= new Page());
+    const row = slot & ROW_MASK;
+    if (page.holder[row] === holder) return;
+    this.detach(slot);
+    const { head } = holder;
+    page.holder[row] = holder;
+    page.previous[row] = NO_KEY;
+    page.next[row] = head;
+    holder.head = slot;
+    if (head === NO_KEY) return;
+    this.#pageOf(head).previous[head & ROW_MASK] = slot;
+    const extremes = (holder.extremes ??= {
+      lowest: this.#keyOf(head),
+      highest: this.#keyOf(head),
+    });
+    if (compareBytes(key, extremes.highest) > 0) extremes.highest = copyBytes(key);
+    else if (compareBytes(key, extremes.lowest) < 0) extremes.lowest = copyBytes(key);
   }
 
-  /** Releases `key`, if it is tied. */
-  detach(key: string): void {
-    const holder = this.#holderOf.get(key);
-    if (holder === undefined) return;
-    this.#holderOf.delete(key);
-    forget(holder, key);
+  /** Does nothing for a key without a lease. */
+  detach(slot: number): void {
+    const page = this.#pages[slot >>> PAGE_SHIFT];
+    const row = slot & ROW_MASK;
+    const holder = page?.holder[row];
+    if (page === undefined || holder === undefined) return;
+    page.holder[row] = undefined;
+    const previous = page.previous[row] as number;
+    const next = page.next[row] as number;
+    if (next !== NO_KEY) this.#pageOf(next).previous[next & ROW_MASK] = previous;
+    if (previous === NO_KEY) holder.head = next;
+    else this.#pageOf(previous).next[previous & ROW_MASK] = next;
+    if (holder.head === NO_KEY) holder.extremes = undefined;
   }
 
-  /** Releases every key of `holder`. */
-  releaseAll(holder: Holder): void {
-    for (const key of keysOf(holder)) this.#holderOf.delete(key);
-    holder.keys = undefined;
+  detachAll(holder: Holder): void {
+    while (holder.head !== NO_KEY) this.detach(holder.head);
   }
 
   clear(): void {
-    this.#holderOf.clear();
+    this.#pages.length = 0;
+  }
+
+  /** Owned copies of the holder's keys, made one by one. */
+  *unsortedKeys(holder: Holder): Iterable<Uint8Array> {
+    for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);
+  }
+
+  /** Owned copies of the holder's keys, in byte order. */
+  sortedKeys(holder: Holder): Uint8Array[] {
+    return [...this.unsortedKeys(holder)].sort(compareBytes);
+  }
+
+  /** A range that contains all keys of the holder; undefined unless it has several. */
+  keyBounds({ head, extremes }: Holder): KeyBounds | undefined {
+    if (extremes === undefined || this.#next(head) === NO_KEY) return undefined;
+    return { key: extremes.lowest, rangeEnd: keySuccessor(extremes.highest) };
   }
 
   /** Checks that both directions agree; `holders` are all leases that exist. */
   checkInvariants(holders: Iterable<Holder>): void {
     let held = 0;
     for (const holder of holders) {
-      for (const key of keysOf(holder)) {
+      for (let slot = holder.head, previous = NO_KEY; slot !== NO_KEY; slot = this.#next(slot)) {
+        const page = this.#pageOf(slot);
+        assert(page.holder[slot & ROW_MASK] === holder, 'lease: a held key names another holder');
+        assert(page.previous[slot & ROW_MASK] === previous, 'lease: the links of a key agree');
+        previous = slot;
         held++;
-        assert(this.#holderOf.get(key) === holder, 'lease: a held key names another holder');
       }
     }
-    assert(held === this.#holderOf.size, 'lease: a tied key is held by no existing lease');
+    for (const page of this.#pages) {
+      for (const holder of page?.holder ?? []) if (holder !== undefined) held--;
+    }
+    assert(held === 0, 'lease: an attached key is held by no existing lease');
   }
-}
 
-/** Owned copies of the holder's keys, in byte order. */
-export function sortedKeys(holder: KeyHolder): Uint8Array[] {
-  // The default order of strings is that of their units, here the bytes of the key.
-  return [...keysOf(holder)].sort().map(fromLatin1);
-}
+  #pageOf(slot: number): Page<Holder> {
+    return this.#pages[slot >>> PAGE_SHIFT] as Page<Holder>;
+  }
 
-/** Owned copies of the holder's keys, made one by one. */
-export function* unsortedKeys(holder: KeyHolder): Iterable<Uint8Array> {
-  for (const key of keysOf(holder)) yield fromLatin1(key);
-}
-
-/** A range that contains all keys of the holder; undefined unless it has several. */
-export function keyBounds({ keys }: KeyHolder): KeyBounds | undefined {
-  if (typeof keys !== 'object' || keys.size < 2) return undefined;
-  return { key: fromLatin1(keys.lowest), rangeEnd: keySuccessor(fromLatin1(keys.highest)) };
-}
-
-function keysOf(holder: KeyHolder): Iterable<string> {
-  if (holder.keys === undefined) return [];
-  return typeof holder.keys === 'string' ? [holder.keys] : holder.keys;
-}
-
-function forget(holder: KeyHolder, key: string): void {
-  if (typeof holder.keys === 'string') {
-    assert(holder.keys === key, 'lease: a released key was not held');
-    holder.keys = undefined;
-  } else {
-    assert(holder.keys?.delete(key) === true, 'lease: a released key was not held');
+  #next(slot: number): number {
+    return this.#pageOf(slot).next[slot & ROW_MASK] as number;
   }
 }

@@ -8,7 +8,7 @@
  * persisted. Time comes in as milliseconds on one monotonic clock of the caller's.
  */
 import { assert, defined } from '../base/assert.ts';
-import { latin1, u64BeBytes } from '../base/bytes.ts';
+import { u64BeBytes } from '../base/bytes.ts';
 import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
@@ -18,9 +18,8 @@ import {
   Attachments,
   type KeyBounds,
   type KeyHolder,
-  keyBounds,
-  sortedKeys,
-  unsortedKeys,
+  type KeyOfSlot,
+  NO_KEY,
 } from './attachments.ts';
 import { CheckpointSchedule } from './checkpoint-schedule.ts';
 import { LeaseError } from './errors.ts';
@@ -81,7 +80,7 @@ export class Lessor {
   readonly #options: LessorOptions;
   readonly #rows: BucketWriter;
   readonly #leases = new Map<LeaseId, Lease>();
-  readonly #attachments = new Attachments<Lease>();
+  readonly #attachments: Attachments<Lease>;
   /**
    * On the primary every lease, due when it expires, or, once reported, when it is to be
    * reported again. Undefined on other members.
@@ -97,11 +96,13 @@ export class Lessor {
   constructor(
     options: LessorOptions,
     rows: BucketWriter,
+    keyOf: KeyOfSlot,
     counters: LeaseCounters = newLeaseCounters(),
   ) {
     this.counters = counters;
     this.#options = options;
     this.#rows = rows;
+    this.#attachments = new Attachments(keyOf);
   }
 
   /** Number of leases. */
@@ -156,12 +157,12 @@ export class Lessor {
 
   /** Keys of the lease in byte order. Throws LEASE_NOT_FOUND. */
   keys(id: LeaseId): Uint8Array[] {
-    return sortedKeys(this.#found(id));
+    return this.#attachments.sortedKeys(this.#found(id));
   }
 
   /** As {@link keys}, but in any order, and lazily. They must not change during the iteration. */
   unsortedKeys(id: LeaseId): Iterable<Uint8Array> {
-    return unsortedKeys(this.#found(id));
+    return this.#attachments.unsortedKeys(this.#found(id));
   }
 
   /**
@@ -170,14 +171,14 @@ export class Lessor {
    * LEASE_NOT_FOUND.
    */
   keyBounds(id: LeaseId): KeyBounds | undefined {
-    return keyBounds(this.#found(id));
+    return this.#attachments.keyBounds(this.#found(id));
   }
 
   /** Removes the lease, whose keys are deleted by now. Throws LEASE_NOT_FOUND. */
   revoke(id: LeaseId): void {
     const lease = this.#found(id);
     this.#leases.delete(id);
-    this.#attachments.releaseAll(lease);
+    this.#attachments.detachAll(lease);
     this.#expiries?.remove(lease);
     this.#checkpoints?.remove(lease);
     this.counters.revoked++;
@@ -196,15 +197,15 @@ export class Lessor {
     if (persist || this.#options.checkpoints === 'persisted') this.#persist(lease);
   }
 
-  /** Ties `key` to lease `id`, which exists, releasing it from any other. Copies the key. */
-  attach(id: LeaseId, key: Uint8Array): void {
+  /** Attaches `key`, which has `slot`, to lease `id`, which exists, and detaches it from any other. */
+  attach(id: LeaseId, slot: number, key: Uint8Array): void {
     const lease = defined(this.#leases.get(id), 'lessor: attach to an unknown lease');
-    this.#attachments.attach(lease, latin1(key));
+    this.#attachments.attach(lease, slot, key);
   }
 
-  /** Releases `key` from its lease, if it has one. */
-  detach(key: Uint8Array): void {
-    if (this.#attachments.size > 0) this.#attachments.detach(latin1(key));
+  /** Does nothing for a key without a lease. */
+  detach(slot: number): void {
+    this.#attachments.detach(slot);
   }
 
   /**
@@ -245,7 +246,7 @@ export class Lessor {
       grantedTtlS: lease.ttlS,
       // Adding 0 turns a negative zero into a plain one.
       remainingTtlS: Math.trunc((lease.expiryMs - nowMs) / 1000) + 0,
-      keys: withKeys ? sortedKeys(lease) : [],
+      keys: withKeys ? this.#attachments.sortedKeys(lease) : [],
     };
   }
 
@@ -304,7 +305,8 @@ export class Lessor {
       expiryMs: 0,
       dueMs: 0,
       heapIndex: NOT_IN_HEAP,
-      keys: undefined,
+      head: NO_KEY,
+      extremes: undefined,
     };
     this.#leases.set(id, lease);
     return lease;

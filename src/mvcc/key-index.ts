@@ -7,6 +7,7 @@ import { assert } from '../base/assert.ts';
 import { ByteSlabs, type SlabRef } from '../base/byte-slabs.ts';
 import { compareBytes } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
+import { runSteps, type Steps } from '../base/steps.ts';
 import { type Compaction, type ForgottenRevision, KeyCompactor } from './index/key-compactor.ts';
 import { KeyTree } from './index/key-tree.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
@@ -15,10 +16,9 @@ import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
 import { NO_SLOT, type Slot } from './index/slot.ts';
 import { rowOf, SlotColumns } from './index/slot-columns.ts';
 import { SlotTable } from './index/slot-table.ts';
-import { runSteps, type Steps } from './index/steps.ts';
 import { loadTree } from './index/tree-loader.ts';
 
-export { NO_SLOT, type Slot, type Steps };
+export { NO_SLOT, type Slot };
 
 /** Keys in [start, end); `end` undefined = no upper bound. Empty when end <= start. */
 export interface KeySpan {

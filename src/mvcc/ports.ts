@@ -4,10 +4,13 @@ import type { LeaseId, Revision } from '../base/ids.ts';
 /** The lessor, as the store sees it. A key has at most one lease. */
 export interface LeaseAttacher {
   exists(lease: LeaseId): boolean;
-  /** Ties `key` to `lease`, which exists, releasing it from any other. Copies the key. */
-  attach(lease: LeaseId, key: Uint8Array): void;
-  /** Releases `key` from its lease, if it has one. */
-  detach(key: Uint8Array): void;
+  /**
+   * Attaches `key`, which has `slot` in the index, to `lease`, which exists, and detaches it from any
+   * other. The store detaches a key when it deletes it, so before its slot is reused.
+   */
+  attach(lease: LeaseId, slot: number, key: Uint8Array): void;
+  /** Does nothing for a key without a lease. */
+  detach(slot: number): void;
 }
 
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */

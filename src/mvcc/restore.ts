@@ -1,12 +1,12 @@
 /** Rebuilds the key index and the attachments of leases from bucket `key`. */
 import type { Revision } from '../base/ids.ts';
 import { BackendError, type BackendRow, type KeyRow } from '../base/ports/backend.ts';
+import type { Steps } from '../base/steps.ts';
 import { KeyValue, WireError } from '../pb/index.ts';
 import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { type RevisionKey, readRevisionKey } from './backend/revision-key.ts';
 import { SUBS_MAX } from './index/revision-tag.ts';
-import type { Steps } from './key-index.ts';
 import { COMPACT_NONE, REVISION_EMPTY, type RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
 
@@ -73,7 +73,6 @@ class RowRestorer {
   #rows = 0;
   #revision: Revision = 0;
   #rowBytes = 0;
-  #hasAttached = false;
 
   constructor(ports: StorePorts, gaps: RevisionGaps) {
     this.#ports = ports;
@@ -100,7 +99,6 @@ class RowRestorer {
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
     if (kv.key.length === 0) return;
     if (!at.tombstone) checkCounters(kv, at);
-    const { heldKeys } = this.#ports.index;
     const slot = this.#ports.index.restore(kv.key, {
       main: at.main,
       sub: at.sub,
@@ -111,19 +109,10 @@ class RowRestorer {
     this.#ports.index.setRowBytes(slot, valueBytes);
     if (at.tombstone || row.omittedBytes !== undefined) this.#ports.values.remove(slot);
     else this.#ports.values.offer(slot, row.value);
-    this.#attach(kv, this.#ports.index.heldKeys > heldKeys);
-  }
-
-  /**
-   * Ties the key to the lease that its row names. Each row replaces what an older one of its key
-   * said, so that the newest counts in the end.
-   */
-  #attach({ key, lease }: KeyValue, isFirstRow: boolean): void {
+    // Each row replaces the lease of an older row of its key.
     const { leases } = this.#ports;
-    if (lease !== 0n && leases.exists(lease)) {
-      leases.attach(lease, key);
-      this.#hasAttached = true;
-    } else if (this.#hasAttached && !isFirstRow) leases.detach(key);
+    if (kv.lease !== 0n && leases.exists(kv.lease)) leases.attach(kv.lease, slot, kv.key);
+    else leases.detach(slot);
   }
 }
 

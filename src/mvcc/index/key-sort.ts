@@ -4,7 +4,8 @@
  * overlaps their cache misses.
  */
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
-import { inSteps, STEP_KEYS, type Steps } from './steps.ts';
+import type { Steps } from '../../base/steps.ts';
+import { inSteps, STEP_KEYS } from './in-steps.ts';
 
 /** A digit is a byte plus one; 0 stands for the end of an entry. */
 const DIGITS = 257;

@@ -5,9 +5,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { ByteSlabs } from '../../base/byte-slabs.ts';
+import type { Steps } from '../../base/steps.ts';
+import { inSteps } from './in-steps.ts';
 import { NO_SLOT, type Slot } from './slot.ts';
 import { NO_NEXT, rowOf, type SlotColumns } from './slot-columns.ts';
-import { inSteps, type Steps } from './steps.ts';
 
 const PAGE_SHIFT = 12;
 const PAGE_BUCKETS = 2 ** PAGE_SHIFT;

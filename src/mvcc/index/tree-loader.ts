@@ -3,13 +3,14 @@
  * revisions misses the CPU's caches on every level of the tree, and takes ten times as long.
  */
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
+import type { Steps } from '../../base/steps.ts';
+import { inSteps } from './in-steps.ts';
 import { KeySort } from './key-sort.ts';
 import type { KeyTree } from './key-tree.ts';
 import { isTombstone } from './revision-tag.ts';
 import { ownerNumber } from './slab-owner.ts';
 import { rowOf, type SlotColumns } from './slot-columns.ts';
 import { FANOUT } from './sorted-nodes.ts';
-import { inSteps, type Steps } from './steps.ts';
 import { leafEntry } from './tree-nodes.ts';
 
 /** No slot of `columns` may have been freed, so that those in use are the first ones. */

@@ -83,8 +83,8 @@ export class WriteTxn {
     const lasting = values.written(slot, kv);
     const row = { main: this.#main, sub, tombstone: false, kv: lasting ?? kv };
     buffer.putRevision(row, lasting !== undefined);
-    if (lease !== 0n && leases.exists(lease)) leases.attach(lease, key);
-    else if (existed) leases.detach(key);
+    if (lease !== 0n && leases.exists(lease)) leases.attach(lease, slot, key);
+    else if (existed) leases.detach(slot);
     this.#shared?.update(key, kv);
     if (interest !== 'none') {
       const prevKv = createRevision < this.#main ? before : undefined;
@@ -106,7 +106,7 @@ export class WriteTxn {
     this.#shared?.update(key, EMPTY_BYTES);
     const kv = encodedHere(KeyValue.create({ key }));
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
-    leases.detach(key);
+    leases.detach(slot);
     if (interest !== 'none') {
       const event = KeyValue.encode(KeyValue.create({ key, modRevision: this.#main }));
       this.#changes.push({ type: 'delete', key, kv: event, prevKv });

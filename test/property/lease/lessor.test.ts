@@ -6,6 +6,7 @@ import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { LeaseError, Lessor } from '../../../src/lease/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
+import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const TTL_S_MIN = 2;
@@ -36,7 +37,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
 class Run {
   readonly #bucket = new FakeBucket(Bucket.lease);
-  #lessor = new Lessor({ ttlSMin: TTL_S_MIN }, this.#bucket);
+  #lessor = new Lessor({ ttlSMin: TTL_S_MIN }, this.#bucket, keyOfSlot);
   #leases: ModelLease[] = [];
   readonly #leaseOf = new Map<string, bigint>();
   #isPrimary = false;
@@ -78,11 +79,11 @@ class Run {
         break;
       case 'attach':
         if (this.#find(one.id) === undefined) break;
-        this.#lessor.attach(one.id, fromLatin1(one.key));
+        attach(this.#lessor, one.id, one.key);
         this.#leaseOf.set(one.key, one.id);
         break;
       case 'detach':
-        this.#lessor.detach(fromLatin1(one.key));
+        this.#lessor.detach(slotOf(one.key));
         this.#leaseOf.delete(one.key);
         break;
       case 'checkpoint': {
@@ -160,9 +161,9 @@ class Run {
     } else if (change === 'demote') {
       this.#lessor.demote();
     } else {
-      this.#lessor = new Lessor({ ttlSMin: TTL_S_MIN }, this.#bucket);
+      this.#lessor = new Lessor({ ttlSMin: TTL_S_MIN }, this.#bucket, keyOfSlot);
       this.#lessor.restore([...this.#bucket.rows.values()].map((value) => ({ value })));
-      for (const [held, holder] of this.#leaseOf) this.#lessor.attach(holder, fromLatin1(held));
+      for (const [held, holder] of this.#leaseOf) attach(this.#lessor, holder, held);
     }
     this.#isPrimary = change === 'promote';
   }

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import { runSteps, STEP_KEYS } from '../../../src/mvcc/index/steps.ts';
+import { runSteps } from '../../../src/base/steps.ts';
+import { STEP_KEYS } from '../../../src/mvcc/index/in-steps.ts';
 import { KeyIndex } from '../../../src/mvcc/key-index.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);

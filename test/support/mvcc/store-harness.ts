@@ -40,18 +40,24 @@ export const LEASES: readonly bigint[] = [1n, 2n, 7n, -3n];
 export class FakeLessor implements LeaseAttacher {
   /** Lease of each attached key. */
   readonly attached = new Map<string, bigint>();
+  readonly #index: KeyIndex;
+
+  constructor(index: KeyIndex) {
+    this.#index = index;
+  }
 
   exists(lease: bigint): boolean {
     return LEASES.includes(lease);
   }
 
-  attach(lease: bigint, key: Uint8Array): void {
+  attach(lease: bigint, slot: number, key: Uint8Array): void {
+    assert(latin1(this.#index.key(slot)) === latin1(key), 'the slot is that of the key');
     assert(this.exists(lease), 'only an existing lease is attached');
     this.attached.set(latin1(key), lease);
   }
 
-  detach(key: Uint8Array): void {
-    this.attached.delete(latin1(key));
+  detach(slot: number): void {
+    this.attached.delete(latin1(this.#index.key(slot)));
   }
 }
 
@@ -193,7 +199,7 @@ export class StoreHarness {
       bytesMax: options.valueBytesMax ?? 64 * SLAB_BYTES,
       slabBytes: SLAB_BYTES,
     });
-    const lessor = new FakeLessor();
+    const lessor = new FakeLessor(index);
     const sink = new RecordingSink();
     const turns = new Turns();
     const progress: RestoreProgress[] = [];

@@ -4,12 +4,13 @@ import { Bucket } from '../../../src/base/ports/backend.ts';
 import { type CheckpointMode, Lessor } from '../../../src/lease/index.ts';
 import { Lease as LeaseRow } from '../../../src/pb/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
+import { keyOfSlot } from '../../support/lease/key-slots.ts';
 
 const INTERVAL_MS = 300_000;
 
 function newLessor(checkpoints?: CheckpointMode): { lessor: Lessor; bucket: FakeBucket } {
   const bucket = new FakeBucket(Bucket.lease);
-  return { lessor: new Lessor({ ttlSMin: 2, checkpoints }, bucket), bucket };
+  return { lessor: new Lessor({ ttlSMin: 2, checkpoints }, bucket, keyOfSlot), bucket };
 }
 
 describe('lessor: checkpoints', () => {

@@ -9,23 +9,19 @@ import {
   Lessor,
   REVOKES_PER_SECOND_MAX,
 } from '../../../src/lease/index.ts';
-import type { LeaseAttacher } from '../../../src/mvcc/ports.ts';
 import { Lease as LeaseRow, WireError } from '../../../src/pb/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
+import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
 
 function newLessor(): { lessor: Lessor; bucket: FakeBucket } {
   const bucket = new FakeBucket(Bucket.lease);
-  return { lessor: new Lessor({ ttlSMin: 2 }, bucket), bucket };
+  return { lessor: new Lessor({ ttlSMin: 2 }, bucket, keyOfSlot), bucket };
 }
 
 function newPrimary(nowMs = 0): { lessor: Lessor; bucket: FakeBucket } {
   const made = newLessor();
   made.lessor.promote(nowMs, 0);
   return made;
-}
-
-function attach(lessor: LeaseAttacher, id: bigint, ...keys: string[]): void {
-  for (const key of keys) lessor.attach(id, fromLatin1(key));
 }
 
 function keysOf(lessor: Lessor, id: bigint): string[] {
@@ -91,8 +87,8 @@ describe('lessor: keys', () => {
     attach(lessor, 1n, 'a', 'b', 'a');
     attach(lessor, 2n, 'b');
     assert.deepEqual([keysOf(lessor, 1n), keysOf(lessor, 2n)], [['a'], ['b']]);
-    lessor.detach(fromLatin1('a'));
-    lessor.detach(fromLatin1('unknown'));
+    lessor.detach(slotOf('a'));
+    lessor.detach(slotOf('unknown'));
     assert.deepEqual([keysOf(lessor, 1n), keysOf(lessor, 2n)], [[], ['b']]);
     lessor.checkInvariants();
   });
@@ -101,7 +97,7 @@ describe('lessor: keys', () => {
     const { lessor } = newLessor();
     lessor.grant(1n, 10, 0);
     const key = fromLatin1('\xff');
-    lessor.attach(1n, key);
+    lessor.attach(1n, slotOf('\xff'), key);
     key[0] = 0;
     attach(lessor, 1n, 'b', '\x80', 'a', 'aa');
     assert.deepEqual(keysOf(lessor, 1n), ['a', 'aa', 'b', '\x80', '\xff']);
@@ -265,7 +261,7 @@ describe('lessor: restore', () => {
     lessor.checkpoint(1n, 4, true);
     lessor.checkpoint(-2n, 4, false);
     attach(lessor, 1n, 'a');
-    const other = new Lessor({ ttlSMin: 15 }, bucket);
+    const other = new Lessor({ ttlSMin: 15 }, bucket, keyOfSlot);
     other.grant(3n, 10, 0);
     attach(other, 3n, 'b');
     bucket.remove(Bucket.lease, u64BeBytes(3n));

@@ -86,7 +86,9 @@ export async function restoreMemberState(
     keptBytesMax: memory.shares.writeBuffer,
   });
   const { leaseTtlSMin: ttlSMin, leaseCheckpoints: checkpoints } = options;
-  const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, former?.lessor.counters);
+  const index = new KeyIndex();
+  const keyOf = (slot: number): Uint8Array => index.key(slot);
+  const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, keyOf, former?.lessor.counters);
   const cluster = new Cluster(options.cluster, buffer);
   const alarms = new Alarms(buffer);
   const auth = new AuthStore(buffer, ports.tokens);
@@ -112,6 +114,7 @@ export async function restoreMemberState(
   const store = await restoreStore({ ...options, memory }, meta, {
     ...ports,
     buffer,
+    index,
     lessor,
     size,
   });
@@ -122,11 +125,11 @@ export async function restoreMemberState(
 function restoreStore(
   options: MemberStateOptions & { readonly memory: MemoryPlan },
   meta: BackendMeta,
-  ports: MemberStatePorts & Pick<MemberState, 'buffer' | 'lessor' | 'size'>,
+  ports: MemberStatePorts &
+    Pick<MemberState, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
 ): Promise<Store> {
-  const { backend, logger, hub, former, buffer, lessor, size } = ports;
+  const { backend, logger, hub, former, buffer, index, lessor, size } = ports;
   const { shares, indexBytesMax } = options.memory;
-  const index = new KeyIndex();
   const report = restoreReporter(logger);
   return Store.restore(
     {

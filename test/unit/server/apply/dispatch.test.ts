@@ -22,6 +22,7 @@ import type { ReplicatedState } from '../../../../src/server/apply/replicated-st
 import type { AnyRequest } from '../../../../src/server/apply/requests.ts';
 import { Alarms } from '../../../../src/server/cluster/alarms.ts';
 import { FakeBucket } from '../../../support/fake-bucket.ts';
+import { keyOfSlot } from '../../../support/lease/key-slots.ts';
 
 const put = RequestOp.create({ requestPut: PutRequest.create({}) });
 const range = RequestOp.create({ requestRange: RangeRequest.create({}) });
@@ -74,7 +75,7 @@ describe('lease checkpoints in the log', () => {
   ] as const) {
     it(`cluster version ${version ?? 'unknown'} -> the remainder counts, and ${isKept ? 'is' : 'is not'} in the row`, () => {
       const bucket = new FakeBucket(Bucket.lease);
-      const lessor = new Lessor({ ttlSMin: 1 }, bucket);
+      const lessor = new Lessor({ ttlSMin: 1 }, bucket, keyOfSlot);
       lessor.grant(7n, 1000, 0);
       const state = {
         lessor,

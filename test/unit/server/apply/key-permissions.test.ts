@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type AuthStore, type Identity, NOBODY } from '../../../../src/auth/index.ts';
+import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { Lessor } from '../../../../src/lease/index.ts';
@@ -19,6 +20,7 @@ import {
 import { type KeyRequest, keyRefusal } from '../../../../src/server/apply/key-permissions.ts';
 import { FakeAuthBuckets } from '../../../support/auth/fake-auth-buckets.ts';
 import { FakeBucket } from '../../../support/fake-bucket.ts';
+import { attach, keyOfSlot, slotOf } from '../../../support/lease/key-slots.ts';
 
 const key = utf8Bytes;
 const { READ, WRITE, READWRITE } = PermissionType;
@@ -41,13 +43,13 @@ function setUp() {
   auth.grantRole({ user: 'u', role: 'role' });
   auth.grantRole({ user: 'root', role: 'root' });
   auth.enable();
-  const lessor = new Lessor({ ttlSMin: 1 }, new FakeBucket(Bucket.lease));
+  const lessor = new Lessor({ ttlSMin: 1 }, new FakeBucket(Bucket.lease), keyOfSlot);
   for (const [id, keys] of [
     [OWN, ['w', 'b']],
     [FOREIGN, ['b~', 'w1', 'x']],
   ] as const) {
     lessor.grant(id, 100, 0);
-    for (const name of keys) lessor.attach(id, key(name));
+    for (const name of keys) attach(lessor, id, name);
   }
   const user: Identity = { username: 'u', revision: auth.revision };
   return { auth, lessor, user };
@@ -183,16 +185,16 @@ describe('key permissions', () => {
     const code = () =>
       keyRefusal({ kind: 'leaseRevoke', request: { ID } }, user, { auth, lessor })?.code;
     const scans = t.mock.method(lessor, 'unsortedKeys').mock;
-    for (const name of ['w5', 'w', 'w}']) lessor.attach(ID, key(name));
+    for (const name of ['w5', 'w', 'w}']) attach(lessor, ID, name);
     assert.deepEqual([code(), scans.callCount()], [undefined, 0]);
     // Just outside the permission; once detached, these keys only leave the bounds too wide.
     for (const name of ['w~', 'v']) {
       const [lease, outside] = [ID + BigInt(name.length), key(name)];
       const request = { kind: 'leaseRevoke', request: { ID: lease } } as const;
       lessor.grant(lease, 100, 0);
-      for (const one of [key('w1'), outside, key('w2')]) lessor.attach(lease, one);
+      for (const one of [key('w1'), outside, key('w2')]) attach(lessor, lease, latin1(one));
       assert.equal(keyRefusal(request, user, { auth, lessor })?.code, 'AUTH_PERMISSION_DENIED');
-      lessor.detach(outside);
+      lessor.detach(slotOf(latin1(outside)));
       assert.equal(keyRefusal(request, user, { auth, lessor }), undefined);
     }
   });

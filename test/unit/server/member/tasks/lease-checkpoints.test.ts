@@ -8,6 +8,7 @@ import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { OPTIONS_DEFAULT } from '../../../../sim/sim-member.ts';
+import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
 
 const INTERVAL_MS = 300_000;
 
@@ -16,6 +17,7 @@ function setUp(leases: number) {
   const lessor = new Lessor(
     { ttlSMin: 1, checkpoints: 'scheduled' },
     { put: () => undefined, remove: () => undefined },
+    keyOfSlot,
   );
   lessor.promote(0, 0);
   for (let id = 1; id <= leases; id++) lessor.grant(BigInt(id), 900, 0);

@@ -3,10 +3,15 @@ import { describe, it } from 'node:test';
 import { Lessor } from '../../../../../src/lease/index.ts';
 import type { WaitingRead } from '../../../../../src/server/member/node/reads.ts';
 import { LeaseExpiry } from '../../../../../src/server/member/tasks/lease-expiry.ts';
+import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
 
 /** A leader with `leases` leases, all expired, and the revocations that it proposes. */
 function setUp(leases: number) {
-  const lessor = new Lessor({ ttlSMin: 1 }, { put: () => undefined, remove: () => undefined });
+  const lessor = new Lessor(
+    { ttlSMin: 1 },
+    { put: () => undefined, remove: () => undefined },
+    keyOfSlot,
+  );
   lessor.promote(0, 0);
   for (let id = 1; id <= leases; id++) lessor.grant(BigInt(id), 1, 0);
   let nowMs = 60_000;

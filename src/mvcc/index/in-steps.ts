@@ -1,5 +1,4 @@
-/** Long work on the index as a generator, whose caller can run other work at each `yield`. */
-export type Steps = Generator<void, void>;
+import type { Steps } from '../../base/steps.ts';
 
 /** Keys that one step handles: a few milliseconds of work. */
 export const STEP_KEYS = 16_384;
@@ -14,9 +13,4 @@ export function* inSteps(
     if (from > start) yield;
     work(from, Math.min(from + STEP_KEYS, end));
   }
-}
-
-/** Runs all steps at once. */
-export function runSteps(steps: Steps): void {
-  while (steps.next().done !== true);
 }
