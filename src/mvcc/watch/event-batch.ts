@@ -45,7 +45,7 @@ export class EventBatch {
    * Encodes up to `eventsMax` events that are not encoded yet, so that `response` only copies them.
    * Returns how many.
    */
-  encodeAhead(withPrevKv: boolean, eventsMax = Infinity): number {
+  encodeAhead(withPrevKv: boolean, eventsMax: number = Infinity): number {
     const encoded = this.#encoded(withPrevKv);
     const events = this.#events.slice(encoded.events, encoded.events + eventsMax);
     if (events.length === 0) return 0;
