@@ -49,10 +49,8 @@ export function applyRequest(
   switch (logged.kind) {
     case 'put':
       return outcomeOf(store.put(logged.request));
-    case 'txn': {
-      const result = store.txn(logged.request);
-      return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
-    }
+    case 'txn':
+      return txnOutcome(store.txn(logged.request));
     case 'deleteRange':
       return slicedOutcome(store.deleteRange(logged.request));
     case 'compaction':
@@ -141,6 +139,10 @@ function* revoke(
   yield* state.store.deleteKeys(keys);
   state.lessor.revoke(request.ID);
   return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
+}
+
+function txnOutcome(result: StoreResult | Steps<StoreResult>): Outcome | Steps<Outcome> {
+  return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
 }
 
 function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {
