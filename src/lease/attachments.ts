@@ -31,7 +31,7 @@ export interface KeyBounds {
 }
 
 class Page<Holder> {
-  readonly holder = new Array<Holder | undefined>(PAGE_SLOTS).fill(undefined);
+  readonly holder = Array.from({ length: PAGE_SLOTS }, (): Holder | undefined => undefined);
   readonly previous = new Int32Array(PAGE_SLOTS);
   readonly next = new Int32Array(PAGE_SLOTS);
 }
