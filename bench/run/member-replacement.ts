@@ -19,9 +19,9 @@ const { MemberAdd, MemberPromote, MemberRemove } = ClusterService.methods;
 const NAME = 'replacement';
 /**
  * A membership change is rejected until the members have been connected for five seconds, and a
- * promotion until the learner has caught up.
+ * promotion until the learner has caught up. A member that lags in applying rejects it before proposing.
  */
-const NOT_YET = /unhealthy cluster|in sync with leader/;
+const NOT_YET = /unhealthy cluster|in sync with leader|waiting for the applied index/;
 const CHANGE_MS_MAX = 900_000;
 
 /**
