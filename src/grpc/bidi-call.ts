@@ -29,6 +29,9 @@ class ServedBidiCall extends ServedStreamCall implements BidiCall {
   constructor(scope: MethodScope, request: CallRequest) {
     super(scope, request);
     this.#request = request;
+    // A few events of Kubernetes' size fill the send buffer within one turn. A watcher that is
+    // paused for that has to read them again from the history.
+    request.stream.allowBursts();
     this.#reader = new MessageReader(scope.server.messageBytesMax);
   }
 

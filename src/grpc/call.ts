@@ -59,8 +59,8 @@ export interface UnaryCall extends Call {
 export interface StreamCall extends Call {
   /**
    * Sends a message; the bytes must not change afterwards. Returns false when SEND_BUFFER_BYTES_MAX
-   * or more wait for a slow client: pause then until `onDrain`, for what is sent before is kept
-   * without bound.
+   * or more wait for a slow client, or somewhat later for a bidi call. Pause then until `onDrain`:
+   * what is sent meanwhile is buffered without bound.
    */
   send(message: Uint8Array): boolean;
   /** As `send` for each message. Calls that the member makes to itself lack it. */

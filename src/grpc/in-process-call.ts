@@ -118,6 +118,9 @@ class AnswerStream implements GrpcStream {
     return this.#client.onMessage(message);
   }
 
+  /** The client decides about backpressure: this stream buffers nothing. */
+  allowBursts(): void {}
+
   sendPieces(pieces: readonly Uint8Array[]): boolean {
     return this.send(concatBytes(pieces));
   }

@@ -16,6 +16,7 @@ export type GrpcStream = Pick<
   Http2Stream,
   | 'sendHeaders'
   | 'send'
+  | 'allowBursts'
   | 'sendPieces'
   | 'sendMessage'
   | 'answer'

@@ -25,7 +25,7 @@ import { StreamTable } from './stream-table.ts';
 import type { Flushable } from './turn-flusher.ts';
 
 /** Bytes that one flush hands over, or little more; the rest waits for the next turn. */
-export const FLUSH_BYTES_MAX = 262_144;
+export const FLUSH_BYTES_MAX = 1_048_576;
 /**
  * Time for the peer's preface and SETTINGS; without them the connection ends by SETTINGS_TIMEOUT.
  */

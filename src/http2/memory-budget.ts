@@ -14,6 +14,9 @@ export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
 /** What a connection may always hold, so that greedy connections cannot starve the others. */
 export const HELD_BYTES_SHARE = 1_048_576;
 
+/** What a connection may hold for streams that allow bursts; below its share, so none is reset. */
+export const BURST_BYTES_MAX: number = HELD_BYTES_SHARE / 2;
+
 /** The number of threads that can share a budget. */
 const THREADS = 33;
 /** Distance between two threads' counters, in cells: one cache line, to avoid false sharing. */
@@ -73,6 +76,11 @@ export class ConnectionBudget {
   hasRoom(bytes: number): boolean {
     if (this.#bytes >= HELD_BYTES_MAX) return false;
     return this.#bytes + bytes <= HELD_BYTES_SHARE || this.#total.bytes < this.#total.bytesMax;
+  }
+
+  /** Bursts are optional, so all of them together stop at a quarter of the total. */
+  get hasRoomForBurst(): boolean {
+    return this.#bytes < BURST_BYTES_MAX && 4 * this.#total.bytes < this.#total.bytesMax;
   }
 
   add(bytes: number): void {

@@ -67,6 +67,12 @@ export interface Http2Stream {
    */
   send(bytes: Uint8Array): boolean;
 
+  /**
+   * From now on `send` returns false only when the connection has no room for a burst either. For a
+   * user that gets many messages within one turn, and to which a pause is expensive.
+   */
+  allowBursts(): void;
+
   /** As `send`, of bytes in pieces: all of them are queued, or none. */
   sendPieces(pieces: readonly Uint8Array[]): boolean;
 

@@ -144,6 +144,10 @@ export class StreamTable implements StreamHost {
     this.#onChange();
   }
 
+  get hasRoomForBurst(): boolean {
+    return this.held.hasRoomForBurst;
+  }
+
   mayQueue(stream: Stream, bytes: number): boolean {
     if (stream.isOverdrawn) return false;
     if (this.held.hasRoom(bytes)) return true;

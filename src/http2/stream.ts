@@ -26,6 +26,7 @@ export interface StreamHost {
   onResetByUser(stream: Stream, code: ErrorCode): void;
   /** Whether `bytes` more of body may be queued; if not, the stream is about to be cut off. */
   mayQueue(stream: Stream, bytes: number): boolean;
+  readonly hasRoomForBurst: boolean;
   /** The user holds `bytes` of the body no more. */
   onCredited(bytes: number): void;
   onWindowGrown(stream: Stream, increment: number): void;
@@ -61,6 +62,7 @@ export class Stream implements Http2Stream {
   isFed = false;
   /** Whether the user was told to pause. */
   isPaused = false;
+  #allowsBursts = false;
   /** Whether there was no room for what the user queued: the next flush cuts the stream off. */
   isOverdrawn = false;
   /** Whether the stream is not in the table any more. */
@@ -89,6 +91,10 @@ export class Stream implements Http2Stream {
 
   sendMessage(bytes: Uint8Array): boolean {
     return this.#queue(bytes, MESSAGE_PREFIX_BYTES);
+  }
+
+  allowBursts(): void {
+    this.#allowsBursts = true;
   }
 
   sendPieces(pieces: readonly Uint8Array[]): boolean {
@@ -164,7 +170,9 @@ export class Stream implements Http2Stream {
 
   #queued(bytes: number): boolean {
     this.#host.onQueued(this, bytes);
-    this.isPaused = this.body.length >= SEND_BUFFER_BYTES;
+    // A pause lasts until `onDrain`, even if the connection has room again before.
+    this.isPaused ||=
+      this.body.length >= SEND_BUFFER_BYTES && !(this.#allowsBursts && this.#host.hasRoomForBurst);
     return !this.isPaused;
   }
 

@@ -69,6 +69,10 @@ export class StreamTap implements Http2Stream, StreamUser {
     return this.#sent(this.#stream.send(bytes));
   }
 
+  allowBursts(): void {
+    this.#stream.allowBursts();
+  }
+
   sendPieces(pieces: readonly Uint8Array[]): boolean {
     return this.#sent(this.#stream.sendPieces(pieces));
   }

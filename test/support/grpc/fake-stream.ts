@@ -32,6 +32,8 @@ export class FakeStream implements GrpcStream {
     return this.hasRoom;
   }
 
+  allowBursts(): void {}
+
   sendPieces(pieces: readonly Uint8Array[]): boolean {
     return this.send(concatBytes(pieces));
   }

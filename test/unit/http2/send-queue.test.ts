@@ -5,6 +5,7 @@ import { FRAME_PAYLOAD_BYTES_MAX, FrameType } from '../../../src/http2/frame.ts'
 import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
 import type { Http2Stream } from '../../../src/http2/index.ts';
 import { SEND_BUFFER_BYTES } from '../../../src/http2/index.ts';
+import { BURST_BYTES_MAX, HELD_BYTES_TOTAL_MAX } from '../../../src/http2/memory-budget.ts';
 import { Setting } from '../../../src/http2/settings.ts';
 import {
   GET,
@@ -317,6 +318,24 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.deepEqual(peer.acceptor.events(), ['1 drain']);
     peer.send(windowUpdate(1, 1));
     assert.deepEqual(peer.acceptor.events(), []);
+  });
+
+  it('streams that allow bursts -> false when their connection holds BURST_BYTES_MAX', () => {
+    const peer = requested(2, LARGE);
+    const [first, second] = [peer.acceptor.stream(1), peer.acceptor.stream(3)];
+    for (const stream of [first, second]) stream.allowBursts();
+    assert.equal(first.send(new Uint8Array(BURST_BYTES_MAX / 2)), true);
+    assert.equal(second.send(new Uint8Array(BURST_BYTES_MAX / 2)), false);
+    peer.turns();
+    assert.deepEqual(peer.acceptor.events(), ['3 drain']);
+  });
+
+  it('a quarter of the total is held -> no bursts', () => {
+    const peer = requested(1, LARGE);
+    const stream = peer.acceptor.stream(1);
+    stream.allowBursts();
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX / 4);
+    assert.equal(stream.send(new Uint8Array(SEND_BUFFER_BYTES)), false);
   });
 
   it('onDrain may send more, or reset', () => {
