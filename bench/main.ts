@@ -127,5 +127,6 @@ try {
 } catch (error) {
   if (!(error instanceof BenchError)) throw error;
   console.error(`${error.code}: ${error.message}`);
-  process.exitCode = 1;
+  // A load that failed midway may have left timers, which would keep the process alive.
+  process.exit(1);
 }
