@@ -13,6 +13,8 @@ describe('real-size parameters', () => {
       valueBytes: 6000,
     });
     assert.deepEqual(objectsOf('large-member', options()), { count: 11_000, valueBytes: 200_000 });
+    const maintained = { count: 6_000_000, valueBytes: 5000 };
+    assert.deepEqual(objectsOf('member-maintenance', options()), maintained);
     const steady = { perSecond: 200, compactionIntervalMs: 30_000, durationMs: 120_000 };
     assert.deepEqual(steadyLoadOf(options()), steady);
     const { compactionIntervalMs, durationMs } = modelLoadOf(options());
