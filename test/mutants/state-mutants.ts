@@ -33,8 +33,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'restart-detaches-keys',
     file: 'src/mvcc/restore.ts',
-    text: '    this.#attach(kv);\n',
-    replacement: '',
+    text: 'leases.attach(kv.lease, slot, kv.key);',
+    replacement: 'leases.detach(slot);',
     breaks: 'a restart forgets which keys a lease has',
   },
   {
