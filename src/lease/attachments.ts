@@ -95,11 +95,6 @@ export class Attachments<Holder extends KeyHolder> {
     for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);
   }
 
-  /** Owned copies of the holder's keys, in byte order. */
-  sortedKeys(holder: Holder): Uint8Array[] {
-    return [...this.unsortedKeys(holder)].sort(compareBytes);
-  }
-
   /** A range that contains all keys of the holder; undefined unless it has several. */
   keyBounds({ head, extremes }: Holder): KeyBounds | undefined {
     if (extremes === undefined || this.#next(head) === NO_KEY) return undefined;

@@ -8,7 +8,7 @@
  * persisted. Time comes in as milliseconds on one monotonic clock of the caller's.
  */
 import { assert, defined } from '../base/assert.ts';
-import { u64BeBytes } from '../base/bytes.ts';
+import { compareBytes, u64BeBytes } from '../base/bytes.ts';
 import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
@@ -28,6 +28,8 @@ import { promoteExpiries } from './promotion.ts';
 
 /** Longest TTL a client may ask for, in seconds; a longer one is refused. */
 export const LEASE_TTL_S_MAX = 9_000_000_000;
+/** Longer lists of a lease's keys are unsorted, as all of etcd's are: sorting would block too long. */
+export const SORTED_KEYS_MAX = 10_000;
 /** How long a lease reported as expired has to be revoked before it is reported again. */
 const REVOKE_RETRY_MS = 3000;
 
@@ -49,7 +51,7 @@ export interface LeaseInfo {
   readonly grantedTtlS: number;
   /** Whole seconds left, rounded towards zero; negative when it should be revoked by now. */
   readonly remainingTtlS: number;
-  /** The lease's keys in byte order; empty when not asked for. */
+  /** As {@link Lessor.keys} returns them; empty when not asked for. */
   readonly keys: Uint8Array[];
 }
 
@@ -155,9 +157,10 @@ export class Lessor {
     return this.#leases.has(id);
   }
 
-  /** Keys of the lease in byte order. Throws LEASE_NOT_FOUND. */
+  /** Keys of the lease, in byte order up to {@link SORTED_KEYS_MAX}. Throws LEASE_NOT_FOUND. */
   keys(id: LeaseId): Uint8Array[] {
-    return this.#attachments.sortedKeys(this.#found(id));
+    const keys = [...this.unsortedKeys(id)];
+    return keys.length > SORTED_KEYS_MAX ? keys : keys.sort(compareBytes);
   }
 
   /** As {@link keys}, but in any order, and lazily. They must not change during the iteration. */
@@ -246,7 +249,7 @@ export class Lessor {
       grantedTtlS: lease.ttlS,
       // Adding 0 turns a negative zero into a plain one.
       remainingTtlS: Math.trunc((lease.expiryMs - nowMs) / 1000) + 0,
-      keys: withKeys ? this.#attachments.sortedKeys(lease) : [],
+      keys: withKeys ? this.keys(id) : [],
     };
   }
 

@@ -9,6 +9,7 @@ import {
   Lessor,
   REVOKES_PER_SECOND_MAX,
 } from '../../../src/lease/index.ts';
+import { SORTED_KEYS_MAX } from '../../../src/lease/lessor.ts';
 import { Lease as LeaseRow, WireError } from '../../../src/pb/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
 import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
@@ -101,6 +102,18 @@ describe('lessor: keys', () => {
     key[0] = 0;
     attach(lessor, 1n, 'b', '\x80', 'a', 'aa');
     assert.deepEqual(keysOf(lessor, 1n), ['a', 'aa', 'b', '\x80', '\xff']);
+  });
+
+  it('keys: sorted up to SORTED_KEYS_MAX; beyond, each is still listed once', () => {
+    const nameOf = (slot: number): string => String(slot).padStart(6, '0');
+    const keyOf = (slot: number): Uint8Array => fromLatin1(nameOf(slot));
+    const lessor = new Lessor({ ttlSMin: 2 }, new FakeBucket(Bucket.lease), keyOf);
+    lessor.grant(1n, 10, 0);
+    const names = Array.from({ length: SORTED_KEYS_MAX + 1 }, (_, slot) => nameOf(slot));
+    for (const slot of names.keys()) lessor.attach(1n, slot, keyOf(slot));
+    assert.deepEqual(keysOf(lessor, 1n).sort(), names);
+    lessor.detach(0);
+    assert.deepEqual(keysOf(lessor, 1n), names.slice(1));
   });
 
   it('revoke: the lease is gone, and its keys are free for others', () => {
