@@ -3,7 +3,8 @@
  * older release line, and where it differs from every etcdutl. Any other difference fails.
  *
  * Rewritten before comparing: the program name; the time and source location of log lines; the
- * lines in which bbolt reports opening its file; and `--timeout` in help texts, which is new in 3.7.
+ * lines in which bbolt reports opening its file; the hint after an error; and `--timeout` in help
+ * texts, which is new in 3.7.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -163,6 +164,7 @@ function rewritten(text: string): string {
   return text
     .replaceAll('etcdutl-ts', 'etcdutl')
     .replace(/^ +--timeout duration .*\n/m, '')
+    .replace(/^Hint: .*\n/m, '')
     .replace(LOG_LINE, '$1\t')
     .replace(/^info\t(\S+\t)?Opening (db file|bbolt db) .*\n/gm, '')
     .replace(/"took": "[^"]*"/g, '"took": "…"');

@@ -10,6 +10,7 @@ import { withoutPasswords } from '../config/secrets.ts';
 import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
 import type { Reloadable } from '../reload/reloader.ts';
 import type { CommandHost, Ending } from './command-host.ts';
+import { errorFields } from './hints.ts';
 
 /** A member or a proxy that has started. */
 export interface RunningServer {
@@ -84,7 +85,7 @@ async function tellReady({ notify }: CommandHost, logger: NamedLogger): Promise<
 
 /** Log fields of an error. Operating errors have a code and say enough; a bug needs its stack. */
 function failure(error: unknown): LogFields {
-  if (!(error instanceof Error) || 'code' in error) return { error };
+  if (!(error instanceof Error) || 'code' in error) return errorFields(error);
   return { error, stacktrace: error.stack };
 }
 

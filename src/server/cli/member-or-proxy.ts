@@ -2,12 +2,14 @@
 import { resolve } from 'node:path';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
+import { ConfigError } from '../config/errors.ts';
 import { DiscoveryError } from '../discovery/errors.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { formerRole } from '../proxy/http/role.ts';
 import { V2ProxyServer } from '../proxy/http/v2-proxy-server.ts';
 import type { RunningServer } from './daemon.ts';
+import { shellQuote } from './shell-quote.ts';
 
 /** Starts a member. The command gets this as a function, so tests run it without a real server. */
 export type StartServer = (config: Config, logger: NamedLogger) => Promise<RunningServer>;
@@ -23,7 +25,9 @@ export async function startMemberOrProxy(
 ): Promise<RunningServer> {
   const { dataDir, walDir, v2Proxy } = config;
   const places = { dataDir: resolve(dataDir), walDir: walDir === '' ? '' : resolve(walDir) };
-  const role = formerRole(places, new NodeFileSystem(), logger);
+  const files = new NodeFileSystem();
+  checkDataDir(dataDir, files);
+  const role = formerRole(places, files, logger);
   if (role === 'proxy' || (role === undefined && v2Proxy.mode !== 'off')) {
     return V2ProxyServer.start(config, logger);
   }
@@ -34,6 +38,15 @@ export async function startMemberOrProxy(
     logger.warn('discovery cluster is full, falling back to proxy', { error });
     return V2ProxyServer.start(config, logger);
   }
+}
+
+/** A file here is most likely a snapshot, on which a member cannot start directly. */
+function checkDataDir(dataDir: string, files: NodeFileSystem): void {
+  if (files.stat(dataDir)?.isDirectory !== false) return;
+  throw new ConfigError('CONFIG_INVALID', `--data-dir ${dataDir}: not a directory`).withHint(
+    'if this file is a snapshot, restore it and start on the new directory: ' +
+      `etcdutl-ts snapshot restore ${shellQuote(dataDir)} --data-dir NEW_DIRECTORY`,
+  );
 }
 
 function isFull(error: unknown): boolean {

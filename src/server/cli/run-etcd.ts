@@ -11,6 +11,7 @@ import { defaultLogger, type RunningServer, runDaemon } from './daemon.ts';
 import { gatewayCommand } from './gateway.ts';
 import { grpcProxyCommand } from './grpc-proxy/command.ts';
 import { helpText, usageText } from './help.ts';
+import { errorFields, hintLine } from './hints.ts';
 import { type StartServer, startMemberOrProxy } from './member-or-proxy.ts';
 import { closingFields, logStart } from './start-report.ts';
 import { runSubcommand, type Subcommand } from './subcommand.ts';
@@ -46,10 +47,10 @@ async function readInvocation(host: CommandHost): Promise<Invocation | { code: n
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     if (error.code === 'CONFIG_USAGE') {
-      host.printError(`${error.message}\n${await usageText(SUBCOMMANDS)}`);
+      host.printError(`${error.message}\n${hintLine(error)}${await usageText(SUBCOMMANDS)}`);
       return { code: USAGE_CODE };
     }
-    defaultLogger(host).fatal('failed to verify flags', { error });
+    defaultLogger(host).fatal('failed to verify flags', errorFields(error));
     return { code: 1 };
   }
 }

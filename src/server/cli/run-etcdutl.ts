@@ -13,6 +13,7 @@ import { checkFound, type FoundCommand, findCommand } from './etcdutl/find-comma
 import { withLockTimeout } from './etcdutl/lock-timeout.ts';
 import { printerOf } from './etcdutl/printer.ts';
 import { ProgressLine } from './etcdutl/progress.ts';
+import { hintLine } from './hints.ts';
 
 type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
   Partial<Pick<CommandHost, 'environment'>>;
@@ -62,9 +63,9 @@ function isUnknown({ path, words }: FoundCommand): boolean {
   return path.length === 1 && words.length > 0;
 }
 
-function checkCall({ flags, refuses }: Command, { values, args }: ParsedFlags): void {
+function checkCall({ flags, refuses, argumentHint }: Command, { values, args }: ParsedFlags): void {
   const refusal = refuses?.(args);
-  if (refusal !== undefined) throw new CommandError(refusal);
+  if (refusal !== undefined) throw new CommandError(refusal, ExitCode.error, argumentHint?.(args));
   const missing = flags.filter(
     ({ name, isRequired }) => isRequired === true && !values.isGiven(name),
   );
@@ -98,7 +99,7 @@ async function run(
     return SUCCESS;
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    printError(`Error: ${errorText(error)}\n`);
+    printError(`Error: ${errorText(error)}\n${hintLine(error)}`);
     return { code: error instanceof CommandError ? error.exitCode : ExitCode.error };
   } finally {
     progress?.end();
@@ -113,7 +114,7 @@ function failed(
 ): Ending {
   if (!(error instanceof CommandError)) throw error;
   const text = `Error: ${error.message}\n`;
-  printError(`${text}${advice}${text}`);
+  printError(`${text}${advice}${text}${hintLine(error)}`);
   return { code: ExitCode.error };
 }
 

@@ -11,6 +11,7 @@ import { type ParsedFlags, parseFlags, plainWords } from './cobra/flag-values.ts
 import { type CommandOutline, helpFlag, usageOf } from './cobra/usage.ts';
 import type { CommandHost, Ending } from './command-host.ts';
 import { defaultLogger, type RunningServer, runDaemon } from './daemon.ts';
+import { hintLine } from './hints.ts';
 
 export interface Subcommand extends CommandOutline {
   readonly commands: readonly Subcommand[];
@@ -65,7 +66,7 @@ async function runFound(
     }
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    host.printError(`Error: ${error.message}\n${usage}\n${error.message}\n`);
+    host.printError(`Error: ${error.message}\n${usage}\n${error.message}\n${hintLine(error)}`);
     return { code: ExitCode.error };
   }
   if (run === undefined || flags.values.isSet('help')) {
@@ -77,7 +78,7 @@ async function runFound(
     daemon = run(flags.values);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    host.printError(`${error.message}\n`);
+    host.printError(`${error.message}\n${hintLine(error)}`);
     return { code: ExitCode.error };
   }
   const logger = defaultLogger(host, daemon.logLevel);

@@ -7,6 +7,7 @@ import { ConfigError } from './errors.ts';
 import { FLAG_NAMES, KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
 import { quoted } from './go-values.ts';
 import { nearestName } from './nearest-name.ts';
+import { strayArgumentHint } from './stray-argument.ts';
 
 export interface Arguments {
   readonly assignments: readonly Assignment[];
@@ -28,7 +29,7 @@ export function readArguments(argv: readonly string[]): Arguments {
     if (token === undefined) {
       const leftover = argument === '--' ? argv[at + 1] : argument;
       if (leftover === undefined) break;
-      throw new ConfigError('CONFIG_INVALID', `${quoted(leftover)} is not a valid flag`);
+      throw strayArgument(leftover, argv[at - 1]);
     }
     const flag = KNOWN_FLAGS.get(token.name);
     if (flag === undefined) {
@@ -43,12 +44,21 @@ export function readArguments(argv: readonly string[]): Arguments {
       assignments.push(assign(flag, 'true'));
     } else {
       const value = argv[at];
-      if (value === undefined) throw usage(`flag needs an argument: -${token.name}`);
+      if (value === undefined) throw missingValue(flag);
       assignments.push(assign(flag, value));
       at += 1;
     }
   }
   return { assignments, help: false };
+}
+
+function strayArgument(word: string, previous: string | undefined): ConfigError {
+  const message = `${quoted(word)} is not a valid flag`;
+  return new ConfigError('CONFIG_INVALID', message).withHint(strayArgumentHint(word, previous));
+}
+
+function missingValue({ name, kind }: KnownFlag): ConfigError {
+  return usage(`flag needs an argument: -${name}`).withHint(kind.hint?.(''));
 }
 
 function meant(flagName: string | undefined): string {
@@ -73,6 +83,7 @@ function tokenOf(argument: string): Token | undefined {
 function assign(flag: KnownFlag, value: string): Assignment {
   return assignValue(flag, () => flag.kind.parse(value), {
     code: 'CONFIG_USAGE',
+    given: value,
     explain: (reason) =>
       flag.kind.standsAlone
         ? `invalid boolean value ${quoted(value)} for -${flag.name}: ${reason}`

@@ -10,17 +10,19 @@ export interface Assignment {
 }
 
 /**
- * Reads a value for `flag`. When its kind refuses it, throws ConfigError with `code` and the reason
- * as `explain` words it.
+ * Reads the value `given` for `flag`. When its kind rejects it, throws ConfigError with `code`, the
+ * reason as `explain` words it, and the kind's hint.
  */
 export function assignValue(
   flag: KnownFlag,
   read: () => unknown,
-  refusal: { code: ConfigError['code']; explain: (reason: string) => string },
+  refusal: { code: ConfigError['code']; given: unknown; explain: (reason: string) => string },
 ): Assignment {
   try {
     return { flag, value: read() };
   } catch (error) {
-    throw new ConfigError(refusal.code, refusal.explain(messageOf(error)), error);
+    const { code, given, explain } = refusal;
+    const hint = flag.kind.hint?.(typeof given === 'string' ? given : '');
+    throw new ConfigError(code, explain(messageOf(error)), error).withHint(hint);
   }
 }

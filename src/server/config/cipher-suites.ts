@@ -1,6 +1,7 @@
 /** The cipher suites of `--cipher-suites`: Go's names, which etcd takes, and OpenSSL's. */
 import { ConfigError } from './errors.ts';
 import { quoted } from './go-values.ts';
+import { choiceHint } from './value-hints.ts';
 
 /** Suites of TLS 1.3, in Go's order: all of them are always on, whether they are named or not. */
 const TLS13_SUITES = [
@@ -66,7 +67,10 @@ const HTTP2_SUITES: readonly string[] = [
 export function checkCipherSuites(names: readonly string[]): void {
   const unknown = names.find((name) => !CIPHER_SUITE_NAMES.includes(name));
   if (unknown === undefined) return;
-  throw new ConfigError('CONFIG_INVALID', `unexpected TLS cipher suite ${quoted(unknown)}`);
+  throw new ConfigError(
+    'CONFIG_INVALID',
+    `unexpected TLS cipher suite ${quoted(unknown)}`,
+  ).withHint(choiceHint(CIPHER_SUITE_NAMES, unknown));
 }
 
 /** Whether HTTP/2 over TLS 1.2 is possible with these suites alone; no names mean the default. */

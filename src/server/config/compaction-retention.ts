@@ -1,6 +1,7 @@
 /** How much history auto-compaction keeps: `--auto-compaction-mode` and `-retention`. */
 import { ConfigError } from './errors.ts';
 import { nanosecondsToMs, quoted, readDuration } from './go-values.ts';
+import { choiceHint } from './value-hints.ts';
 
 /** The history to keep: of the last `periodMs`, or the last so many revisions. */
 export type CompactionRetention =
@@ -11,6 +12,8 @@ export type CompactionRetention =
 const PLAIN_COUNT = /^\+?\d+$/;
 const COUNT_MAX = 2n ** 63n - 1n;
 const HOUR_MS = 3_600_000;
+const RETENTION_HINT =
+  'expected a number of hours or a duration such as 30m or 72h; in revision mode, a number of revisions';
 
 /**
  * Reads the two flags; undefined for no auto-compaction. Throws CONFIG_INVALID in etcd's words, for
@@ -20,9 +23,12 @@ export function autoCompactionRetention(
   mode: string,
   retention: string,
 ): CompactionRetention | undefined {
-  if (mode === '') throw invalid('undefined auto-compaction-mode');
   if (mode !== 'periodic' && mode !== 'revision') {
-    throw invalid(`unknown auto-compaction-mode ${quoted(mode)}`);
+    const message =
+      mode === ''
+        ? 'undefined auto-compaction-mode'
+        : `unknown auto-compaction-mode ${quoted(mode)}`;
+    throw invalid(message).withHint(choiceHint(['periodic', 'revision'], mode));
   }
   const count = retention === '' ? 0 : countOf(retention);
   const nanoseconds = count === undefined ? durationOf(retention) : 0n;
@@ -48,7 +54,7 @@ function durationOf(retention: string): bigint {
     return readDuration(retention);
   } catch (error) {
     const reason = error instanceof ConfigError ? error.message : retention;
-    throw invalid(`error parsing CompactionRetention: ${reason}`);
+    throw invalid(`error parsing CompactionRetention: ${reason}`).withHint(RETENTION_HINT);
   }
 }
 

@@ -34,15 +34,28 @@ export interface FileFlags {
  * CONFIG_INVALID for a value of a wrong type.
  */
 export async function readConfigFile(file: Uint8Array): Promise<FileFlags> {
-  const document = await readYaml(file);
-  checkOwnKeys(yamlText(file));
+  const text = yamlText(file);
+  const hint = VARIABLE_LINE.test(text) ? ENVIRONMENT_FILE_HINT : undefined;
+  const document = await readYaml(file).catch((error: unknown) => {
+    throw error instanceof ConfigError ? error.withHint(hint) : error;
+  });
+  checkOwnKeys(text);
   if (document === null) return { assignments: [], notices: [] };
   if (!isMapping(document)) {
-    throw new ConfigError('CONFIG_FILE', 'the configuration file must hold a mapping of flags');
+    throw new ConfigError(
+      'CONFIG_FILE',
+      'the configuration file must hold a mapping of flags',
+    ).withHint(hint ?? YAML_HINT);
   }
   const notices: Notice[] = [];
   return { assignments: section('', document, notices), notices };
 }
+
+const VARIABLE_LINE = /^[ \t]*(?:export +)?ETCD_\w+=/m;
+const YAML_HINT = '--config-file takes YAML, with lines such as `data-dir: /var/lib/etcd`';
+const ENVIRONMENT_FILE_HINT =
+  `this looks like an environment file, but ${YAML_HINT}. Load it with systemd's ` +
+  'EnvironmentFile=, docker run --env-file, or in a shell: set -a; . ./FILE; etcd-ts';
 
 const CURLY_QUOTED_VALUE = /^[\w-]+:\s+[‘’‚“”„«]/;
 
@@ -117,6 +130,7 @@ function meantKey(prefix: string, name: string): string | undefined {
 function assign(flag: KnownFlag, key: string, value: unknown): Assignment {
   return assignValue(flag, () => flag.kind.fromYaml(value), {
     code: 'CONFIG_INVALID',
+    given: value,
     // The reason shows the value.
     explain: (reason) =>
       invalidKey(key, isPassword(flag.name) ? 'must be a string' : reason).message,

@@ -92,6 +92,7 @@ function unsettable(value: string): Notice[] {
 function assign(flag: KnownFlag, variable: string, value: string): Assignment {
   return assignValue(flag, () => flag.kind.parse(value), {
     code: 'CONFIG_INVALID',
+    given: value,
     explain: (reason) => `invalid value ${quoted(value)} for ${variable}: ${reason}`,
   });
 }

@@ -16,8 +16,24 @@ export type ConfigErrorCode =
 /** Thrown when flags, environment or configuration file do not give a configuration. */
 export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError';
+  /** What to write instead. It is kept out of `message`, which is often etcd's and matched by scripts. */
+  hint: string | undefined;
 
   constructor(code: ConfigErrorCode, message: string, cause?: unknown) {
     super(code, message, { cause });
+  }
+
+  withHint(hint: string | undefined): this {
+    this.hint = hint;
+    return this;
+  }
+}
+
+/** Calls `read`, and adds `hint` to the ConfigError that it throws. */
+export function hintOnError<T>(hint: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof ConfigError ? error.withHint(hint) : error;
   }
 }

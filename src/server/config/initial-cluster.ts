@@ -7,6 +7,7 @@ import { type MemberUrl, parseMemberUrl, urlTexts } from './member-url.ts';
 import type { NameResolver } from './name-resolver.ts';
 import { urlDifference } from './same-urls.ts';
 import { discoveredPairs } from './srv-discovery.ts';
+import { INITIAL_CLUSTER_HINT } from './value-hints.ts';
 
 export interface InitialMember {
   readonly name: string;
@@ -92,7 +93,8 @@ async function urlsByName(config: Config, names: NameResolver): Promise<UrlsByNa
     const urls = parseInitialCluster(pairs.join(','));
     if (urls.has(config.name)) return urls;
   } catch (error) {
-    throw invalid(`error setting up initial cluster: ${messageOf(error)}`);
+    const hint = config.discoverySrv === '' ? INITIAL_CLUSTER_HINT : undefined;
+    throw invalid(`error setting up initial cluster: ${messageOf(error)}`).withHint(hint);
   }
   const name = quoted(config.name);
   throw invalid(

@@ -5,9 +5,18 @@
 import { shortDurationText } from '../../base/go-duration.ts';
 import { readByteSize } from './byte-size.ts';
 import { ConfigError } from './errors.ts';
-import { type GateSettings, parseFeatureGates } from './feature-gates.ts';
+import { FEATURE_GATES, type GateSettings, parseFeatureGates } from './feature-gates.ts';
 import { nanosecondsToMs, quoted, readBoolean, readDuration, readInteger } from './go-values.ts';
 import { type MemberUrl, parseUrlList, urlTexts } from './member-url.ts';
+import {
+  BOOLEAN_HINT,
+  choiceHint,
+  durationHint,
+  integerHint,
+  type Unit,
+  unitHint,
+  urlsHint,
+} from './value-hints.ts';
 
 /**
  * One kind of value. `parse` and `fromYaml` throw {@link ConfigError} CONFIG_VALUE; the message is
@@ -23,6 +32,8 @@ export interface Kind<T> {
   fromYaml(value: unknown): T;
   /** The text that `parse` reads back as `value`. */
   format(value: T): string;
+  /** What is expected in place of a rejected value. Left out if the reason already says so. */
+  readonly hint?: (given: string) => string;
 }
 
 /** A string, taken as it is. */
@@ -40,6 +51,7 @@ export const bool: Kind<boolean> = {
   parse: (given) => readBoolean(given) ?? fail('parse error'),
   fromYaml: (value) => (typeof value === 'boolean' ? value : mismatch('a boolean', value)),
   format: String,
+  hint: () => BOOLEAN_HINT,
 };
 
 /** Milliseconds, as `5s` or `1h30m`; in YAML also as integer nanoseconds. */
@@ -67,6 +79,7 @@ export const duration: Kind<number> = {
     return nanosecondsToMs(withinRange(nanoseconds, INT64, 'value out of range'));
   },
   format: shortDurationText,
+  hint: durationHint,
 };
 
 /**
@@ -99,10 +112,18 @@ const UINT32: IntegerRange = { min: 0n, max: 2n ** 32n - 1n };
 export const int: Kind<number> = integerKind(INT64);
 export const uint: Kind<number> = integerKind(UINT64);
 /** etcd reads its 32-bit flags by a type of its own, whose errors show Go's reason. */
-export const uint32: Kind<number> = integerKind(
-  UINT32,
-  (given, reason) => `strconv.ParseUint: parsing ${quoted(given)}: ${reason}`,
-);
+export const uint32: Kind<number> = {
+  ...integerKind(
+    UINT32,
+    (given, reason) => `strconv.ParseUint: parsing ${quoted(given)}: ${reason}`,
+  ),
+  hint: () => `expected a whole number from 0 to ${UINT32.max}`,
+};
+
+/** An integer that counts `unit`. As in etcd, the unit itself must not be written. */
+export function inUnit(unit: Unit, kind: Kind<number> = uint): Kind<number> {
+  return { ...kind, hint: (given) => unitHint(unit, given) };
+}
 
 function integerKind(
   range: IntegerRange,
@@ -122,6 +143,7 @@ function integerKind(
       return saturated(withinRange(integer, range, 'value out of range'));
     },
     format: String,
+    hint: () => integerHint(range.min < 0n),
   };
 }
 
@@ -157,6 +179,7 @@ export function choice<const Value extends string>(valid: readonly Value[]): Kin
     parse,
     fromYaml: (value) => parse(yamlString(value)),
     format: (value) => value,
+    hint: (given) => choiceHint(valid, given),
   };
 }
 
@@ -172,6 +195,7 @@ export function urls(fallback: string): Kind<readonly MemberUrl[]> {
     parse,
     fromYaml: (value) => parse(yamlString(value)),
     format: (value) => urlTexts(value).join(','),
+    hint: urlsHint,
   };
 }
 
@@ -183,6 +207,7 @@ export const origins: Kind<string> = {
     return given;
   },
   fromYaml: (value) => origins.parse(yamlString(value)),
+  hint: () => 'expected *, or comma-separated origins with a port, such as https://example.com:443',
 };
 
 const commaList = {
@@ -216,6 +241,8 @@ export const gates: Kind<GateSettings> = {
     Object.entries(value)
       .map(([gate, enabled]) => `${gate}=${enabled}`)
       .join(','),
+  hint: () =>
+    `expected comma-separated Gate=true or Gate=false; the gates are ${FEATURE_GATES.join(', ')}`,
 };
 
 /** For flags that no longer have an effect: any value is accepted and dropped. */

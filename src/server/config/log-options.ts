@@ -3,6 +3,7 @@ import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
 import { quoted } from './go-values.ts';
 import { type LogRotation, logRotation } from './log-rotation.ts';
+import { choiceHint } from './value-hints.ts';
 
 /** Levels of zap, from the least severe. */
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'] as const;
@@ -25,11 +26,13 @@ export interface LogOptions {
   readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
 }
 
+const LOGGER_HINT = 'expected zap';
+
 /** Reads the logging flags; throws CONFIG_INVALID or CONFIG_REFUSED. */
 export function checkLogOptions(values: FlagValues): LogOptions {
   const { logger } = values;
-  if (logger === 'capnslog') throw invalid('--logger=capnslog is removed in v3.5');
-  if (logger !== 'zap') throw invalid(`unknown logger option ${quoted(logger)}`);
+  if (logger === 'capnslog') throw invalid('--logger=capnslog is removed in v3.5', LOGGER_HINT);
+  if (logger !== 'zap') throw invalid(`unknown logger option ${quoted(logger)}`, LOGGER_HINT);
   const { 'audit-log-path': auditPath, 'log-rotation-config-json': rotation } = values;
   return {
     logLevel: level(values['log-level']),
@@ -43,7 +46,9 @@ export function checkLogOptions(values: FlagValues): LogOptions {
 function level(given: string): LogLevel {
   const name = given === '' ? 'info' : given.toLowerCase();
   const known = LOG_LEVELS.find((candidate) => candidate === name);
-  if (known === undefined) throw invalid(`unrecognized level: ${quoted(given)}`);
+  if (known === undefined) {
+    throw invalid(`unrecognized level: ${quoted(given)}`, choiceHint(LOG_LEVELS, given));
+  }
   return known;
 }
 
@@ -79,6 +84,6 @@ function isFile(output: string): boolean {
   return output !== 'default' && output !== 'stderr' && output !== 'stdout';
 }
 
-function invalid(message: string): ConfigError {
-  return new ConfigError('CONFIG_INVALID', message);
+function invalid(message: string, hint?: string): ConfigError {
+  return new ConfigError('CONFIG_INVALID', message).withHint(hint);
 }

@@ -115,10 +115,18 @@ export function checkBindUrls(urls: readonly MemberUrl[]): void {
   for (const url of urls) {
     if ('path' in url) continue;
     if (url.host !== 'localhost' && !isIpAddress(url.host)) {
-      throw new ConfigError('CONFIG_INVALID', `expected IP in URL for binding (${url.text})`);
+      throw new ConfigError(
+        'CONFIG_INVALID',
+        `expected IP in URL for binding (${url.text})`,
+      ).withHint(
+        'a listen URL takes an IP address or localhost, and 0.0.0.0 for all addresses; host names belong in the advertise URLs',
+      );
     }
     if (url.port > 0xffff) {
-      throw new ConfigError('CONFIG_INVALID', `listen tcp: address ${url.port}: invalid port`);
+      throw new ConfigError(
+        'CONFIG_INVALID',
+        `listen tcp: address ${url.port}: invalid port`,
+      ).withHint('expected a port from 0 to 65535');
     }
   }
 }

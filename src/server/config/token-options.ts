@@ -1,6 +1,7 @@
 /** Reads `--auth-token`: the kind of tokens that users get when they log in, and its options. */
 import { ConfigError } from './errors.ts';
 import { nanosecondsToMs, quoted, readDuration } from './go-values.ts';
+import { durationHint } from './value-hints.ts';
 
 /** Signature methods of JSON web tokens, by their names there. */
 const SIGN_METHODS =
@@ -39,7 +40,10 @@ export function tokenOptions(text: string): TokenOptions {
   }
   if (kind === 'simple') return { kind };
   if (kind === '') return { kind: 'none' };
-  if (kind !== 'jwt') throw invalid(`unknown token type ${quoted(kind)}`);
+  if (kind !== 'jwt') {
+    const hint = 'expected simple, or jwt with its options: jwt,sign-method=RS256,priv-key=FILE';
+    throw invalid(`unknown token type ${quoted(kind)}`).withHint(hint);
+  }
   return { kind, jwt: webTokenOptions(options) };
 }
 
@@ -67,7 +71,7 @@ function ttlMs(text: string): number {
   try {
     return nanosecondsToMs(readDuration(text));
   } catch {
-    throw invalid(`ttl is no duration: ${quoted(text)}`);
+    throw invalid(`ttl is no duration: ${quoted(text)}`).withHint(durationHint(text));
   }
 }
 

@@ -3,7 +3,14 @@
 import { defined } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { nanosecondsToMs, readBoolean, readDuration, readInteger } from '../../config/go-values.ts';
-import { CommandError, type CommandFlag, type CommandFlagValues, type FlagType } from './flag.ts';
+import { BOOLEAN_HINT, durationHint, integerHint, unitHint } from '../../config/value-hints.ts';
+import {
+  CommandError,
+  type CommandFlag,
+  type CommandFlagValues,
+  ExitCode,
+  type FlagType,
+} from './flag.ts';
 
 const ZERO_TEXTS: Readonly<Record<FlagType, string>> = {
   string: '',
@@ -129,6 +136,8 @@ function set<T>(flag: CommandFlag, text: string, given: Map<string, string>, wor
     const shown = shorthand === undefined ? `--${name}` : `-${shorthand}, --${name}`;
     throw new CommandError(
       `invalid argument ${JSON.stringify(text)} for "${shown}" flag: ${reason}`,
+      ExitCode.error,
+      hintFor(flag, text),
     );
   }
   // A flag of type strings may be given several times: its values are added up.
@@ -159,6 +168,14 @@ function refusal(type: FlagType, text: string): string | undefined {
       return `strconv.${parser}: parsing ${JSON.stringify(text)}: ${reason}`;
     }
   }
+}
+
+/** For a value that {@link refusal} has rejected. */
+function hintFor({ name, type }: CommandFlag, text: string): string {
+  if (type === 'bool') return BOOLEAN_HINT;
+  if (type === 'duration') return durationHint(text);
+  if (/-(bytes|size)$/.test(name)) return unitHint('bytes', text);
+  return name.endsWith('-ttl') ? unitHint('seconds', text) : integerHint(type === 'int');
 }
 
 function durationRefusal(text: string): string | undefined {

@@ -40,9 +40,12 @@ export const ExitCode = { error: 1, badFeature: 4, badArguments: 128 } as const;
 export class CommandError extends CodedError<'COMMAND'> {
   override readonly name = 'CommandError';
   readonly exitCode: number;
+  /** What to write instead; printed after `message`. */
+  readonly hint: string | undefined;
 
-  constructor(message: string, exitCode: number = ExitCode.error) {
+  constructor(message: string, exitCode: number = ExitCode.error, hint?: string) {
     super('COMMAND', message);
     this.exitCode = exitCode;
+    this.hint = hint;
   }
 }

@@ -1,9 +1,10 @@
 import { checkDataDir } from '../../offline/check/check-data-dir.ts';
 import { checkV2Store } from '../../offline/check/check-v2-store.ts';
 import { reportJson, reportText } from '../../offline/check/print-report.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { CommandError } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
+import { unsupportedFormat } from './printer.ts';
 
 /** Rows of the history that are checked between two lines of progress. */
 const ROWS_PER_REPORT = 500_000;
@@ -40,9 +41,7 @@ const FORMATS = new Map([
 
 async function run({ flags, ports, logger, print }: CommandCall): Promise<void> {
   const format = FORMATS.get(flags.text('write-out'));
-  if (format === undefined) {
-    throw new CommandError('unsupported output format', ExitCode.badFeature);
-  }
+  if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
   let reported = 0;
   const onProgress = (rows: number): void => {
     if (rows - reported < ROWS_PER_REPORT) return;

@@ -13,6 +13,8 @@ export interface Command extends CommandOutline {
   readonly commands: readonly Command[];
   /** The reason why the command refuses these arguments; undefined when it takes them. */
   readonly refuses?: (args: readonly string[]) => string | undefined;
+  /** The hint for arguments that `refuses` has rejected. */
+  readonly argumentHint?: (args: readonly string[]) => string;
   /**
    * Undefined for a command that only groups others: it prints its usage. Rejects with CommandError
    * or any other CodedError, whose text is printed.

@@ -1,6 +1,8 @@
 import type { Session } from '../../client/session.ts';
 import { hexId } from '../../cluster/member.ts';
+import { hintOnError } from '../../config/errors.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
+import { urlsHint } from '../../config/value-hints.ts';
 import { memberProbe } from '../../member-replace/member-probe.ts';
 import { replaceMember } from '../../member-replace/replace-member.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
@@ -24,7 +26,9 @@ async function replace(
   { args: [member = ''], flags, ports, print }: CommandCall,
   session: Session,
 ): Promise<void> {
-  const peerURLs = flags.texts('peer-urls').map((url) => parseMemberUrl(url.trim()).text);
+  const peerURLs = hintOnError(urlsHint(flags.text('peer-urls')), () =>
+    flags.texts('peer-urls').map((url) => parseMemberUrl(url.trim()).text),
+  );
   const {
     oldMember,
     added = oldMember,

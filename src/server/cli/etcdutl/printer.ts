@@ -1,4 +1,5 @@
 /** Prints a few named values in the format of `--write-out`: line, table, JSON or fields. */
+import { choiceHint } from '../../config/value-hints.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 
 /** A value with its names and forms in all formats. */
@@ -39,7 +40,19 @@ export const FORMATS: readonly string[] = [...PRINTERS.keys()].sort();
 export function printerOf(format: string): Printer {
   const printer = PRINTERS.get(format);
   if (printer !== undefined) return printer;
-  throw new CommandError('unsupported output format', ExitCode.badFeature);
+  throw unsupportedFormat(
+    format,
+    FORMATS.filter((name) => name !== 'protobuf'),
+  );
+}
+
+/** etcdutl's error for a `--write-out` that is not among `formats`. */
+export function unsupportedFormat(format: string, formats: readonly string[]): CommandError {
+  return new CommandError(
+    'unsupported output format',
+    ExitCode.badFeature,
+    choiceHint(formats, format),
+  );
 }
 
 function tableOf(values: readonly PrintedValue[]): string {

@@ -22,6 +22,7 @@ import { ownHash } from '../../member/corruption/peer-hashes.ts';
 import type { MemberState } from '../../member/state/member-state.ts';
 import { checkFree } from '../../offline/write-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { shellQuote } from '../shell-quote.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 import { BRING_BACK_FLAGS, restoreKeys } from './restore-keys.ts';
@@ -61,6 +62,9 @@ export const restoreCommand: Command = {
   ],
   commands: [],
   refuses: exactly(0),
+  argumentHint: ([file = '']) =>
+    'restore reads a continuous backup from --backup-url. For a snapshot file, run: ' +
+    `etcdutl-ts snapshot restore ${shellQuote(file)} --data-dir NEW_DIRECTORY`,
   run,
 };
 

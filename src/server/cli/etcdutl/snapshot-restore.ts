@@ -1,6 +1,8 @@
 import { join } from 'node:path';
+import { hintOnError } from '../../config/errors.ts';
 import { checkedCluster, parseInitialCluster } from '../../config/initial-cluster.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
+import { INITIAL_CLUSTER_HINT, urlsHint } from '../../config/value-hints.ts';
 import { type RestoreOptions, restoreSnapshot } from '../../offline/restore-snapshot.ts';
 import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
@@ -119,13 +121,16 @@ export async function restoreOptions(
 }
 
 function clusterOf({ flags, ports }: Pick<CommandCall, 'flags' | 'ports'>) {
+  const urls = flags.text('initial-advertise-peer-urls');
   const own = {
     name: flags.text('name'),
     initialClusterState: 'new' as const,
-    initialAdvertisePeerUrls: flags
-      .text('initial-advertise-peer-urls')
-      .split(',')
-      .map((url) => parseMemberUrl(url.trim())),
+    initialAdvertisePeerUrls: hintOnError(urlsHint(urls), () =>
+      urls.split(',').map((url) => parseMemberUrl(url.trim())),
+    ),
   };
-  return checkedCluster(parseInitialCluster(flags.text('initial-cluster')), own, ports.names);
+  const members = hintOnError(INITIAL_CLUSTER_HINT, () =>
+    parseInitialCluster(flags.text('initial-cluster')),
+  );
+  return checkedCluster(members, own, ports.names);
 }

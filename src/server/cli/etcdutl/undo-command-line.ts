@@ -1,5 +1,6 @@
 /** Builds the command line that applies exactly the undo that was shown. */
 import type { RevisionRange } from '../../backup/restore/undo.ts';
+import { shellQuote } from '../shell-quote.ts';
 import { CLIENT_FLAGS } from './client-flags.ts';
 import type { CommandCall } from './command.ts';
 
@@ -27,8 +28,4 @@ export function undoCommandLine(
     ? [...words, '--apply', '--', prefix]
     : [prefix, ...words, '--apply'];
   return `  etcdutl-ts undo ${all.map(shellQuote).join(' ')}\n${note}`;
-}
-
-function shellQuote(word: string): string {
-  return /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -3,7 +3,7 @@
  * texts.
  */
 import { checkCipherSuites } from '../../config/cipher-suites.ts';
-import { ConfigError } from '../../config/errors.ts';
+import { ConfigError, hintOnError } from '../../config/errors.ts';
 import { quoted } from '../../config/go-values.ts';
 import { isSecure, type ListenPoint } from '../../config/listen-points.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
@@ -15,6 +15,7 @@ import {
   type TlsRules,
   type TlsVersion,
 } from '../../config/tls-config.ts';
+import { LISTEN_ADDRESS_HINT } from '../../config/value-hints.ts';
 import type { ClusterConfig, ProxyConfig } from '../../proxy/proxy-config.ts';
 import { clientDiscovery } from '../client-discovery.ts';
 import type { CommandFlagValues } from '../cobra/flag.ts';
@@ -64,11 +65,15 @@ function checkResolver(flags: CommandFlagValues): void {
 }
 
 function pointsOf(flags: CommandFlagValues, isTls: boolean): ListenPoint[] {
-  const url = parseMemberUrl(`${isTls ? 'https' : 'http'}://${flags.text('listen-addr')}`);
+  const url = hintOnError(LISTEN_ADDRESS_HINT, () =>
+    parseMemberUrl(`${isTls ? 'https' : 'http'}://${flags.text('listen-addr')}`),
+  );
   const points: ListenPoint[] = [{ url, serves: 'all', plain: !isTls, secure: isTls }];
   const metrics = flags.text('metrics-addr');
   if (metrics === '') return points;
-  const metricsUrl = parseMemberUrl(metrics);
+  const hint =
+    '--metrics-addr takes a URL with a scheme and a port, such as http://127.0.0.1:23791';
+  const metricsUrl = hintOnError(hint, () => parseMemberUrl(metrics));
   const secure = isSecure(metricsUrl);
   if (secure && !isTls) {
     throw invalid(`cannot listen on TLS for ${metrics}: KeyFile and CertFile are not presented`);

@@ -3,6 +3,7 @@ import { flag } from '../flag.ts';
 import { quoted } from '../go-values.ts';
 import { bool, choice, duration, fail, type Kind, strings, text, urls } from '../kinds.ts';
 import { parseUrlList } from '../member-url.ts';
+import { choiceHint } from '../value-hints.ts';
 
 const CLIENT = 'http://localhost:2379';
 const PEER = 'http://localhost:2380';
@@ -16,6 +17,7 @@ const v2Stage: Kind<string> = {
   ...text,
   parse: (given) => (V2_STAGES.includes(given) ? given : fail(`invalid value ${quoted(given)}`)),
   fromYaml: (value) => text.fromYaml(value),
+  hint: (given) => choiceHint(V2_STAGES, given),
 };
 
 export const CLUSTERING_FLAGS = {

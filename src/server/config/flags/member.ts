@@ -7,6 +7,7 @@ import {
   durationWithUnit,
   gates,
   int,
+  inUnit,
   text,
   uint,
   uint32,
@@ -30,9 +31,13 @@ export const MEMBER_FLAGS = {
     5_000,
     'Raft entries kept behind a snapshot for slow followers.',
   ),
-  'heartbeat-interval': flag(uint, 100, 'Time between two heartbeats, in milliseconds.'),
+  'heartbeat-interval': flag(
+    inUnit('milliseconds'),
+    100,
+    'Time between two heartbeats, in milliseconds.',
+  ),
   'election-timeout': flag(
-    uint,
+    inUnit('milliseconds'),
     1_000,
     'Time without a leader before an election, in milliseconds; at least 5 heartbeats.',
   ),
@@ -51,7 +56,7 @@ export const MEMBER_FLAGS = {
   'max-snapshots': flag(uint, 5, 'Snapshot files to keep; 0 keeps all.'),
   'max-wals': flag(uint, 5, 'WAL files to keep; 0 keeps all.'),
   'quota-backend-bytes': flag(
-    int,
+    inUnit('bytes', int),
     0,
     'Size of the state that raises the NOSPACE alarm; 0 means 2 GiB, less means none.',
   ),
@@ -75,7 +80,7 @@ export const MEMBER_FLAGS = {
     'Time between two copies of the state in member/snap/db while the member runs; 0 makes none.',
   ),
   'max-txn-ops': flag(uint, 128, 'Operations allowed in one transaction.'),
-  'max-request-bytes': flag(uint, 1_572_864, 'Largest request of a client, in bytes.'),
+  'max-request-bytes': flag(inUnit('bytes'), 1_572_864, 'Largest request of a client, in bytes.'),
   'max-concurrent-streams': flag(uint32, 4_294_967_295, 'Open streams allowed per connection.'),
   'grpc-keepalive-min-time': flag(
     duration,

@@ -1,6 +1,6 @@
 /** Flags of TLS, HTTP origins and authentication. */
 import { flag } from '../flag.ts';
-import { bool, commaStrings, origins, strings, text, uint } from '../kinds.ts';
+import { bool, commaStrings, inUnit, origins, strings, text, uint } from '../kinds.ts';
 
 const LOCAL_CALLS = 'the member calls itself without a connection';
 
@@ -73,7 +73,11 @@ export const SECURITY_FLAGS = {
     'Accept peer certificates whose names do not match.',
     { yaml: `${PEER_SECTION}.skip-client-san-verification` },
   ),
-  'self-signed-cert-validity': flag(uint, 1, 'Years that certificates made here are valid.'),
+  'self-signed-cert-validity': flag(
+    inUnit('years'),
+    1,
+    'Years that certificates made here are valid.',
+  ),
   'cipher-suites': flag(strings, [], 'Cipher suites allowed in TLS.'),
   'tls-min-version': flag(text, 'TLS1.2', 'Lowest TLS version: TLS1.2 or TLS1.3.'),
   'tls-max-version': flag(text, '', 'Highest TLS version: TLS1.2 or TLS1.3.'),
@@ -84,5 +88,5 @@ export const SECURITY_FLAGS = {
 export const AUTH_FLAGS = {
   'auth-token': flag(text, 'simple', 'Kind of token: simple, or jwt with its options.'),
   'bcrypt-cost': flag(uint, 10, 'Cost of hashing a password, from 4 to 31.'),
-  'auth-token-ttl': flag(uint, 300, 'Seconds that a simple token lives.'),
+  'auth-token-ttl': flag(inUnit('seconds'), 300, 'Seconds that a simple token lives.'),
 } as const;

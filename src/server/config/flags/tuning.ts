@@ -7,8 +7,8 @@ import {
   duration,
   durationWithUnit,
   int,
+  inUnit,
   text,
-  uint,
 } from '../kinds.ts';
 import { MEMORY_BUDGET_MIN } from '../memory-plan.ts';
 
@@ -24,7 +24,7 @@ export const TUNING_FLAGS = {
     'Threads that serve all client connections. auto: two fewer than there are cores, at most 8 and one for each 256MiB of --memory-budget, for the connections beyond the first 16.',
   ),
   'bootstrap-defrag-threshold-megabytes': flag(
-    uint,
+    inUnit('megabytes'),
     0,
     'Defragment at start if that frees so many megabytes; 0 never does.',
   ),

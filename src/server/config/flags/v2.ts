@@ -1,6 +1,6 @@
 /** Flags of the v2 API, and of the proxy for it. */
 import { flag } from '../flag.ts';
-import { bool, choice, type Kind, uint } from '../kinds.ts';
+import { bool, choice, inUnit, type Kind } from '../kinds.ts';
 
 const PROXY_MODES = choice(['off', 'on', 'readonly']);
 
@@ -19,27 +19,27 @@ export const V2_FLAGS = {
     'Be no member, but pass HTTP requests on to members: off, on, or readonly for GET alone.',
   ),
   'proxy-failure-wait': flag(
-    uint,
+    inUnit('milliseconds'),
     5_000,
     'Time that the proxy leaves out a member that it cannot reach, in milliseconds.',
   ),
   'proxy-refresh-interval': flag(
-    uint,
+    inUnit('milliseconds'),
     30_000,
     'Time between two questions of the proxy for the members, in milliseconds.',
   ),
   'proxy-dial-timeout': flag(
-    uint,
+    inUnit('milliseconds'),
     1_000,
     'Time that a member has to accept a connection of the proxy, in milliseconds; 0: no limit.',
   ),
   'proxy-write-timeout': flag(
-    uint,
+    inUnit('milliseconds'),
     5_000,
     'Time that a member has to take what the proxy sends, in milliseconds; 0: no limit.',
   ),
   'proxy-read-timeout': flag(
-    uint,
+    inUnit('milliseconds'),
     0,
     'Longest silence of a member in an answer, in milliseconds; 0, as watches need it: no limit.',
   ),

@@ -7,6 +7,7 @@ import { type ClientDiscovery, discoverEndpoints } from '../../client/discover-e
 import type { TcpUrl } from '../../config/member-url.ts';
 import type { NameResolver } from '../../config/name-resolver.ts';
 import { hostAndPort } from '../../config/same-urls.ts';
+import { LISTEN_ADDRESS_HINT } from '../../config/value-hints.ts';
 import type { Target } from './targets.ts';
 import { TcpProxyError, type TcpProxyOptions } from './tcp-proxy.ts';
 
@@ -36,7 +37,10 @@ export async function tcpProxyOptions(
   const targets = await targetsOf(config, ports);
   const { listenAddress, retryDelayMs } = config;
   const listen = splitHostPort(listenAddress);
-  if (listen === undefined) throw invalid(`failed to validate listen address: ${listenAddress}`);
+  if (listen === undefined) {
+    const error = invalid(`failed to validate listen address: ${listenAddress}`);
+    throw Object.assign(error, { hint: LISTEN_ADDRESS_HINT });
+  }
   await checkNoLoop(listen, { targets, listenAddress }, ports.names);
   if (targets.length === 0) throw invalid('no endpoints found');
   return {

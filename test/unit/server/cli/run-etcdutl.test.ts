@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import { writtenInPlace } from '../../../support/bbolt/bbolt-files.ts';
-import { run } from '../../../support/server/etcdutl.ts';
+import { type Ran, run } from '../../../support/server/etcdutl.ts';
 
 const GLOBAL =
   '      --timeout duration   time to wait to obtain a file lock on db file, 0 to block indefinitely (default 10s)\n' +
@@ -19,6 +19,11 @@ Global Flags:
 ${GLOBAL}`;
 
 const VERSION = 'etcdutl version: 3.7.1\nAPI version: 3.7\n';
+
+/** etcdutl has no hints; `hints.test.ts` covers them. */
+function withoutHint(ran: Ran): Ran {
+  return { ...ran, err: ran.err.replace(/(?<=\n)Hint: .*\n$/, '') };
+}
 
 describe('run etcdutl: help', () => {
   for (const line of ['', '--help', '-h', 'help', 'hel', '-h version', '-- version', '-', '-ww']) {
@@ -100,7 +105,7 @@ describe('run etcdutl: what cannot be read', () => {
     it(`"${line}" -> ${text}`, async () => {
       const error = `Error: ${text}\n`;
       const err = `${error}${STATUS_USAGE}\n${error}`;
-      assert.deepEqual(await run(line), { code: 1, out: '', err });
+      assert.deepEqual(withoutHint(await run(line)), { code: 1, out: '', err });
     });
   }
 });
@@ -169,7 +174,8 @@ describe('run etcdutl: commands', () => {
         err: 'Error: protobuf not supported as output format\n',
       });
       const { code, err } = await run(`${command} /db -w yaml`, { files });
-      assert.deepEqual([code, err], [4, 'Error: unsupported output format\n']);
+      const hint = 'Hint: expected one of fields, json, simple, table\n';
+      assert.deepEqual([code, err], [4, `Error: unsupported output format\n${hint}`]);
     }
   });
 
@@ -234,7 +240,7 @@ describe('run etcdutl: commands', () => {
     ],
   ] as const) {
     it(`"${line}" -> ${text}`, async () => {
-      const { code, out, err } = await run(line);
+      const { code, out, err } = withoutHint(await run(line));
       assert.deepEqual([code, out], [1, '']);
       const error = `Error: ${text}\n`;
       assert.ok(err.startsWith(`${error}Usage:\n`) && err.endsWith(`\n\n${error}`), err);
@@ -281,7 +287,7 @@ describe('run etcdutl: commands', () => {
     ],
   ] as const) {
     it(`"${line}" -> ${text}, code ${code}`, async () => {
-      assert.deepEqual(await run(line), { code, out: '', err: `Error: ${text}\n` });
+      assert.deepEqual(withoutHint(await run(line)), { code, out: '', err: `Error: ${text}\n` });
     });
   }
 

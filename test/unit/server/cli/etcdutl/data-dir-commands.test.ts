@@ -87,7 +87,10 @@ describe('etcdutl-ts check', () => {
     const json = await run('check --data-dir /data -w json', ports);
     assert.equal((JSON.parse(json.out) as { ok: boolean }).ok, true);
     const table = await run('check --data-dir /data -w table', ports);
-    assert.deepEqual([table.code, table.err], [4, 'Error: unsupported output format\n']);
+    assert.deepEqual(
+      [table.code, table.err],
+      [4, 'Error: unsupported output format\nHint: expected one of simple, json\n'],
+    );
   });
 
   it('damaged -> 1, and what is wrong', async () => {
