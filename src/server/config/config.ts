@@ -10,6 +10,7 @@ import {
   gateEnabled,
 } from './feature-gates.ts';
 import { FLAGS, type FlagName, type FlagValues } from './flag-table.ts';
+import { CONSOLE_URL } from './flags/console.ts';
 import { checkLogOptions, type LogLevel } from './log-options.ts';
 import type { LogRotation } from './log-rotation.ts';
 import { type MemberUrl, parseMemberUrl, parseUrlList, urlTexts } from './member-url.ts';
@@ -347,10 +348,11 @@ function leaseCheckpoints(gates: GateSettings): CheckpointMode | undefined {
 function web(values: FlagValues) {
   const { cors } = values;
   const hosts = values['host-whitelist'];
+  const consoleUrls = values['listen-console-urls'];
   return {
     enableGrpcGateway: values['enable-grpc-gateway'],
     console: {
-      urls: values['listen-console-urls'],
+      urls: values.console && consoleUrls.length === 0 ? parseUrlList(CONSOLE_URL) : consoleUrls,
       access: values['console-access'],
       label: values['console-label'],
       origins: values['console-origins'].split(',').filter((origin) => origin !== ''),

@@ -1,6 +1,6 @@
 /** Flags of the console; etcd has none of them. */
 import { flag } from '../flag.ts';
-import { choice, fail, type Kind, text, urls } from '../kinds.ts';
+import { bool, choice, fail, type Kind, text, urls } from '../kinds.ts';
 
 function parseOrigins(given: string): string {
   const texts = given
@@ -27,7 +27,15 @@ const webOrigins: Kind<string> = {
     ),
 };
 
+/** Where `--console` listens. */
+export const CONSOLE_URL = 'http://localhost:2382';
+
 export const CONSOLE_FLAGS = {
+  console: flag(
+    bool,
+    false,
+    `Serve the web console at ${CONSOLE_URL}, unless --listen-console-urls sets other URLs.`,
+  ),
   'listen-console-urls': flag(
     urls(''),
     [],

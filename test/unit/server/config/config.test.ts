@@ -240,6 +240,20 @@ describe('config', () => {
     });
   });
 
+  it('--console -> the console at loopback, unless its URLs are given', async () => {
+    const sources = [
+      load({ argv: ['--console'] }),
+      load({ env: { ETCD_CONSOLE: 'true' } }),
+      loadYaml('console: true\n'),
+    ];
+    for (const { config } of await Promise.all(sources)) {
+      assert.deepEqual(urlTexts(config.console.urls), ['http://localhost:2382']);
+      assert.equal(config.console.access, 'auto');
+    }
+    const { config } = await load({ argv: ['--console', '--listen-console-urls=http://[::1]:1'] });
+    assert.deepEqual(urlTexts(config.console.urls), ['http://[::1]:1']);
+  });
+
   it('--unsafe-no-fsync -> set, and a warning', async () => {
     const { config, notices } = await load({ argv: ['--unsafe-no-fsync'] });
     assert.equal(config.unsafeNoFsync, true);

@@ -155,6 +155,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'slow-disk-threshold': '0s',
   'limits-file': '',
   'auto-reload': 'false',
+  console: 'false',
   'listen-console-urls': '',
   'console-access': 'auto',
   'console-label': '',
