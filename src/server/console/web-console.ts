@@ -1,6 +1,7 @@
 /** The console of one member, put together. This module is loaded only if a URL asks for a console. */
 import type { Server as HttpServer } from 'node:http';
 import { defined } from '../../base/assert.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import {
   type Call,
@@ -24,6 +25,7 @@ import { consoleMethods } from './console-method.ts';
 import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
 import { CONSOLE_ROUTES } from './offered-methods.ts';
+import { openUrls } from './open-urls.ts';
 import { RecordedSeries, SAMPLE_MS, type SeriesSources } from './recorded-series.ts';
 import { type SessionPorts, sessionMethod } from './session.ts';
 import { SnapshotDownloads } from './snapshot-downloads.ts';
@@ -41,6 +43,7 @@ export type WebConsolePorts = SessionPorts &
     /** etcd's services. */
     readonly table: ServiceTable;
     readonly calls: OpenCalls;
+    readonly logger: Logger;
     /** Brings the member's meters up to date. */
     readonly collect: () => Promise<void>;
   };
@@ -82,6 +85,8 @@ export class WebConsole {
     });
     // Entries that a start applies again were not made now.
     void member.published.then(() => this.#record());
+    // Only then has a joining member learned whether auth is enabled.
+    void member.published.then(() => this.#warnIfOpen());
   }
 
   close(): void {
@@ -115,6 +120,19 @@ export class WebConsole {
       callerOf: ({ socket }) => ({ ...originOf(socket), via: 'console' }),
     });
     return { grpc, gateway };
+  }
+
+  #warnIfOpen(): void {
+    const { config, member, logger } = this.#ports;
+    const urls = openUrls(config, member.auth.isEnabled);
+    if (urls.length === 0) return;
+    logger.warn(
+      'the console is open: auth is disabled, and anyone who can connect has full access',
+      {
+        urls,
+        hint: 'enable auth, listen on localhost only, or remove --console-access=full',
+      },
+    );
   }
 
   #endStrangers(): void {
