@@ -29,7 +29,7 @@ import type { MemberState } from './member/state/member-state.ts';
 import { askVersionsOf } from './member/tasks/version-monitor.ts';
 import { BackendMeters, WalMeters } from './meters/disk-meters.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
-import { MemberListeners } from './net/member-listeners.ts';
+import { type BoundPoints, MemberListeners } from './net/member-listeners.ts';
 import { PeerTls } from './net/tls/peer-tls.ts';
 import { HttpPeerTransport } from './peer/http-peer-transport.ts';
 import { ExtensionRpcClient } from './peer/rpc/extension-rpc-client.ts';
@@ -132,6 +132,11 @@ export class Server {
 
   get reloadable(): Reloadable | undefined {
     return this.#serving;
+  }
+
+  get access(): BoundPoints & { readonly isAuthEnabled: boolean } {
+    const { bound } = defined(this.#ports, 'a server that has started has ports');
+    return { ...bound, isAuthEnabled: this.#member?.auth.isEnabled === true };
   }
 
   announce(): void {

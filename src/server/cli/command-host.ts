@@ -51,6 +51,8 @@ export function processHost(): CommandHost {
   endAtSignals(true);
   // Programs that this process runs must not report to the service manager in its name.
   delete process.env['NOTIFY_SOCKET'];
+  // A write to a terminal that was closed fails with EIO, which must not end a member.
+  if (process.stderr.isTTY) process.stderr.on('error', () => undefined);
   return {
     argv: process.argv.slice(2),
     environment: process.env,

@@ -11,6 +11,7 @@ import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
 import type { Reloadable } from '../reload/reloader.ts';
 import type { CommandHost, Ending } from './command-host.ts';
 import { errorFields } from './hints.ts';
+import type { MemberAccess } from './welcome.ts';
 
 /** A member or a proxy that has started. */
 export interface RunningServer {
@@ -18,6 +19,8 @@ export interface RunningServer {
   readonly failed: Promise<never>;
   /** Logs that clients are served. */
   announce?(): void;
+  /** How clients reach it; only a member has it. */
+  readonly access?: MemberAccess;
   /** Takes new settings; only a member has it. */
   readonly reloadable?: Reloadable | undefined;
   stop(): Promise<void>;
@@ -46,6 +49,8 @@ export interface DaemonOptions {
   readonly start: () => Promise<RunningServer>;
   /** How long after a signal the server may still be writing what it leaves to etcd. */
   readonly writingMsMax?: number;
+  /** Plain text for a person who has started the server; printed only to a terminal. */
+  readonly welcome?: (access: MemberAccess) => string;
 }
 
 /** Serves until a signal or a failure, and resolves to how the process has to end. */
@@ -68,6 +73,9 @@ export async function runDaemon(
   const ending = serve(host, { ...daemon, server }, logger);
   server.announce?.();
   void tellReady(host, logger);
+  if (host.hasTerminal && daemon.welcome !== undefined && server.access !== undefined) {
+    host.printError(daemon.welcome(server.access));
+  }
   return ending;
 }
 

@@ -78,6 +78,12 @@ interface OpenPorts {
   readonly console: ListeningPort;
 }
 
+/** Where a member listens. In `url.port`, 0 is replaced by the port that the system chose. */
+export interface BoundPoints {
+  readonly client: readonly ListenPoint[];
+  readonly console: readonly ListenPoint[];
+}
+
 export class MemberListeners {
   readonly #config: Config;
   readonly #logger: NamedLogger;
@@ -183,6 +189,13 @@ export class MemberListeners {
     logServing(clientPoints(this.#config), this.#ports.client, this.#logger);
   }
 
+  get bound(): BoundPoints {
+    return {
+      client: withBoundPorts(clientPoints(this.#config), this.#ports.client),
+      console: withBoundPorts(listenPoints([], this.#config.console.urls), this.#ports.console),
+    };
+  }
+
   /** Frees the ports; connections go on. */
   stopAccepting(): void {
     this.#ports.all.stopAccepting();
@@ -217,6 +230,17 @@ function logSocketReuse({ socketReuse }: Config, logger: NamedLogger): void {
 
 function clientPoints({ listenClientUrls, listenClientHttpUrls }: Config): readonly ListenPoint[] {
   return listenPoints(listenClientUrls, listenClientHttpUrls);
+}
+
+function withBoundPorts(
+  points: readonly ListenPoint[],
+  { addresses }: ListeningPort,
+): ListenPoint[] {
+  return points.map((point, at) => {
+    const address = addresses[at];
+    if (typeof address !== 'object') return point;
+    return { ...point, url: { ...point.url, port: address.port } };
+  });
 }
 
 /** A certificate of our own is made even where no port will show it, as etcd does. */

@@ -1,0 +1,74 @@
+/** The three plain lines that end a start on a terminal: address, etcdctl command, console. */
+import { resolve } from 'node:path';
+import { defined } from '../../base/assert.ts';
+import type { Config } from '../config/config.ts';
+import { CONSOLE_URL } from '../config/flags/console.ts';
+import type { ListenPoint } from '../config/listen-points.ts';
+import type { RunInvocation } from '../config/load-config.ts';
+import { hostAndPort } from '../config/same-urls.ts';
+import type { BoundPoints } from '../net/member-listeners.ts';
+import { shellQuote } from './shell-quote.ts';
+
+export interface MemberAccess extends BoundPoints {
+  readonly isAuthEnabled: boolean;
+}
+
+export function welcomeText(
+  { config, file }: Pick<RunInvocation, 'config' | 'file'>,
+  access: MemberAccess,
+): string {
+  const grpc = access.client.filter(({ serves }) => serves !== 'http');
+  const point = defined(simplest(grpc), 'a member has a client URL');
+  const endpoint = endpointOf(point, config);
+  const flags = [
+    `--endpoints=${shellQuote(endpoint)}`,
+    ...(point.plain ? [] : tlsFlags(config)),
+    ...(access.isAuthEnabled ? ['--user=root'] : []),
+  ];
+  return (
+    `etcd-ts is ready at ${endpoint}${isWildcard(point) ? ' (listening on all addresses)' : ''}\n` +
+    `Try it:  etcdctl ${flags.join(' ')} put greeting hello\n` +
+    `Console: ${consoleText(access.console, config, file)}\n`
+  );
+}
+
+function consoleText(points: readonly ListenPoint[], config: Config, file: string): string {
+  // Browsers cannot open a unix socket.
+  const point = simplest(points.filter(({ url }) => 'host' in url)) ?? points[0];
+  if (point !== undefined) return endpointOf(point, config);
+  // With a configuration file, flags are ignored.
+  const step = file === '' ? 'restart with --console' : `add "console: true" to ${file}, restart`;
+  return `${step}, then open ${CONSOLE_URL}`;
+}
+
+/** Prefers an address that needs no certificates. */
+function simplest(points: readonly ListenPoint[]): ListenPoint | undefined {
+  return points.find(({ plain }) => plain) ?? points[0];
+}
+
+/** A URL that a client on this machine can connect to, from any working directory. */
+function endpointOf(point: ListenPoint, { advertiseClientUrls }: Config): string {
+  const { url, plain } = point;
+  if ('path' in url) return `${plain ? 'unix' : 'unixs'}://${resolve(url.path)}`;
+  const host = isWildcard(point) ? 'localhost' : url.host;
+  if (plain) return `http://${hostAndPort(host, url.port)}`;
+  // A certificate is issued for the advertised name, and not always for the listen address.
+  const advertised = advertiseClientUrls.find(
+    (other) => other.scheme === 'https' && other.port === url.port && !isWildcard({ url: other }),
+  );
+  return advertised?.text ?? `https://${hostAndPort(host, url.port)}`;
+}
+
+function isWildcard({ url }: Pick<ListenPoint, 'url'>): boolean {
+  return 'host' in url && (url.host === '0.0.0.0' || url.host === '::');
+}
+
+function tlsFlags({ clientTls }: Config): string[] {
+  const { certificate, requiresClientCert } = defined(clientTls, 'a TLS port has a certificate');
+  // etcdctl accepts the server's own certificate as its CA. The flags do not name the issuer.
+  const trust =
+    certificate.from === 'files'
+      ? [`--cacert=${shellQuote(resolve(certificate.certFile))}`]
+      : ['--insecure-transport=false', '--insecure-skip-tls-verify'];
+  return requiresClientCert ? [...trust, '--cert=CLIENT.crt', '--key=CLIENT.key'] : trust;
+}
