@@ -14,6 +14,9 @@ x-environment: &environment
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-ts-compose-tls
   ETCD_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
+  # The console must not be a way around mTLS: the browser needs a client certificate, too.
+  ETCD_LISTEN_CONSOLE_URLS: https://0.0.0.0:2382
+  ETCD_CONSOLE_ACCESS: auto
   ETCD_CERT_FILE: &certificate /pki/member.crt
   ETCD_KEY_FILE: &key /pki/member.key
   ETCD_TRUSTED_CA_FILE: &authority /pki/ca.crt

@@ -125,6 +125,8 @@ describe('containers', { skip: dockerSkipReason() }, () => {
       assert.equal(await eventually(() => inside('a', 'put', 'one', '1')), 'OK\n');
       assert.equal(await outside(22379, 'get', 'one', '--print-value-only'), '1\n');
 
+      assert.equal((await fetch('http://127.0.0.1:2382/')).status, 200);
+
       await compose('kill', 'b');
       assert.equal(await eventually(() => outside(32379, 'put', 'two', '2')), 'OK\n');
       await compose('rm', '--force', 'b');
