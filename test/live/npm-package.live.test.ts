@@ -11,8 +11,8 @@ import { after, before, describe, it } from 'node:test';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 
-/** The bundles and the console take 1.5 MB. Much more means that something was packed by mistake. */
-const PACKAGE_BYTES_MAX = 1_700_000;
+/** The bundles, the console and the docs take 2.3 MB. Much more means that something was packed by mistake. */
+const PACKAGE_BYTES_MAX = 2_700_000;
 
 interface Packed {
   readonly filename: string;
@@ -61,7 +61,7 @@ describe('the npm package', () => {
 
   it('has what runs and what operators need, and nothing else', () => {
     const known =
-      /^((dist\/(bin|program)|tools\/commands)\/.*\.js|dist\/console\/[^/]*|contrib\/.*|(dist\/program\/)?package\.json|(README|CHANGELOG)\.md|LICENSE)$/;
+      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.js|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],

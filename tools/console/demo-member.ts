@@ -1,21 +1,23 @@
 /** One member with a console and lively data, in a temporary folder. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MemberProcess } from '../../test/support/processes.ts';
 import { fill, fillPods, jsonApi, stir } from './demo-data.ts';
+import { DemoProcess } from './demo-process.ts';
 
-export async function startDemo(consoleUrl: string): Promise<MemberProcess> {
+export async function startDemo(consoleUrl: string): Promise<DemoProcess> {
   const flags = [
+    '--name=m1',
     `--listen-console-urls=${consoleUrl}`,
     '--console-label=demo',
     '--auto-compaction-retention=1h',
   ];
-  const member = await MemberProcess.start({ kind: 'etcd-ts', name: 'm1', flags });
+  const member = await DemoProcess.create(flags);
   const api = jsonApi(`http://${member.endpoint}`);
   const prepare = async (): Promise<string> => {
+    await member.start();
     await fillPods(api, 12_000);
     // In the charts, these writes would dwarf all others for an hour.
-    await member.stop();
-    await member.restart();
+    await member.stop('SIGTERM');
+    await member.start();
     return fill(api);
   };
   const lease = await prepare().catch(async (error: unknown) => {

@@ -8,7 +8,8 @@ const member = await startDemo(url).catch((error: Error) => {
   );
   process.exit(1);
 });
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => void member.kill());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.on(signal, () => void member.stop('SIGKILL'));
 console.log(`The console is at ${url}`);
 console.log(`The same keys: etcdctl --endpoints=${member.endpoint} get --prefix /shop/products/`);
 console.log('Ctrl+C ends the demo, and removes its data.');
