@@ -3,8 +3,8 @@
  * older release line, and where it differs from every etcdutl. Any other difference fails.
  *
  * Rewritten before comparing: the program name; the time and source location of log lines; the
- * lines in which bbolt reports opening its file; the hint after an error; and `--timeout` in help
- * texts, which is new in 3.7.
+ * lines in which bbolt reports opening its file; the hint after an error; and in help texts the
+ * descriptions, which are our own, and `--timeout`, which is new in 3.7.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -105,12 +105,6 @@ const OURS: readonly KnownDifference[] = [
     ours: /^0\n.*\nAvailable Commands:\n {2}restore .*\n {2}save .*\n {2}status .*\n\n/s,
   },
   {
-    why: 'nothing is mapped into memory here',
-    line: /^snapshot restore (-h|x --skip-hash-check=maybe)$/,
-    etcd: /Initial memory map size of the database in bytes/,
-    ours: /Accepted without effect: no file is mapped into memory/,
-  },
-  {
     why: 'what is wrong with the file is said',
     line: /^snapshot status (tiny|folder)/,
     etcd: /^1\nError: invalid database\n$/,
@@ -154,6 +148,9 @@ function textOf({ code, stdout, stderr }: Outcome): string {
 }
 
 const LOG_LINE = /^\d{4}-[\dT:-]+(?:Z|[+-]\d\d:\d\d)\t(\w+)\t[^\t\n]+\t/gm;
+/** A flag's names and type, its description, and its default. */
+const FLAG_DESCRIPTION = /^( {2}(?:-\w, | {4})--[\w-]+(?: \w+)?) {2,}.*?( \(default [^()]*\))?$/gm;
+const COMMAND_LIST = /^Available Commands:\n(?: {2}.*\n)+/m;
 
 /** What is compared of one that ended. */
 export function comparable({ code, stdout, stderr }: Outcome): Outcome {
@@ -164,6 +161,8 @@ function rewritten(text: string): string {
   return text
     .replaceAll('etcdutl-ts', 'etcdutl')
     .replace(/^ +--timeout duration .*\n/m, '')
+    .replace(FLAG_DESCRIPTION, '$1 …$2')
+    .replace(COMMAND_LIST, (list) => list.replace(/^( {2}\S+) .*/gm, '$1 …'))
     .replace(/^Hint: .*\n/m, '')
     .replace(LOG_LINE, '$1\t')
     .replace(/^info\t(\S+\t)?Opening (db file|bbolt db) .*\n/gm, '')

@@ -10,7 +10,7 @@ export function completionSubcommand(others: readonly Subcommand[]): Subcommand 
   const completion: Subcommand = {
     name: 'completion',
     takes: TAKES_SHELL,
-    about: 'Generate completion script',
+    about: 'Print a shell completion script',
     flags: [],
     commands: [],
     print: (args) => {

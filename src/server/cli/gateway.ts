@@ -12,42 +12,45 @@ import type { Subcommand } from './subcommand.ts';
 const start: Subcommand = {
   name: 'start',
   takes: ' [flags]',
-  about: 'start the gateway',
+  about: 'Start the TCP gateway',
   flags: [
     {
       name: 'listen-addr',
       type: 'string',
-      about: 'listen address',
+      about: 'host:port on which to listen for clients',
       defaultText: '127.0.0.1:23790',
     },
     {
       name: 'discovery-srv',
       type: 'string',
-      about: 'DNS domain used to bootstrap initial cluster',
+      about: "Domain whose DNS SRV records list the cluster's client endpoints",
     },
     {
       name: 'discovery-srv-name',
       type: 'string',
-      about: 'service name to query when using DNS discovery',
+      about: 'Suffix for the SRV service names, to tell apart clusters in one domain',
     },
-    { name: 'insecure-discovery', type: 'bool', about: 'accept insecure SRV records' },
+    {
+      name: 'insecure-discovery',
+      type: 'bool',
+      about:
+        'Use discovered endpoints without checking that their TLS certificates are valid for the domain',
+    },
     {
       name: 'trusted-ca-file',
       type: 'string',
-      about:
-        'path to the client server TLS CA file for verifying the discovered endpoints ' +
-        'when discovery-srv is provided.',
+      about: 'Path to the CA bundle (PEM) used to verify discovered endpoints',
     },
     {
       name: 'endpoints',
       type: 'strings',
-      about: 'comma separated etcd cluster endpoints',
+      about: 'Cluster to forward to, as comma-separated client endpoints',
       defaultText: '127.0.0.1:2379',
     },
     {
       name: 'retry-delay',
       type: 'duration',
-      about: 'duration of delay before retrying failed endpoints',
+      about: 'How long an unreachable endpoint is avoided before it is tried again',
       defaultText: '1m0s',
     },
   ],
@@ -58,7 +61,7 @@ const start: Subcommand = {
 export const gatewayCommand: Subcommand = {
   name: 'gateway',
   takes: '',
-  about: 'gateway related command',
+  about: 'Run a TCP proxy that forwards client connections to a cluster',
   flags: [],
   commands: [start],
 };

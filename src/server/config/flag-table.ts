@@ -9,7 +9,13 @@ import { CLUSTERING_FLAGS } from './flags/clustering.ts';
 import { CONSOLE_FLAGS } from './flags/console.ts';
 import { FORMER_FLAGS, type FormerFlagName, LOG_OUTPUT } from './flags/former.ts';
 import { MEMBER_FLAGS } from './flags/member.ts';
-import { GENERAL_FLAGS, LOGGING_FLAGS, MONITORING_FLAGS, UNSAFE_FLAGS } from './flags/operation.ts';
+import {
+  FEATURE_FLAGS,
+  GENERAL_FLAGS,
+  LOGGING_FLAGS,
+  MONITORING_FLAGS,
+  UNSAFE_FLAGS,
+} from './flags/operation.ts';
 import { AUTH_FLAGS, SECURITY_FLAGS } from './flags/security.ts';
 import { SELF_HEALING_FLAGS } from './flags/self-healing.ts';
 import { TUNING_FLAGS } from './flags/tuning.ts';
@@ -27,6 +33,7 @@ export const FLAGS = {
   ...SELF_HEALING_FLAGS,
   ...LOGGING_FLAGS,
   ...TUNING_FLAGS,
+  ...FEATURE_FLAGS,
   ...V2_FLAGS,
   ...UNSAFE_FLAGS,
 } as const;
@@ -45,14 +52,15 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
   General: GENERAL_FLAGS,
   Member: MEMBER_FLAGS,
   Clustering: CLUSTERING_FLAGS,
-  Security: SECURITY_FLAGS,
+  'TLS and HTTP security': SECURITY_FLAGS,
   Auth: AUTH_FLAGS,
   Monitoring: MONITORING_FLAGS,
-  Console: CONSOLE_FLAGS,
-  'Self-care': SELF_HEALING_FLAGS,
+  'Web console': CONSOLE_FLAGS,
+  'Backup and self-healing': SELF_HEALING_FLAGS,
   Logging: LOGGING_FLAGS,
   Tuning: TUNING_FLAGS,
-  'First API': V2_FLAGS,
+  'Feature gates': FEATURE_FLAGS,
+  'v2 API': V2_FLAGS,
   Unsafe: UNSAFE_FLAGS,
 };
 

@@ -6,16 +6,25 @@ import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 export const backupCommand: Command = {
   name: 'backup',
   takes: ' [flags]',
-  about: '[legacy] offline backup of etcd directory',
+  about: 'Copy the data directory of a stopped member, to start with --force-new-cluster (legacy)',
   flags: [
-    { name: 'backup-dir', type: 'string', about: 'Path to the backup dir', isRequired: true },
-    { name: 'backup-wal-dir', type: 'string', about: 'Path to the backup wal dir' },
+    {
+      name: 'backup-dir',
+      type: 'string',
+      about: 'Path to the data directory to create',
+      isRequired: true,
+    },
+    {
+      name: 'backup-wal-dir',
+      type: 'string',
+      about: 'Path to a separate WAL directory for the copy',
+    },
     DATA_DIR_FLAG,
     WAL_DIR_FLAG,
     {
       name: 'with-v3',
       type: 'bool',
-      about: 'Backup v3 backend data, among which etcd-ts keeps the keys of its v2 API',
+      about: 'Copy the v3 keyspace, which in etcd-ts also holds the v2 keys',
       defaultText: 'true',
     },
   ],

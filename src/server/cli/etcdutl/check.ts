@@ -12,11 +12,8 @@ const ROWS_PER_REPORT = 500_000;
 const checkV2StoreCommand: Command = {
   name: 'v2store',
   takes: ' [flags]',
-  about: 'Check custom content in v2store',
-  flags: [
-    { ...DATA_DIR_FLAG, about: 'Required. A data directory not in use by etcd.' },
-    { ...WAL_DIR_FLAG, about: 'Optional. A dedicated WAL directory.' },
-  ],
+  about: "Check whether a stopped member's v2 store or WAL holds client data",
+  flags: [DATA_DIR_FLAG, WAL_DIR_FLAG],
   commands: [],
   run: async ({ flags, ports: { files }, print }) => {
     checkV2Store(pathsOf(flags), files);
@@ -27,8 +24,7 @@ const checkV2StoreCommand: Command = {
 export const checkCommand: Command = {
   name: 'check',
   takes: ' [flags]',
-  about:
-    'Checks the data dir of a stopped member; writes nothing but what opening LevelDB does (a new manifest and log of its own)',
+  about: 'Check the data directory of a stopped member for corruption, without changing its data',
   flags: [DATA_DIR_FLAG, WAL_DIR_FLAG],
   commands: [checkV2StoreCommand],
   run,

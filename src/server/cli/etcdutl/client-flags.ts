@@ -8,16 +8,34 @@ export const CLIENT_FLAGS: readonly CommandFlag[] = [
   {
     name: 'endpoints',
     type: 'string',
-    about: 'Members of the running cluster, with commas',
+    about: 'Client endpoints of the running cluster, comma-separated',
     defaultText: '127.0.0.1:2379',
   },
-  { name: 'cacert', type: 'string', about: 'File of the authorities to trust' },
-  { name: 'cert', type: 'string', about: 'File of the certificate to show' },
-  { name: 'key', type: 'string', about: 'File of its key' },
-  { name: 'user', type: 'string', about: 'Login, as name:password, or a name with --password' },
-  { name: 'password', type: 'string', about: 'Password of --user' },
-  { name: 'dial-timeout', type: 'duration', about: 'Time to connect', defaultText: '2s' },
-  { name: 'command-timeout', type: 'duration', about: 'Time for each call', defaultText: '1m0s' },
+  {
+    name: 'cacert',
+    type: 'string',
+    about: "Path to the CA bundle (PEM) used to verify the members' certificates",
+  },
+  { name: 'cert', type: 'string', about: 'Path to the client certificate (PEM)' },
+  { name: 'key', type: 'string', about: 'Path to the private key (PEM) for --cert' },
+  {
+    name: 'user',
+    type: 'string',
+    about: 'User to authenticate as: name:password, or a name together with --password',
+  },
+  { name: 'password', type: 'string', about: 'Password for --user' },
+  {
+    name: 'dial-timeout',
+    type: 'duration',
+    about: 'Timeout for connecting to the cluster',
+    defaultText: '2s',
+  },
+  {
+    name: 'command-timeout',
+    type: 'duration',
+    about: 'Timeout for each request to the cluster',
+    defaultText: '1m0s',
+  },
 ];
 
 export async function withSession(

@@ -21,14 +21,14 @@ export const GLOBAL_FLAGS: readonly CommandFlag[] = [
   {
     name: 'timeout',
     type: 'duration',
-    about: 'time to wait to obtain a file lock on db file, 0 to block indefinitely',
+    about: 'How long to wait for files that another process has locked. 0 waits forever',
     defaultText: '10s',
   },
   {
     name: 'write-out',
     shorthand: 'w',
     type: 'string',
-    about: `set the output format (${FORMATS.join(', ')})`,
+    about: `Output format: ${FORMATS.join(', ')}`,
     defaultText: 'simple',
   },
 ];
@@ -36,7 +36,7 @@ export const GLOBAL_FLAGS: readonly CommandFlag[] = [
 const snapshot: Command = {
   name: 'snapshot',
   takes: '',
-  about: 'Manages etcd node snapshots',
+  about: 'Save, inspect and restore snapshot files',
   flags: [],
   commands: [snapshotRestoreCommand, snapshotSaveCommand, snapshotStatusCommand],
 };
@@ -44,7 +44,7 @@ const snapshot: Command = {
 const member: Command = {
   name: 'member',
   takes: '',
-  about: 'Manages the members of a running cluster',
+  about: 'Manage the members of a running cluster',
   flags: [],
   commands: [memberReplaceCommand],
 };
@@ -52,7 +52,7 @@ const member: Command = {
 const help: Command = {
   name: 'help',
   takes: ' [command] [flags]',
-  about: 'Help about any command',
+  about: 'Show the help of a command',
   flags: [],
   commands: [],
   run: async ({ args, describe }) => describe(args),
@@ -61,7 +61,7 @@ const help: Command = {
 const version: Command = {
   name: 'version',
   takes: ' [flags]',
-  about: 'Prints the version of etcdutl',
+  about: 'Print the etcdutl version that this program is compatible with',
   flags: [],
   commands: [],
   run: async ({ print }) =>

@@ -10,7 +10,7 @@ export function completionCommand(
   return {
     name: 'completion',
     takes: TAKES_SHELL,
-    about: 'Generate completion script',
+    about: 'Print a shell completion script',
     flags: [],
     commands: [],
     refuses: (args) => completionRefusal(args, root().name),

@@ -7,14 +7,14 @@ import type { CommandFlag, CommandFlagValues } from '../cobra/flag.ts';
 export const DATA_DIR_FLAG: CommandFlag = {
   name: 'data-dir',
   type: 'string',
-  about: 'Path to the etcd data dir',
+  about: 'Path to the data directory of a stopped member (required)',
   isRequired: true,
 };
 
 export const WAL_DIR_FLAG: CommandFlag = {
   name: 'wal-dir',
   type: 'string',
-  about: 'Path to the etcd wal dir',
+  about: "Path to the member's WAL directory, if it is outside the data directory",
 };
 
 export function pathsOf(flags: CommandFlagValues): DataDirPaths {

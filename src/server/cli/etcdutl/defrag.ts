@@ -3,20 +3,14 @@ import { defragment } from '../../offline/defragment.ts';
 import { dataDirPaths } from '../../offline/open-data-dir.ts';
 import { CommandError } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
+import { DATA_DIR_FLAG } from './data-dir-flags.ts';
 import { errorText } from './file-errors.ts';
 
 export const defragCommand: Command = {
   name: 'defrag',
   takes: ' [flags]',
-  about: 'Defragments the storage of the etcd',
-  flags: [
-    {
-      name: 'data-dir',
-      type: 'string',
-      about: 'Required. Defragments a data directory not in use by etcd.',
-      isRequired: true,
-    },
-  ],
+  about: "Return the unused space in a stopped member's database to the file system",
+  flags: [DATA_DIR_FLAG],
   commands: [],
   run,
 };

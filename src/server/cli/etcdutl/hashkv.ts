@@ -8,12 +8,12 @@ import type { PrintedValue } from './printer.ts';
 export const hashkvCommand: Command = {
   name: 'hashkv',
   takes: ' <filename> [flags]',
-  about: 'Prints the KV history hash of a given file',
+  about: "Print the KV hash of a snapshot file, or of a stopped member's data directory",
   flags: [
     {
       name: 'rev',
       type: 'int',
-      about: 'maximum revision to hash (default: latest revision)',
+      about: 'Hash the key history up to this revision. 0 means the latest',
     },
   ],
   commands: [],

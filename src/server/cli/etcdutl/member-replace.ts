@@ -11,10 +11,18 @@ import { type Command, type CommandCall, exactly } from './command.ts';
 export const memberReplaceCommand: Command = {
   name: 'replace',
   takes: ' <name or id> [flags]',
-  about: 'Removes a dead member and adds a new one in its place',
+  about: 'Remove a dead member, given by name or ID, and add a new one in its place',
   flags: [
-    { name: 'name', type: 'string', about: 'Name of the new member, if it has another' },
-    { name: 'peer-urls', type: 'strings', about: 'Peer URLs of the new member, if it has others' },
+    {
+      name: 'name',
+      type: 'string',
+      about: "Name of the new member, if it differs from the old one's",
+    },
+    {
+      name: 'peer-urls',
+      type: 'strings',
+      about: "Peer URLs of the new member, if they differ from the old one's",
+    },
     ...CLIENT_FLAGS,
   ],
   commands: [],

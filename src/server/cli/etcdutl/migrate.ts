@@ -9,8 +9,7 @@ import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 export const migrateCommand: Command = {
   name: 'migrate',
   takes: ' [flags]',
-  about:
-    'Migrates schema of etcd data dir files to make them compatible with different etcd version',
+  about: 'Convert the data directory of a stopped member for a given etcd version',
   flags: [
     DATA_DIR_FLAG,
     WAL_DIR_FLAG,
@@ -18,13 +17,13 @@ export const migrateCommand: Command = {
       name: 'target-version',
       type: 'string',
       about:
-        'Target etcd version to migrate contents of data dir. Minimal value 3.5. Format "X.Y" for example 3.6. A data dir of etcd-ts becomes one of etcd, which keeps the keys of the v2 API below _etcd-ts/v2/ without serving them.',
+        "etcd version to convert for, as X.Y, from 3.5 on (required). An etcd-ts data directory is converted in place to etcd's format; etcd keeps its v2 keys under _etcd-ts/v2/, but does not serve them at /v2/",
       isRequired: true,
     },
     {
       name: 'force',
       type: 'bool',
-      about: 'Ignore migration failure and forcefully override storage version. Not recommended.',
+      about: 'Set the storage version even if the data fails the compatibility checks. Unsafe',
     },
   ],
   commands: [],

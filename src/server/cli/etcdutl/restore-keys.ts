@@ -13,16 +13,21 @@ import { CommandError, type CommandFlag } from '../cobra/flag.ts';
 import type { CommandCall } from './command.ts';
 
 export const BRING_BACK_FLAGS: readonly CommandFlag[] = [
-  { name: 'apply', type: 'bool', about: 'Write the keys; without it they are only listed' },
+  {
+    name: 'apply',
+    type: 'bool',
+    about: 'Write the changes to the cluster. Without it, they are only listed (dry run)',
+  },
   {
     name: 'delete-new',
     type: 'bool',
-    about: 'Delete keys under the prefix that were created since',
+    about: 'Also delete keys under the prefix that were created after the target revision',
   },
   {
     name: 'outlive-leases',
     type: 'bool',
-    about: 'Bring back keys whose lease has ended, without one',
+    about:
+      'Also restore keys whose lease has expired or was revoked. They are written without a lease',
   },
 ];
 

@@ -32,28 +32,57 @@ import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
 export const restoreCommand: Command = {
   name: 'restore',
   takes: ' --backup-url {url} {--data-dir {dir} | --prefix {prefix} | --trial | --list} [flags]',
-  about: 'Brings back any moment of a backup that members wrote',
+  about:
+    'Restore a continuous backup to a point in time; for a snapshot file, see "snapshot restore"',
   flags: [
-    { name: 'backup-url', type: 'string', about: "The members' --backup-url", isRequired: true },
-    { name: 'to-revision', type: 'uint', about: 'Revision to restore, in place of the newest' },
+    {
+      name: 'backup-url',
+      type: 'string',
+      about: "Location of the backup, as in the members' --backup-url (required)",
+      isRequired: true,
+    },
+    {
+      name: 'to-revision',
+      type: 'uint',
+      about: 'Revision to restore. Without this or --to-time, the latest is restored',
+    },
     {
       name: 'to-time',
       type: 'string',
-      about: 'Time to restore: 2026-03-01T09:30:00Z, or 15m for so long ago',
+      about:
+        'Point in time to restore: a timestamp such as 2026-03-01T09:30:00Z, or an age such as 15m',
     },
-    { name: 'series', type: 'string', about: 'Use only series whose name begins so' },
+    {
+      name: 'series',
+      type: 'string',
+      about: 'Use only the backup series whose names start with this prefix; see --list',
+    },
     {
       name: 'age-identity',
       type: 'strings',
-      about: 'File with age private keys, for an encrypted backup',
+      about: 'Path to a file of age private keys, to decrypt the backup. May be repeated',
     },
-    { name: 'list', type: 'bool', about: 'Print the first and last moment of each history' },
-    { name: 'trial', type: 'bool', about: 'Restore, print the result, and keep nothing' },
-    { name: 'prefix', type: 'string', about: 'Bring these keys back into a running cluster' },
+    {
+      name: 'list',
+      type: 'bool',
+      about:
+        'Only list the range of times and revisions that can be restored, for each cluster history',
+    },
+    {
+      name: 'trial',
+      type: 'bool',
+      about:
+        'Test the backup: restore it, print its revision, key count and hash, and discard the result',
+    },
+    {
+      name: 'prefix',
+      type: 'string',
+      about: 'Restore only the keys with this prefix, into the running cluster at --endpoints',
+    },
     {
       name: 'work-dir',
       type: 'string',
-      about: 'Folder with room for the state twice',
+      about: 'Directory for temporary files. Needs free space of twice the database size',
       defaultText: '.',
     },
     ...NEW_MEMBER_FLAGS,

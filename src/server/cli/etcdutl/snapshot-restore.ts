@@ -9,64 +9,67 @@ import type { Command, CommandCall } from './command.ts';
 
 /** Say which member of which new cluster a data directory is made for. */
 export const NEW_MEMBER_FLAGS: readonly CommandFlag[] = [
-  { name: 'data-dir', type: 'string', about: 'Path to the output data directory' },
+  { name: 'data-dir', type: 'string', about: 'Path to the data directory to create' },
   {
     name: 'wal-dir',
     type: 'string',
-    about: 'Path to the WAL directory (use --data-dir if none given)',
+    about: 'Path to a separate WAL directory to create. If empty, member/wal in the data directory',
   },
   {
     name: 'initial-cluster',
     type: 'string',
-    about: 'Initial cluster configuration for restore bootstrap',
+    about: 'All members of the new cluster, as comma-separated name=peer-URL pairs',
     defaultText: 'default=http://localhost:2380',
   },
   {
     name: 'initial-cluster-token',
     type: 'string',
-    about: 'Initial cluster token for the etcd cluster during restore bootstrap',
+    about:
+      'String from which the new cluster and member IDs are derived. Use one that the old cluster did not have',
     defaultText: 'etcd-cluster',
   },
   {
     name: 'initial-advertise-peer-urls',
     type: 'string',
-    about: "List of this member's peer URLs to advertise to the rest of the cluster",
+    about: 'URLs at which the other members reach the restored member',
     defaultText: 'http://localhost:2380',
   },
   {
     name: 'name',
     type: 'string',
-    about: 'Human-readable name for this member',
+    about: 'Name of the restored member, as in --initial-cluster',
     defaultText: 'default',
   },
   {
     name: 'bump-revision',
     type: 'uint',
-    about: 'How much to increase the latest revision after restore',
+    about:
+      'Add this to the restored revision, so that clients do not see the revision go back. Requires --mark-compacted',
   },
   {
     name: 'mark-compacted',
     type: 'bool',
     about:
-      'Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise)',
+      'Mark all revisions before the bumped one as compacted, so that watchers must resync. Requires --bump-revision',
   },
 ];
 
 export const snapshotRestoreCommand: Command = {
   name: 'restore',
   takes: ' <filename> --data-dir {output dir} [options] [flags]',
-  about: 'Restores an etcd member snapshot to an etcd directory',
+  about: 'Create the data directory for a member of a new cluster from a snapshot file',
   flags: [
     ...NEW_MEMBER_FLAGS,
     {
       name: 'skip-hash-check',
       type: 'bool',
-      about: 'Ignore snapshot integrity hash value (required if copied from data directory)',
+      about:
+        "Do not verify the snapshot's SHA-256 checksum. Needed for a copy of member/snap/db, which has none",
     },
     {
       name: 'initial-memory-map-size',
       type: 'uint',
-      about: 'Accepted without effect: no file is mapped into memory',
+      about: 'No effect: etcd-ts does not map the database into memory',
       defaultText: '10737418240',
     },
   ],

@@ -7,7 +7,7 @@ import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 export const snapshotSaveCommand: Command = {
   name: 'save',
   takes: ' <filename> --data-dir {data dir} [flags]',
-  about: 'Stores the state of a stopped etcd-ts member in a snapshot file',
+  about: 'Write a snapshot file from the data directory of a stopped etcd-ts member',
   flags: [DATA_DIR_FLAG, WAL_DIR_FLAG],
   commands: [],
   refuses: exactly(1),

@@ -10,7 +10,7 @@ import type { PrintedValue } from './printer.ts';
 export const snapshotStatusCommand: Command = {
   name: 'status',
   takes: ' <filename> [flags]',
-  about: 'Gets backend snapshot status of a given file',
+  about: 'Verify a snapshot file, and print its hash, revision, key count, size and version',
   flags: [],
   commands: [],
   run,

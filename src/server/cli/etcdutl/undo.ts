@@ -16,17 +16,19 @@ const FROM_BACKUP = 'a backup may have it: etcdutl-ts restore --prefix';
 export const undoCommand: Command = {
   name: 'undo',
   takes: ' <prefix> [flags]',
-  about: 'Brings deleted or overwritten keys back from the history of a running cluster',
+  about: 'Revert changes to the keys under a prefix, from the history of a running cluster',
   flags: [
     {
       name: 'to-revision',
       type: 'uint',
-      about: 'Revision to go back to; without it, the last change under the prefix is undone',
+      about:
+        'Revision to return the keys to. Without it, the last change under the prefix is reverted',
     },
     {
       name: 'from-revision',
       type: 'uint',
-      about: 'Last revision to undo, with --to-revision; keys changed after it are left alone',
+      about:
+        'Last revision to revert; keys that changed after it are left alone. Requires --to-revision',
     },
     ...BRING_BACK_FLAGS,
     ...CLIENT_FLAGS,

@@ -7,13 +7,13 @@ import { proxyNotices, readProxyConfig } from './read-config.ts';
 export const grpcProxyCommand: Subcommand = {
   name: 'grpc-proxy',
   takes: '',
-  about: 'grpc-proxy related command',
+  about: 'Run a gRPC proxy that caches reads and coalesces watches',
   flags: [],
   commands: [
     {
       name: 'start',
       takes: ' [flags]',
-      about: 'start the grpc proxy',
+      about: 'Start the gRPC proxy',
       flags: START_FLAGS,
       commands: [],
       run: proxyDaemon,

@@ -24,83 +24,168 @@ export const CLUSTERING_FLAGS = {
   'initial-advertise-peer-urls': flag(
     urls(PEER),
     parseUrlList(PEER),
-    'Peer URLs of this member, as other members reach it.',
+    'URLs at which the other members reach this member. Must match its entry in --initial-cluster.',
   ),
   'advertise-client-urls': flag(
     urls(CLIENT),
     parseUrlList(CLIENT),
-    'Client URLs of this member, as clients reach it.',
+    'URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls.',
   ),
-  'initial-cluster': flag(text, `default=${PEER}`, 'Members at bootstrap: name=URL,name=URL.'),
+  'initial-cluster': flag(
+    text,
+    `default=${PEER}`,
+    'All members at bootstrap, as name=peer-URL pairs. Used only while the member has no data. If only --name is set, the member forms a cluster by itself.',
+  ),
   'initial-cluster-state': flag(
     choice(['new', 'existing']),
     'new',
-    'Whether a member without data starts a new cluster or joins an existing one.',
+    'What a member without data does: "new" bootstraps a cluster, "existing" joins a running one after etcdctl member add.',
   ),
   'initial-cluster-token': flag(
     text,
     'etcd-cluster',
-    'Text that makes the ids of this cluster differ from those of others.',
+    'String from which the cluster and member IDs are derived at bootstrap. Give each cluster its own, so that their members cannot be mixed up.',
   ),
-  'strict-reconfig-check': flag(bool, true, 'Refuse member changes that would lose the quorum.'),
-  'pre-vote': flag(bool, true, 'Ask for votes before raising the term.'),
-  'auto-compaction-mode': flag(text, 'periodic', 'Meaning of the retention: periodic or revision.'),
+  'strict-reconfig-check': flag(
+    bool,
+    true,
+    'Reject membership changes that would leave the cluster without a quorum.',
+  ),
+  'pre-vote': flag(
+    bool,
+    true,
+    'Use the Raft pre-vote phase, so that a member that returns from a network partition does not force an election.',
+  ),
+  'auto-compaction-mode': flag(
+    text,
+    'periodic',
+    'How --auto-compaction-retention is read: "periodic" keeps a span of time, "revision" keeps a number of revisions.',
+  ),
   'auto-compaction-retention': flag(
     text,
     '0',
-    'History to keep: hours, a duration or revisions; 0 turns auto compaction off.',
+    'Key history that automatic compaction keeps: a number of hours or a duration such as 30m in periodic mode, a number of revisions in revision mode. 0 disables automatic compaction.',
   ),
   'v2-deprecation': flag(
     v2Stage,
     'write-only',
-    'write-only-skip-check takes over a data directory in spite of keys of the v2 API.',
+    'Deprecated. With write-only-skip-check, the member starts on an etcd data directory that still holds v2 keys, and drops them. The other values (write-only, write-only-drop-data, gone) change nothing.',
   ),
-  discovery: flag(text, '', 'URL of the cluster at a v2 discovery service.'),
-  'discovery-proxy': flag(text, '', 'HTTP proxy on the way to it.', { refused: NO_PROXY }),
+  discovery: flag(
+    text,
+    '',
+    'URL of this cluster at a v2 discovery service. Replaces --initial-cluster.',
+  ),
+  'discovery-proxy': flag(text, '', 'HTTP proxy for requests to the v2 discovery service.', {
+    refused: NO_PROXY,
+  }),
   'discovery-fallback': flag(
     choice(['exit', 'proxy']),
     'exit',
-    'What becomes of a member that finds the cluster of --discovery full: exit, or a proxy.',
+    'What to do if the cluster at --discovery already has all its members: "exit", or "proxy" to run as a v2 proxy.',
   ),
-  'discovery-srv': flag(text, '', 'DNS domain whose SRV records name the members.'),
-  'discovery-srv-name': flag(text, '', 'Suffix of the SRV service name.'),
-  'discovery-token': flag(text, '', 'Token of the cluster at a v3 discovery service.', {
-    yaml: 'discovery-config.token',
-  }),
-  'discovery-endpoints': flag(strings, [], 'Endpoints of a v3 discovery service.', {
-    yaml: 'discovery-config.client.endpoints',
-  }),
-  'discovery-dial-timeout': flag(duration, 2_000, 'Time to connect to it.', {
-    yaml: 'discovery-config.client.dial-timeout',
-  }),
-  'discovery-request-timeout': flag(duration, 5_000, 'Time for a request to it.', {
-    yaml: 'discovery-config.client.request-timeout',
-  }),
-  'discovery-keepalive-time': flag(duration, 2_000, 'Idle time before it is pinged.', {
-    yaml: 'discovery-config.client.keepalive-time',
-  }),
-  'discovery-keepalive-timeout': flag(duration, 6_000, 'Time for the answer to such a ping.', {
-    yaml: 'discovery-config.client.keepalive-timeout',
-  }),
-  'discovery-insecure-transport': flag(bool, true, 'Connect to it without TLS.', {
-    yaml: 'discovery-config.client.secure.insecure-transport',
-  }),
-  'discovery-insecure-skip-tls-verify': flag(bool, false, 'Do not verify its certificate.', {
-    yaml: 'discovery-config.client.secure.insecure-skip-tls-verify',
-  }),
-  'discovery-cert': flag(text, '', 'Client certificate for it.', {
-    yaml: 'discovery-config.client.secure.cert',
-  }),
-  'discovery-key': flag(text, '', 'Key of that certificate.', {
+  'discovery-srv': flag(
+    text,
+    '',
+    'Domain whose DNS SRV records list the initial members. Replaces --initial-cluster.',
+  ),
+  'discovery-srv-name': flag(
+    text,
+    '',
+    'Suffix for the SRV service names, to tell apart clusters in one domain: "x" looks up _etcd-server-x and _etcd-server-ssl-x.',
+  ),
+  'discovery-token': flag(
+    text,
+    '',
+    'Token that identifies this cluster at the v3 discovery service.',
+    {
+      yaml: 'discovery-config.token',
+    },
+  ),
+  'discovery-endpoints': flag(
+    strings,
+    [],
+    'Client endpoints of the etcd cluster that acts as the v3 discovery service. Replaces --initial-cluster, and requires --discovery-token.',
+    {
+      yaml: 'discovery-config.client.endpoints',
+    },
+  ),
+  'discovery-dial-timeout': flag(
+    duration,
+    2_000,
+    'Timeout for connecting to the v3 discovery service.',
+    {
+      yaml: 'discovery-config.client.dial-timeout',
+    },
+  ),
+  'discovery-request-timeout': flag(
+    duration,
+    5_000,
+    'Timeout for each request to the v3 discovery service.',
+    {
+      yaml: 'discovery-config.client.request-timeout',
+    },
+  ),
+  'discovery-keepalive-time': flag(
+    duration,
+    2_000,
+    'Idle time after which a keepalive ping is sent to the v3 discovery service. 0 disables pings.',
+    {
+      yaml: 'discovery-config.client.keepalive-time',
+    },
+  ),
+  'discovery-keepalive-timeout': flag(
+    duration,
+    6_000,
+    'How long to wait for the v3 discovery service to acknowledge a keepalive ping.',
+    {
+      yaml: 'discovery-config.client.keepalive-timeout',
+    },
+  ),
+  'discovery-insecure-transport': flag(
+    bool,
+    true,
+    'Connect to the v3 discovery service without TLS, unless an https endpoint or another discovery flag asks for TLS.',
+    {
+      yaml: 'discovery-config.client.secure.insecure-transport',
+    },
+  ),
+  'discovery-insecure-skip-tls-verify': flag(
+    bool,
+    false,
+    'Do not verify the TLS certificate of the v3 discovery service. For testing only.',
+    {
+      yaml: 'discovery-config.client.secure.insecure-skip-tls-verify',
+    },
+  ),
+  'discovery-cert': flag(
+    text,
+    '',
+    'Path to the client certificate (PEM) presented to the v3 discovery service.',
+    {
+      yaml: 'discovery-config.client.secure.cert',
+    },
+  ),
+  'discovery-key': flag(text, '', 'Path to the private key (PEM) for --discovery-cert.', {
     yaml: 'discovery-config.client.secure.key',
   }),
-  'discovery-cacert': flag(text, '', 'Certificates that verify it.', {
-    yaml: 'discovery-config.client.secure.cacert',
-  }),
-  'discovery-user': flag(text, '', 'User name for it, as user or user:password.', {
-    yaml: 'discovery-config.client.auth.username',
-  }),
-  'discovery-password': flag(text, '', 'Password for it.', {
+  'discovery-cacert': flag(
+    text,
+    '',
+    'Path to the CA bundle (PEM) used to verify the v3 discovery service.',
+    {
+      yaml: 'discovery-config.client.secure.cacert',
+    },
+  ),
+  'discovery-user': flag(
+    text,
+    '',
+    'User to authenticate as at the v3 discovery service: name, or name:password.',
+    {
+      yaml: 'discovery-config.client.auth.username',
+    },
+  ),
+  'discovery-password': flag(text, '', 'Password for --discovery-user.', {
     yaml: 'discovery-config.client.auth.password',
   }),
 } as const;

@@ -39,13 +39,21 @@ export const CONSOLE_FLAGS = {
   'listen-console-urls': flag(
     urls(''),
     [],
-    'URLs that serve the console for browsers, e.g. http://localhost:2382.',
+    'URLs on which to serve the web console. https URLs use the TLS settings of the client URLs.',
   ),
   'console-access': flag(
     choice(['auto', 'read-only', 'full']),
     'auto',
-    'Who gets in while auth is off. auto: this machine, and trusted certificates; read-only, full: everybody.',
+    'Who may use the console while auth is disabled. "auto": browsers on this machine or, with mutual TLS, those with a trusted client certificate. "read-only" or "full": anyone who can connect. "read-only" also rejects changes while auth is enabled.',
   ),
-  'console-label': flag(text, '', 'A word on every page of the console, e.g. production.'),
-  'console-origins': flag(webOrigins, '', 'Origins under which a proxy offers the console.'),
+  'console-label': flag(
+    text,
+    '',
+    'Label shown on every console page, such as "staging". It is red if it begins with "prod".',
+  ),
+  'console-origins': flag(
+    webOrigins,
+    '',
+    'Origins at which browsers open the console through a reverse proxy, or by a host name without TLS, such as https://ops.example.com.',
+  ),
 } as const;

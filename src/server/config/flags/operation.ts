@@ -1,48 +1,82 @@
 /** Flags of running the process: logs, monitoring, unsafe switches, the configuration itself. */
+
+import { gateTexts } from '../feature-gates.ts';
 import { flag } from '../flag.ts';
-import { bool, strings, text, urls } from '../kinds.ts';
+import { bool, gates, strings, text, urls } from '../kinds.ts';
 
 const LOG_ROTATION =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}';
 
 export const LOGGING_FLAGS = {
-  logger: flag(text, 'zap', 'Form of the log lines; only zap.'),
+  logger: flag(text, 'zap', 'Logger implementation. The only value is "zap".'),
   'log-outputs': flag(
     strings,
     ['default'],
-    'Where the log goes: default or stderr, stdout, or paths of files.',
+    'Where the server log is written: stderr ("default"), stdout, file paths, or systemd/journal by itself.',
   ),
   'log-level': flag(
     text,
     'info',
-    'Least level that is logged: debug, info, warn, error, dpanic, panic or fatal.',
+    'Minimum level that is logged: debug, info, warn, error, dpanic, panic or fatal.',
   ),
-  'log-format': flag(text, 'json', 'json or console.'),
+  'log-format': flag(
+    text,
+    'json',
+    'Format of the server log: "json", or "console" for tab-separated text.',
+  ),
   'audit-log-path': flag(
     text,
     '',
-    'File for a line about each call, rotated by --log-rotation-config-json; etcd has none.',
+    'Path to the audit log, which has one JSON line for each client request. It is rotated as --log-rotation-config-json specifies. Empty disables.',
   ),
-  'enable-log-rotation': flag(bool, false, 'Rotate the one log file.'),
-  'log-rotation-config-json': flag(text, LOG_ROTATION, 'How to rotate it, as JSON.'),
+  'enable-log-rotation': flag(
+    bool,
+    false,
+    'Rotate the log file. --log-outputs must name exactly one file.',
+  ),
+  'log-rotation-config-json': flag(
+    text,
+    LOG_ROTATION,
+    'Log rotation settings as JSON: maxsize (MiB per file), maxage (days to keep old files), maxbackups (number of old files), localtime (in file names) and compress (gzip). A maxage or maxbackups of 0 means no limit.',
+  ),
 } as const;
 
 export const MONITORING_FLAGS = {
   'enable-pprof': flag(
     bool,
     false,
-    'Serve profiles under /debug/pprof/; --log-level=debug does so, too.',
+    'Serve runtime profiles at /debug/pprof/ on the client URLs. --log-level=debug also enables them.',
   ),
-  metrics: flag(text, 'basic', 'Detail of metrics: basic or extensive.'),
-  'listen-metrics-urls': flag(urls(''), [], 'URLs that serve only metrics and health.'),
+  metrics: flag(
+    text,
+    'basic',
+    'Level of detail of /metrics: "basic", or "extensive" to add gRPC latency histograms.',
+  ),
+  'listen-metrics-urls': flag(
+    urls(''),
+    [],
+    'Additional URLs on which to serve only /metrics and the health endpoints.',
+  ),
+} as const;
+
+export const FEATURE_FLAGS = {
+  'feature-gates': flag(
+    gates,
+    {},
+    `Features to enable or disable, as Gate=true or Gate=false pairs: ${gateTexts().join(', ')}.`,
+  ),
 } as const;
 
 export const UNSAFE_FLAGS = {
-  'force-new-cluster': flag(bool, false, 'Make a new cluster of one member from this data.'),
+  'force-new-cluster': flag(
+    bool,
+    false,
+    "Remove all other members, and start a one-member cluster from this member's data. For recovery after the quorum is permanently lost.",
+  ),
   'unsafe-no-fsync': flag(
     bool,
     false,
-    'Do not sync files; a crash of the machine then loses writes.',
+    'Never fsync. An operating system crash or power failure then loses acknowledged writes, and may corrupt the data. For testing only.',
   ),
 } as const;
 
@@ -50,7 +84,7 @@ export const GENERAL_FLAGS = {
   'config-file': flag(
     text,
     '',
-    'YAML file to configure from; other flags and ETCD_* are ignored.',
+    'Path to a YAML configuration file. If set, all other flags and ETCD_* variables are ignored.',
     {
       yaml: false,
     },

@@ -23,37 +23,69 @@ const keyList: Kind<readonly string[]> = {
 };
 
 export const SELF_HEALING_FLAGS = {
-  'backup-url': flag(text, '', 'Where backups go: a folder, or s3://bucket/prefix.'),
-  'backup-interval': flag(longDuration, 6 * HOUR_MS, 'Time between two snapshots in the backup.'),
-  'backup-log-interval': flag(ownDuration, 10_000, 'Time within which a write is in the backup.'),
-  'backup-retention': flag(retention, 168 * HOUR_MS, 'How far back a restore can go; 0 keeps all.'),
+  'backup-url': flag(
+    text,
+    '',
+    'Location of the continuous backup, for point-in-time restore: a directory that all members share, or s3://bucket/prefix. Empty disables backups.',
+  ),
+  'backup-interval': flag(
+    longDuration,
+    6 * HOUR_MS,
+    'Interval between full snapshots in the backup.',
+  ),
+  'backup-log-interval': flag(
+    ownDuration,
+    10_000,
+    'Interval between uploads of new Raft log entries to the backup. If all members are lost, so are the writes of this interval and of one upload (the RPO).',
+  ),
+  'backup-retention': flag(
+    retention,
+    168 * HOUR_MS,
+    'How far back a point-in-time restore can go. Older backup files are deleted. 0 keeps all.',
+  ),
   'backup-age-recipients': flag(
     keyList,
     [],
-    'Comma-separated age public keys (age1...) to which backups are encrypted.',
+    'Public keys (age1...) to which backups are encrypted with age. If empty, backups are not encrypted.',
   ),
   'auto-reclaim-space': flag(
     bool,
     false,
-    'Compact and defragment near the quota, and clear NOSPACE when there is room.',
+    'Compact and defragment when the database reaches 80% of its quota, and clear the NOSPACE alarm once it is below 90%.',
   ),
-  'auto-reclaim-retention': flag(longDuration, 300_000, 'History that --auto-reclaim-space keeps.'),
-  'auto-promote-learners': flag(bool, false, 'Make learners voters when they are in sync.'),
+  'auto-reclaim-retention': flag(
+    longDuration,
+    300_000,
+    'Key history that --auto-reclaim-space keeps when it compacts.',
+  ),
+  'auto-promote-learners': flag(
+    bool,
+    false,
+    'Promote learners to voting members once they have caught up with the leader.',
+  ),
   'absent-member-time': flag(
     longDuration,
     0,
-    'Name members in health and metrics that are away for so long; 0 never does.',
+    'Report a member in /health and in metrics once it has been unreachable, or has not started, for this long. It is not removed. 0 disables.',
   ),
   'auto-repair-interval': flag(
     longDuration,
     0,
-    'Interval between KV hash comparisons with the peers; repairs diverged, corrupt or lost data. 0 disables.',
+    'Interval between KV hash comparisons with the other members. A member that has diverged, or whose data is corrupt or lost, is restored from the leader. 0 disables.',
   ),
   'slow-disk-threshold': flag(
     ownDuration,
     0,
-    'Hand leadership over when syncs take so long, and measure the disk at the start; 0 does neither.',
+    'WAL fsync latency at which a leader transfers leadership to a member with a faster disk. Also enables a short disk benchmark at startup. 0 disables both.',
   ),
-  'limits-file': flag(text, '', 'YAML file with limits by user, certificate name and prefix.'),
-  'auto-reload': flag(bool, false, 'Read the configuration again on SIGHUP, and when it changes.'),
+  'limits-file': flag(
+    text,
+    '',
+    'Path to a YAML file of rate limits by user, certificate common name or key prefix. It is reloaded when it changes.',
+  ),
+  'auto-reload': flag(
+    bool,
+    false,
+    'Reload --config-file and the JWT keys when they change, and on SIGHUP. Settings that need a restart are logged.',
+  ),
 } as const;

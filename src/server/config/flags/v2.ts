@@ -12,35 +12,39 @@ const proxyMode: Kind<'off' | 'on' | 'readonly'> = {
 };
 
 export const V2_FLAGS = {
-  'enable-v2': flag(bool, false, "Serve etcd's first API at /v2/, kept in the keys of this one."),
+  'enable-v2': flag(
+    bool,
+    false,
+    'Serve the v2 API at /v2/. Its keys are stored in the v3 keyspace.',
+  ),
   proxy: flag(
     proxyMode,
     'off',
-    'Be no member, but pass HTTP requests on to members: off, on, or readonly for GET alone.',
+    'Run as a v2 proxy, which forwards HTTP requests to the cluster, instead of as a member: "off", "on", or "readonly" to forward only GET.',
   ),
   'proxy-failure-wait': flag(
     inUnit('milliseconds'),
     5_000,
-    'Time that the proxy leaves out a member that it cannot reach, in milliseconds.',
+    'How long the v2 proxy avoids a member after it failed to reach it, in milliseconds.',
   ),
   'proxy-refresh-interval': flag(
     inUnit('milliseconds'),
     30_000,
-    'Time between two questions of the proxy for the members, in milliseconds.',
+    'Interval at which the v2 proxy refreshes its list of members, in milliseconds.',
   ),
   'proxy-dial-timeout': flag(
     inUnit('milliseconds'),
     1_000,
-    'Time that a member has to accept a connection of the proxy, in milliseconds; 0: no limit.',
+    'Timeout of the v2 proxy for connecting to a member, in milliseconds. 0 disables.',
   ),
   'proxy-write-timeout': flag(
     inUnit('milliseconds'),
     5_000,
-    'Time that a member has to take what the proxy sends, in milliseconds; 0: no limit.',
+    'Timeout of the v2 proxy for sending a request to a member, in milliseconds. 0 disables.',
   ),
   'proxy-read-timeout': flag(
     inUnit('milliseconds'),
     0,
-    'Longest silence of a member in an answer, in milliseconds; 0, as watches need it: no limit.',
+    "Timeout of the v2 proxy for receiving more of a member's response, in milliseconds. 0 disables, which long-running watches need.",
   ),
 } as const;

@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { runCommand } from '../../../support/run-command.ts';
 
 describe('etcd-ts gateway', () => {
-  it('alone, or with a word that is no command -> what there is, as etcd prints it', async () => {
+  it('alone, or with a word that is no command -> what there is, in etcd’s layout', async () => {
     const text = [
-      'gateway related command',
+      'Run a TCP proxy that forwards client connections to a cluster',
       '',
       'Usage:',
       '  etcd-ts gateway [command]',
       '',
       'Available Commands:',
-      '  start       start the gateway',
+      '  start       Start the TCP gateway',
       '',
       'Flags:',
       '  -h, --help   help for gateway',
@@ -27,7 +27,7 @@ describe('etcd-ts gateway', () => {
   it('start --help -> its flags with their defaults', async () => {
     const { ending, out } = await runCommand('gateway', 'start', '--help');
     assert.deepEqual(ending, { code: 0 });
-    assert.match(out, /^start the gateway\n\nUsage:\n {2}etcd-ts gateway start \[flags\]\n/);
+    assert.match(out, /^Start the TCP gateway\n\nUsage:\n {2}etcd-ts gateway start \[flags\]\n/);
     assert.match(out, /--endpoints strings +.*endpoints \(default \[127\.0\.0\.1:2379\]\)\n/);
     assert.match(out, /--retry-delay duration .* \(default 1m0s\)\n/);
   });

@@ -26,10 +26,7 @@ describe('etcd-ts grpc-proxy', () => {
   it('without `start` -> its help, code 0', async () => {
     const { ending, out } = await runCommand('grpc-proxy');
     assert.deepEqual(ending, { code: 0 });
-    assert.match(
-      out,
-      /^grpc-proxy related command\n\nUsage:\n {2}etcd-ts grpc-proxy \[command\]\n/,
-    );
+    assert.match(out, /^Run a gRPC proxy .*\n\nUsage:\n {2}etcd-ts grpc-proxy \[command\]\n/);
   });
 
   it('start --help: all flags of etcd, and no others', async () => {

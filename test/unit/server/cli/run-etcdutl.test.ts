@@ -1,4 +1,4 @@
-/** The command line as etcdutl 3.7.1 has it: every text here is one of its own. */
+/** The command line as etcdutl 3.7.1 has it: every text here but the descriptions is its own. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
@@ -6,8 +6,8 @@ import { writtenInPlace } from '../../../support/bbolt/bbolt-files.ts';
 import { type Ran, run } from '../../../support/server/etcdutl.ts';
 
 const GLOBAL =
-  '      --timeout duration   time to wait to obtain a file lock on db file, 0 to block indefinitely (default 10s)\n' +
-  '  -w, --write-out string   set the output format (fields, json, protobuf, simple, table) (default "simple")\n';
+  '      --timeout duration   How long to wait for files that another process has locked. 0 waits forever (default 10s)\n' +
+  '  -w, --write-out string   Output format: fields, json, protobuf, simple, table (default "simple")\n';
 
 const STATUS_USAGE = `Usage:
   etcdutl-ts snapshot status <filename> [flags]
@@ -31,7 +31,7 @@ describe('run etcdutl: help', () => {
       const { code, out, err } = await run(line);
       assert.deepEqual([code, err], [0, '']);
       assert.match(out, /^Usage:\n {2}etcdutl-ts \[command\]\n\nAvailable Commands:\n/);
-      assert.match(out, /\n {2}version {5}Prints the version of etcdutl\n/);
+      assert.match(out, /\n {2}version {5}Print the etcdutl version .*\n/);
       assert.ok(
         out.includes(`\n\nFlags:\n  -h, --help               help for etcdutl-ts\n${GLOBAL}`),
       );
