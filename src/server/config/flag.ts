@@ -39,3 +39,10 @@ function supportOf(options: FlagOptions): Support {
   if (options.ignored !== undefined) return { state: 'ignored', because: options.ignored };
   return { state: 'built' };
 }
+
+/** The help text, followed by the reason if the flag's feature is not implemented. */
+export function flagDescription({ help, support }: Flag<unknown>): string {
+  if (support.state === 'built') return help;
+  const effect = support.state === 'ignored' ? 'No effect' : 'The member fails to start with it';
+  return `${help} ${effect}: ${support.because}.`;
+}

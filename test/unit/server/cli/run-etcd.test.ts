@@ -9,6 +9,7 @@ import type { StartServer } from '../../../../src/server/cli/member-or-proxy.ts'
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { FLAG_NAMES } from '../../../../src/server/config/flag-table.ts';
+import { load } from '../../../support/config-sources.ts';
 import { recordingHost } from '../../../support/run-command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-cli-'));
@@ -65,6 +66,29 @@ describe('run-etcd: before a server', () => {
     assert.deepEqual(await runEtcd(host, unexpected), { code: 0 });
     for (const name of FLAG_NAMES) assert.ok(out().includes(`  --${name} `), name);
     assert.match(out(), /etcd-ts grpc-proxy/);
+  });
+
+  it('--help begins with examples that are valid, and ten common flags', async () => {
+    const { host, out } = trial(['--help']);
+    await runEtcd(host, unexpected);
+    const [, examples = '', common = ''] =
+      /^Usage: .*\n\n.*\n\nExamples:\n([^]*?)\nCommon flags:\n([^]*?)\n\n/.exec(out()) ?? [];
+    const lines = [...examples.replaceAll('\\\n', '').matchAll(/^ {2}etcd-ts (.*)/gm)];
+    assert.equal(lines.length, 3);
+    for (const [, line = ''] of lines) await load({ argv: line.split(/ +/) });
+    assert.equal(common.match(/^ {2}--/gm)?.length, 10);
+  });
+
+  it('--help mentions only flags that exist, and says which have no effect', async () => {
+    const { host, out } = trial(['--help']);
+    await runEtcd(host, unexpected);
+    const known = new Set<string>([...FLAG_NAMES, 'flag']);
+    const mentioned = [...out().matchAll(/--(\w[\w-]*)/g)].map(([, name = '']) => name);
+    assert.deepEqual(
+      mentioned.filter((name) => !known.has(name)),
+      [],
+    );
+    assert.match(out().replace(/\s+/g, ' '), /bbolt backend\. No effect: the backend is LevelDB\./);
   });
 
   it('an unknown flag -> its text and usage on stderr, code 2', async () => {
