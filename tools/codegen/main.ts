@@ -1,11 +1,12 @@
 /**
- * Writes src/pb/generated from proto/. With `--check` it writes nothing, and fails when what is
- * there is not what it would write.
+ * Writes src/pb/generated from proto/, and docs/flags.md from the flag table. With `--check` it
+ * writes nothing, and fails when what is there is not what it would write.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { emitDescriptors } from './emit-descriptors.ts';
 import { emitIndex, emitModule, moduleName } from './emit-module.ts';
+import { FLAGS_PAGE, flagsPage } from './flags-page.ts';
 import { readSchemas } from './schema.ts';
 
 const PROTO_FOLDER = 'proto';
@@ -56,6 +57,11 @@ if (process.argv.includes('--check')) {
     console.error(`not as proto/ says: ${different.join(', ')}; run npm run generate`);
     process.exitCode = 1;
   }
+  if (readFileSync(FLAGS_PAGE, 'utf8') !== flagsPage()) {
+    console.error(`${FLAGS_PAGE} does not match the flag table; run npm run generate`);
+    process.exitCode = 1;
+  }
 } else {
   write(modules);
+  writeFileSync(FLAGS_PAGE, flagsPage());
 }
