@@ -4,9 +4,11 @@ import { endProcess, processHost } from '../src/server/cli/command-host.ts';
 import { runEtcd } from '../src/server/cli/run-etcd.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { giveBackStartMemory, letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import { nameProcess } from '../src/server/platform/process-name.ts';
 import { limitYoungGeneration } from '../src/server/platform/young-generation.ts';
 import { Server } from '../src/server/server.ts';
 
+nameProcess('etcd');
 letHeapGrow();
 
 void runEtcd(processHost(), async (config, logger) => {

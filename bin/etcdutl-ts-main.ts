@@ -4,7 +4,9 @@ import { endProcess, processHost } from '../src/server/cli/command-host.ts';
 import { processPorts } from '../src/server/cli/etcdutl/process-ports.ts';
 import { runEtcdutl } from '../src/server/cli/run-etcdutl.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
+import { nameProcess } from '../src/server/platform/process-name.ts';
 
+nameProcess('etcdutl');
 useHardwareCrc();
 
 void runEtcdutl(processHost(), processPorts()).then(endProcess);

@@ -26,7 +26,7 @@ export function cpuUs(pid: number): number {
  */
 export function threadCpuUs(pid: number): Map<string, number> {
   const threads = new Map<string, number>();
-  if (!/^[^\0]*\bnode\0/.test(read(pid, 'cmdline'))) return threads;
+  if (!/^(etcd-ts |[^\0]*\bnode\0)/.test(read(pid, 'cmdline'))) return threads;
   for (const id of readdirSync(`/proc/${pid}/task`)) {
     try {
       threads.set(id, usOf(read(pid, `task/${id}/stat`)));

@@ -8,7 +8,8 @@ import { get as getHttps } from 'node:https';
 
 const { ETCD_LISTEN_CLIENT_URLS, ETCDCTL_ENDPOINTS } = process.env;
 const commandLine = readFileSync('/proc/1/cmdline', 'utf8');
-const flag = /--?listen-client-urls[=\0]([^\0]+)/.exec(commandLine)?.[1];
+// The server replaces the NULs between its arguments with spaces when it names its process.
+const flag = /--?listen-client-urls[=\0 ]([^\0 ]+)/.exec(commandLine)?.[1];
 const urls = flag ?? ETCD_LISTEN_CLIENT_URLS ?? ETCDCTL_ENDPOINTS ?? 'http://localhost:2379';
 const [first = ''] = urls.split(',');
 const url = new URL('/livez', first.includes('://') ? first : `http://${first}`);

@@ -119,9 +119,9 @@ describe('scripts that start members', () => {
       ip link set lo up; cd ${folder}
       ${join(ROOT, 'tools/local-cluster.sh')} & cluster=$!
       until grep -qs 'ready to serve' b.log; do sleep 0.1; done
-      kill -9 $(pgrep -f '^node .* b.etcd')
+      kill -9 $(pgrep -f '^etcd-ts .* b.etcd')
       wait $cluster; echo "status $?"
-      pgrep -a node || echo 'none left'`;
+      pgrep -a 'node|etcd-ts' || echo 'none left'`;
     const place = ['--net', '--pid', '--mount', '--fork', '--kill-child', '--mount-proc'];
     const options = { timeoutMs: 60_000 };
     const { stdout } = await run('unshare', [...place, 'bash', '-c', script], options);

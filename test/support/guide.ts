@@ -58,7 +58,7 @@ read_on() { # as somebody does, when what a block has started serves
   local job tries
   sleep 0.1
   for job in $(jobs -pr); do
-    grep -qaP '(^|/)etcd(-ts)?\\x00' "/proc/$job/cmdline" || continue
+    grep -qaP '(^|/)etcd(-ts)?\\x00|^etcd(-ts)? ' "/proc/$job/cmdline" || continue
     for tries in {1..300}; do
       ! grep -qE 'ready to (serve|proxy) client requests|started gRPC proxy' "/proc/$job/fd/2" || break
       sleep 0.1

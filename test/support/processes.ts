@@ -19,6 +19,13 @@ const DIST = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 export const ROOT = join(DIST, '..');
 export const ETCD_TS = join(DIST, 'bin', 'etcd-ts.js');
 
+/** What runs one of our commands: the executable in `ETCD_TS_RELEASE_DIR` if set, else the build. */
+export function ownCommand(name: 'etcd-ts' | 'etcdutl-ts'): [string, ...string[]] {
+  const release = process.env['ETCD_TS_RELEASE_DIR'];
+  if (release !== undefined) return [join(release, name)];
+  return [process.execPath, join(DIST, 'bin', `${name}.js`)];
+}
+
 /** Path of a real etcd tool: from `ETCD_BIN_DIR`, else from the PATH; undefined when there is none. */
 export function realTool(name: 'etcd' | 'etcdctl' | 'etcdutl'): string | undefined {
   const folders = [process.env['ETCD_BIN_DIR'], ...(process.env['PATH'] ?? '').split(delimiter)];
@@ -174,8 +181,7 @@ export class MemberProcess {
       `--initial-cluster=${options.initialCluster ?? `${name}=${peer}`}`,
       ...(options.flags ?? []),
     ];
-    const program =
-      options.kind === 'etcd' ? [realTool('etcd') ?? 'etcd'] : [process.execPath, ETCD_TS];
+    const program = options.kind === 'etcd' ? [realTool('etcd') ?? 'etcd'] : ownCommand('etcd-ts');
     const line = [...(options.place?.command ?? []), ...program, ...flags];
     const member = new MemberProcess(line, folder, { client, secure: secure[0], peer });
     member.spawn();
