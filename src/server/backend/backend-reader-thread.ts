@@ -3,11 +3,11 @@
  * of one process share a database. The store keeps track of these readers ("borrowers"), so that it
  * can make them close their handles before it closes.
  */
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+
 import type { ResourceLimits, Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
 import { BackendError } from '../../base/ports/backend.ts';
+import { levelAddonFiles } from '../platform/installed-files.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
 import type { ReaderCommand } from './read-only-store.ts';
 
@@ -51,9 +51,7 @@ export class ThreadStartError extends Error {
  * and would write to the same files.
  */
 export function backendScript(url: URL): WorkerScript {
-  const level = createRequire(import.meta.url).resolve('level');
-  const addon = dirname(createRequire(level).resolve('classic-level'));
-  return new WorkerScript(url, [join(addon, 'package.json')]);
+  return new WorkerScript(url, levelAddonFiles());
 }
 
 /** The main thread's side; `ReadOnlyStore` is the worker's. `Message` is what the worker sends. */

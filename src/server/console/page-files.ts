@@ -1,10 +1,7 @@
 /** Serves the files of the page, which the build has written, compressed, beside the program. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { sendText } from '../http/answers.ts';
-
-/** Seen from `dist/program`, where this module runs. */
-const FOLDER = new URL('../console/', import.meta.url);
+import { readConsoleFiles } from '../platform/installed-files.ts';
 
 const TYPES: ReadonlyMap<string, string> = new Map([
   ['html', 'text/html'],
@@ -14,11 +11,7 @@ const TYPES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The files by name, read at the start: an upgrade may replace them while this version runs. */
-const FILES: ReadonlyMap<string, Uint8Array> = new Map(
-  (existsSync(FOLDER) ? readdirSync(FOLDER, { withFileTypes: true }) : [])
-    .filter((entry) => !entry.isDirectory())
-    .map(({ name }) => [name, readFileSync(new URL(name, FOLDER))]),
-);
+const FILES: ReadonlyMap<string, Uint8Array> = readConsoleFiles();
 
 export function sendPageFile(
   path: string,

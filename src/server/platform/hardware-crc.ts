@@ -1,7 +1,7 @@
 /** Checksums by the CPU's instructions, from an addon that may have no build for this platform. */
-import { createRequire } from 'node:module';
 import * as zlib from 'node:zlib';
 import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
+import { requirePackage } from './installed-files.ts';
 
 interface CrcAddon {
   readonly crc32: (bytes: Uint8Array) => number;
@@ -12,7 +12,7 @@ let chosenCrc32: CrcAddon['crc32'] | undefined;
 
 function loadAddon(): CrcAddon | undefined {
   try {
-    return createRequire(import.meta.url)('@node-rs/crc32') as CrcAddon;
+    return requirePackage('@node-rs/crc32') as CrcAddon;
   } catch {
     return undefined;
   }

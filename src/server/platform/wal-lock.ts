@@ -7,9 +7,9 @@
  * (`docs/decisions/0004-data-directory-lock.md`).
  */
 import { closeSync, existsSync, openSync, readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { Logger } from '../../base/ports/logger.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { requirePackage } from './installed-files.ts';
 
 /** Two, so that an etcd that listed the directory just before the lock moved still meets it. */
 const SEGMENTS_LOCKED = 2;
@@ -73,7 +73,7 @@ export class WalLock {
 
   #lock(name: string): boolean {
     // Loaded here, not imported: on a platform without a prebuilt binary the member still starts.
-    const { tryLock } = createRequire(import.meta.url)('fs-native-extensions') as LockAddon;
+    const { tryLock } = requirePackage('fs-native-extensions') as LockAddon;
     const descriptor = openSync(`${this.#directory}/${name}`, 'r+');
     try {
       if (tryLock(descriptor)) this.#held.set(name, descriptor);

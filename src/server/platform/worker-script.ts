@@ -1,5 +1,5 @@
 /**
- * The script of a worker thread that starts long after the process. By then an upgrade may have
+ * The script of a worker thread, which may start long after the process. By then an upgrade may have
  * removed or replaced the install directory, and code of another version must not join this one.
  */
 import { createHash } from 'node:crypto';

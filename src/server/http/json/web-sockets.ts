@@ -2,11 +2,11 @@
  * Calls of the JSON gateway over WebSockets: each message is one JSON value, in both directions.
  */
 import type { IncomingMessage } from 'node:http';
-import { createRequire } from 'node:module';
 import type { Duplex } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as Ws from 'ws';
 import type { WebSocket, WebSocketServer } from 'ws';
+import { requirePackage } from '../../platform/installed-files.ts';
 import type { ChannelUser, ClientChannel } from './client-channel.ts';
 
 /**
@@ -56,8 +56,7 @@ export class WebSocketUpgrades {
 
   async #load(): Promise<WebSocketServer> {
     await nextTurn();
-    // `import()` would start the ES module loader, which costs an idle member 6 MB.
-    const { WebSocketServer } = createRequire(import.meta.url)('ws') as typeof Ws;
+    const { WebSocketServer } = requirePackage('ws') as typeof Ws;
     return new WebSocketServer({
       noServer: true,
       clientTracking: false,

@@ -1,4 +1,4 @@
-import { type TransferListItem, Worker } from 'node:worker_threads';
+import type { TransferListItem, Worker } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { Snapshot } from '../../../pb/index.ts';
@@ -17,9 +17,12 @@ import { WalMeters } from '../../meters/disk-meters.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
+import { WorkerScript } from '../worker-script.ts';
 import { DiskPace, InlineAppends } from './inline-appends.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
+
+const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));
 
 export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent' | 'tail'> {
   readonly meters?: WalMeters;
@@ -77,7 +80,7 @@ export class WalThread implements LogWriter {
     });
     this.#logger = logger;
     this.#onFatal = onFatal;
-    this.#worker = new Worker(new URL('./wal-thread-worker.js', import.meta.url), {
+    this.#worker = SCRIPT.start({
       workerData: data,
       name: 'wal',
       // Nothing in this thread outlives a batch, so a small young generation costs no time.
