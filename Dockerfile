@@ -2,7 +2,7 @@
 #   docker build -t etcd-ts .
 #   docker run -p 2379:2379 -v etcd-data:/var/lib/etcd etcd-ts /usr/local/bin/etcd \
 #     --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://localhost:2379
-FROM node:24-trixie-slim AS build
+FROM node:26-trixie-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json .npmrc ./
 # What `prepare` builds is not there yet, and native addons come prebuilt.
@@ -21,10 +21,10 @@ RUN npm run build \
   && ln -s etcd-ts etcd \
   && ln -s etcdutl-ts etcdutl
 
-FROM node:24-trixie-slim
+FROM node:26-trixie-slim
 # Any user may make a data directory in a new volume: `docker run --user 1000`.
 RUN mkdir -m 1777 /var/lib/etcd
-COPY --from=gcr.io/etcd-development/etcd:v3.6.14 /usr/local/bin/etcdctl /usr/local/bin/
+COPY --from=gcr.io/etcd-development/etcd:v3.7.1 /usr/local/bin/etcdctl /usr/local/bin/
 COPY --from=build /image /
 # Without --data-dir the data is in <name>.etcd here, with a configuration file, too.
 WORKDIR /var/lib/etcd
