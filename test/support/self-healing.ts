@@ -2,7 +2,7 @@
 
 import type { TestContext } from 'node:test';
 import { LiveCluster } from './live-cluster.ts';
-import { ETCD_TS, ETCDCTL_TIMEOUTS, type MemberProcess, realTool, run } from './processes.ts';
+import { ETCDCTL_TIMEOUTS, type MemberProcess, ownCommand, realTool, run } from './processes.ts';
 import { until } from './until.ts';
 
 export async function clusterWith(
@@ -36,7 +36,7 @@ export function page({ endpoint }: MemberProcess, path: string): Promise<string>
 }
 
 /** All that etcdctl prints. */
-export async function ctl({ endpoint }: MemberProcess, ...args: string[]): Promise<string> {
+export async function ctl({ endpoint }: { endpoint: string }, ...args: string[]): Promise<string> {
   const { stdout, stderr } = await run(realTool('etcdctl') ?? 'etcdctl', [
     `--endpoints=${endpoint}`,
     ...ETCDCTL_TIMEOUTS,
@@ -47,9 +47,7 @@ export async function ctl({ endpoint }: MemberProcess, ...args: string[]): Promi
 
 /** The exit code, and all that etcdutl-ts prints. */
 export async function utl(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(process.execPath, [
-    ETCD_TS.replace(/etcd-ts\.js$/, 'etcdutl-ts.js'),
-    ...args,
-  ]);
+  const [program, ...script] = ownCommand('etcdutl-ts');
+  const { code, stdout, stderr } = await run(program, [...script, ...args]);
   return `${code} ${stdout}${stderr}`;
 }

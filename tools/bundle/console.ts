@@ -1,12 +1,13 @@
 /** Writes the console's page: files with hashed names, each compressed too, and the notices. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { build, type OutputChunk } from 'rolldown';
 
+import { joinNotices, packageNotices } from './notices.ts';
 import { wireSchema } from './wire-schema.ts';
 
 const OUT = 'dist/console';
@@ -42,7 +43,7 @@ export async function bundleConsole(): Promise<void> {
   for (const { fileName, code } of chunks) write(fileName, code);
   write(styleName, style);
   write('index.html', page(chunks, styleName));
-  write('NOTICES.txt', notices(chunks));
+  write('NOTICES.txt', joinNotices([...packageNotices(chunks), KUBERNETES]));
 }
 
 /** A style sheet with its `@import` rules inlined. Rolldown does not bundle CSS. */
@@ -75,17 +76,4 @@ function page(chunks: readonly OutputChunk[], styleName: string): string {
     `<script type="module" src="${main.fileName}"></script>`,
     '<body></body></html>\n',
   ].join('\n');
-}
-
-function notices(chunks: readonly OutputChunk[]): string {
-  const folders = new Set(
-    chunks
-      .flatMap(({ moduleIds }) => moduleIds)
-      .flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
-  );
-  const licences = [...folders].sort().map((folder) => {
-    const file = readdirSync(folder).find((name) => /^licen[sc]e/i.test(name)) ?? 'LICENSE';
-    return `${folder.split('node_modules/').at(-1)}\n\n${readFileSync(join(folder, file), 'utf8')}`;
-  });
-  return [...licences, KUBERNETES].join(`\n${'-'.repeat(80)}\n`);
 }

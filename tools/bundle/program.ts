@@ -5,7 +5,7 @@
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { build } from 'rolldown';
+import { type BuildOptions, build } from 'rolldown';
 
 /** One folder for all: a module finds the program of its thread beside itself. */
 const OUT = 'dist/program';
@@ -14,32 +14,32 @@ const ETCDUTL = 'bin/etcdutl-ts-main.ts';
 const CONNECTIONS = 'src/server/threads/connection-worker.ts';
 
 export async function bundleProgram(): Promise<void> {
-  const others = readdirSync('src', { recursive: true, encoding: 'utf8' })
-    .map((path) => join('src', path))
-    .filter((path) => path.endsWith('-worker.ts') && path !== CONNECTIONS);
   rmSync(OUT, { recursive: true, force: true });
-  await Promise.all([[MAIN], [ETCDUTL], [CONNECTIONS], others].map(bundle));
+  await Promise.all(
+    programBundles().map(({ output, ...options }) =>
+      build({
+        ...options,
+        external: /^[^./]/,
+        output: { ...output, dir: OUT, sourcemap: true, sourcemapExcludeSources: true },
+      }),
+    ),
+  );
   await Promise.all(['etcd-ts', 'etcdutl-ts'].map(bundleLauncher));
   writeFileSync(join(OUT, 'package.json'), '{ "type": "commonjs" }\n');
 }
 
-/** Programs that are joined together keep their common code in further files. */
-async function bundle(input: string[]): Promise<void> {
-  await build({
+/** The options of each bundle. Programs in one bundle keep their common code in further files. */
+export function programBundles(): BuildOptions[] {
+  const others = readdirSync('src', { recursive: true, encoding: 'utf8' })
+    .map((path) => join('src', path))
+    .filter((path) => path.endsWith('-worker.ts') && path !== CONNECTIONS);
+  return [[MAIN], [ETCDUTL], [CONNECTIONS], others].map((input) => ({
     input: input.map((path) => resolve(path)),
     platform: 'node',
-    external: /^[^./]/,
     preserveEntrySignatures: false,
     optimization: { inlineConst: true },
-    output: {
-      dir: OUT,
-      format: 'cjs',
-      strict: true,
-      comments: false,
-      sourcemap: true,
-      sourcemapExcludeSources: true,
-    },
-  });
+    output: { format: 'cjs', strict: true, comments: false },
+  }));
 }
 
 /** Replaces the compiled launcher with one that imports nothing from `dist/src`, which is not shipped. */

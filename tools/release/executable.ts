@@ -1,0 +1,59 @@
+/** Makes a single-executable application from the Node that runs this script. */
+import { execFileSync } from 'node:child_process';
+import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type { Assets } from './assets.ts';
+
+/** The marker in Node's binary that postject switches on. */
+const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
+
+interface Postject {
+  inject(
+    path: string,
+    name: string,
+    blob: Buffer,
+    options: { sentinelFuse: string },
+  ): Promise<void>;
+}
+
+/** Throws unless this Node can become an executable that needs only the system's libraries. */
+export function checkNode(): void {
+  if (process.platform !== 'linux') throw new Error('releases are made on Linux');
+  if (Reflect.get(process.config.variables, 'node_shared') !== true) return;
+  throw new Error(
+    `${process.execPath} loads Node.js from a shared library, as conda-forge's and Debian's ` +
+      'builds do; use a build from nodejs.org',
+  );
+}
+
+/** Writes the executable to `path`, and its inputs into the directory `scratch`. */
+export async function writeExecutable(
+  path: string,
+  files: Assets['files'],
+  scratch: string,
+): Promise<void> {
+  const assets: Record<string, string> = {};
+  for (const [index, [key, content]] of [...files].entries()) {
+    assets[key] = `asset-${index}`;
+    writeFileSync(join(scratch, assets[key]), content);
+  }
+  // Paths are relative, since that of the main script is stored in the executable.
+  const config = { main: assets['loader'], assets, disableExperimentalSEAWarning: true };
+  const runNode = (flag: string, output: string): void => {
+    writeFileSync(join(scratch, 'sea.json'), JSON.stringify({ ...config, output }));
+    execFileSync(process.execPath, [flag, 'sea.json'], { cwd: scratch, stdio: 'pipe' });
+  };
+
+  if (Number.parseInt(process.versions.node, 10) >= 26) {
+    runNode('--build-sea', path);
+  } else {
+    runNode('--experimental-sea-config', 'blob');
+    copyFileSync(process.execPath, path);
+    chmodSync(path, 0o755);
+    const postject = createRequire(import.meta.url)('postject') as Postject;
+    const blob = readFileSync(join(scratch, 'blob'));
+    // This prints harmless warnings about the names of `.note` sections.
+    await postject.inject(path, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE });
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * `npm run release`: writes `etcd-ts-<version>-linux-<arch>.tar.gz` and `SHA256SUMS`. It needs a
+ * built `dist/console`, and downloads nothing.
+ */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  copyFileSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { messageOf } from '../../src/base/error-text.ts';
+import { joinNotices } from '../bundle/notices.ts';
+import { collectAssets } from './assets.ts';
+import { checkNode, writeExecutable } from './executable.ts';
+
+/** Hard links to `etcd`, so that each name also works when it is moved or copied alone. */
+const LINKS = ['etcd-ts', 'etcdutl', 'etcdutl-ts'];
+const DOCUMENTS = ['LICENSE', 'CHANGELOG.md', 'contrib/systemd/etcd-ts.service'];
+/** The architecture as etcd's releases name it. */
+const ARCH = process.arch === 'x64' ? 'amd64' : process.arch;
+
+async function release(scratch: string): Promise<void> {
+  const { values } = parseArgs({
+    options: { output: { type: 'string' }, 'node-license': { type: 'string' } },
+  });
+  checkNode();
+  const licence = readFileSync(values['node-license'] ?? findNodeLicence(), 'utf8');
+
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
+  const name = `etcd-ts-${version}-linux-${ARCH}`;
+  const directory = join(scratch, name);
+  mkdirSync(directory);
+  const { files, notices } = await collectAssets();
+  await writeExecutable(join(directory, 'etcd'), files, scratch);
+  for (const link of LINKS) linkSync(join(directory, 'etcd'), join(directory, link));
+  for (const path of DOCUMENTS) copyFileSync(path, join(directory, basename(path)));
+  writeFileSync(
+    join(directory, 'THIRD-PARTY-LICENSES.txt'),
+    joinNotices([`Node.js ${process.version}\n\n${licence}`, ...notices]),
+  );
+
+  const output = resolve(values.output ?? 'release');
+  mkdirSync(output, { recursive: true });
+  const archive = join(output, `${name}.tar.gz`);
+  const options = ['--sort=name', '--owner=root:0', '--group=root:0', '--mode=u+rw,go=rX'];
+  execFileSync('tar', [...options, '-czf', archive, '-C', scratch, name]);
+  writeChecksums(output);
+  console.log(`${archive} (Node.js ${process.version})`);
+}
+
+/** Node's licence includes those of the libraries in its binary. */
+function findNodeLicence(): string {
+  const path = ['LICENSE', 'share/doc/nodejs/LICENSE', 'share/doc/nodejs/copyright']
+    .map((name) => resolve(process.execPath, '../..', name))
+    .find(existsSync);
+  if (path !== undefined) return path;
+  throw new Error(`found no licence for ${process.execPath}; name its file with --node-license`);
+}
+
+/** Of all archives in the directory, so that those of several architectures share one file. */
+function writeChecksums(output: string): void {
+  const lines = readdirSync(output)
+    .filter((name) => /^etcd-ts-.*\.tar\.gz$/.test(name))
+    .sort()
+    .map((name) => {
+      const digest = createHash('sha256').update(readFileSync(join(output, name)));
+      return `${digest.digest('hex')}  ${name}\n`;
+    });
+  writeFileSync(join(output, 'SHA256SUMS'), lines.join(''));
+}
+
+const scratch = mkdtempSync(join(tmpdir(), 'etcd-ts-release-'));
+try {
+  await release(scratch);
+} catch (error) {
+  console.error(`failed to make a release: ${messageOf(error)}`);
+  process.exitCode = 1;
+} finally {
+  rmSync(scratch, { recursive: true });
+}
