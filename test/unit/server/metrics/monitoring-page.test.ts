@@ -11,7 +11,7 @@ const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', '..
 describe('docs/monitoring.md', () => {
   it('each series that etcd has and we have not is in the table of absent ones, and no other', () => {
     const page = readFileSync(join(ROOT, 'docs', 'monitoring.md'), 'utf8');
-    const [, rest = ''] = page.split('### Absent, and why\n');
+    const [, rest = ''] = page.split('### etcd metrics that are not exported\n');
     const [table = ''] = rest.split('\n###');
     const named = [...table.matchAll(/`([a-z0-9_]+)(\*?)`/g)].map(([, name = '', star]) => ({
       name,

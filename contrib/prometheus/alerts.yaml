@@ -1,0 +1,129 @@
+# Alert rules for the metrics that etcd-ts adds. Use them together with your rules for etcd.
+# docs/monitoring.md explains each alert. Rules for features that are not enabled never fire.
+groups:
+  - name: etcd-ts-backup
+    rules:
+      - alert: EtcdTsBackupLagging
+        expr: etcd_ts_backup_unsaved_seconds > 300
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Recent writes are not in the backup.
+          description: On {{ $labels.instance }}, a write has waited {{ $value | humanizeDuration }} for the backup.
+      # Every member with --backup-url exports the first metric; only the leader exports the second.
+      - alert: EtcdTsBackupNotRunning
+        expr: >-
+          count by (job, namespace) (etcd_ts_backup_failures_total) unless count by (job, namespace)
+          (etcd_ts_backup_unsaved_seconds)
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: No member is writing the backup.
+          description: Cluster {{ $labels.job }} has no leader, or its leader does not run etcd-ts with --backup-url.
+      # Twice the default --backup-interval. The timestamp is 0 until the first snapshot is complete.
+      - alert: EtcdTsBackupSnapshotOld
+        expr: time() - etcd_ts_backup_snapshot_timestamp_seconds > 12 * 3600
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup has no recent snapshot.
+          description: The backup that {{ $labels.instance }} writes has no snapshot from the last 12 hours.
+      - alert: EtcdTsBackupFailed
+        expr: increase(etcd_ts_backup_failures_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A backup step has failed.
+          description: On {{ $labels.instance }}, the backup step "{{ $labels.part }}" failed in the last hour.
+
+  - name: etcd-ts-data
+    rules:
+      # No time window: the data stays corrupt until the member is repaired or replaced.
+      - alert: EtcdTsScrubFailed
+        expr: etcd_ts_scrub_passes_total{result="failed"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The scrub found corrupt or unreadable data.
+          description: Member {{ $labels.instance }} will exit when it needs that data. Check its disk and replace it.
+      - alert: EtcdTsMemberDiverged
+        expr: etcd_ts_state_repairing == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: A member rejects clients because its KV hash differs from that of its peers.
+          description: Automatic repair of {{ $labels.instance }} has not completed. Its /readyz gives the reason.
+      - alert: EtcdTsMemberRepaired
+        expr: increase(etcd_ts_state_repairs_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A diverged member was repaired.
+          description: The data of {{ $labels.instance }} was replaced with the leader's. Check its disk and memory.
+
+  - name: etcd-ts-members
+    rules:
+      - alert: EtcdTsMemberAbsent
+        expr: etcd_ts_member_absent_seconds > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member is disconnected, or was added and never started.
+          description: Member {{ $labels.id }} has not been connected to {{ $labels.instance }} for {{ $value | humanizeDuration }}.
+      - alert: EtcdTsDiskSlow
+        expr: etcd_ts_disk_slow == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: WAL fsync latency is above --slow-disk-threshold.
+          description: Clients of {{ $labels.instance }} wait for its disk.
+      - alert: EtcdTsKeyIndexLarge
+        expr: >-
+          etcd_ts_memory_used_bytes{consumer="key_index"} / ignoring (consumer) etcd_ts_memory_budget_bytes > 0.4
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The key index takes much of the memory budget.
+          description: On {{ $labels.instance }}, the index takes {{ $value | humanizePercentage }}. Compact, delete keys or add memory.
+      # The second metric excludes other Node.js programs, which export the first one too.
+      - alert: EtcdTsEventLoopLagging
+        expr: nodejs_eventloop_lag_p99_seconds > 0.1 and etcd_ts_memory_budget_bytes
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The main thread is overloaded.
+          description: On {{ $labels.instance }}, the p99 event loop lag is {{ $value | humanizeDuration }}.
+
+  - name: etcd-ts-configuration
+    rules:
+      - alert: EtcdTsClientsRateLimited
+        expr: rate(etcd_ts_limit_refusals_total[5m]) > 0
+        for: 15m
+        labels:
+          severity: info
+        annotations:
+          summary: A rate limit keeps rejecting requests.
+          description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
+      - alert: EtcdTsReloadFailed
+        expr: increase(etcd_ts_reloads_total{result="failed"}[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A configuration reload has failed.
+          description: Member {{ $labels.instance }} keeps its previous settings, and may fail at its next start.
+      - alert: EtcdTsRestartNeeded
+        expr: etcd_ts_settings_needing_restart > 0
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: Changed settings need a restart.
+          description: On {{ $labels.instance }}, {{ $value }} changed settings are not in effect yet.
