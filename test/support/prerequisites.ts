@@ -11,7 +11,8 @@ export type Prerequisite =
   | 'weed'
   | 'h2spec'
   | 'grpcio'
-  | 'curl';
+  | 'curl'
+  | 'kubernetes';
 
 /**
  * Returns `reason`, for a test's `skip` option. In CI it throws instead, so that no test is lost
