@@ -118,6 +118,7 @@ describe("three members from kubeadm's manifests", { skip: skip ?? false }, () =
   async function verify(t: TestContext): Promise<void> {
     await load.verify();
     t.diagnostic(`so far ${load.acknowledged.length} writes, and ${load.failed.length} failed`);
+    t.diagnostic(`the watch was resumed ${load.watchResumptions} times`);
     for (const error of new Set(load.failed)) t.diagnostic(error);
   }
 });

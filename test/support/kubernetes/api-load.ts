@@ -8,7 +8,7 @@ import type { ApiServer } from './api-server.ts';
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 const WRITERS = 3;
 /** Limits the load. No assertion depends on it. */
-const WRITE_PAUSE_MS = 100;
+const PAUSE_MS = 200;
 
 interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
@@ -29,6 +29,7 @@ export class ApiLoad {
   readonly acknowledged: Write[] = [];
   /** The errors of writes whose outcome is unknown, since a member stopped. None is repeated. */
   readonly failed: string[] = [];
+  watchResumptions = 0;
   readonly #server: ApiServer;
   readonly #watched: Write[] = [];
   readonly #writers: Promise<void>[] = [];
@@ -98,19 +99,37 @@ export class ApiLoad {
       if (status === 201) this.acknowledged.push(writeOf(JSON.parse(body) as ConfigMap));
       else if (status >= 500) this.failed.push((JSON.parse(body) as { message: string }).message);
       else assert.fail(`creating ${name}: ${status} ${body}`);
-      await sleep(WRITE_PAUSE_MS);
+      await sleep(PAUSE_MS);
     }
   }
 
-  /** One watch from the start of the history. It is never resumed, so it must survive. */
+  /**
+   * Watches from the start of the history. A watch that moves to another member during an election
+   * is rejected there, by etcd too. Only then is it resumed, from the last event, as an informer does.
+   */
   async #watch(): Promise<void> {
-    const input = await this.#server.open('GET', `${CONFIG_MAPS}?watch=true&resourceVersion=1`);
-    for await (const line of createInterface({ input })) {
-      const event = JSON.parse(line) as { type: string; object: ConfigMap };
-      assert.equal(event.type, 'ADDED', line);
-      this.#watched.push(writeOf(event.object));
+    for (;;) {
+      const failure = await this.#watchFrom(this.#watched.at(-1)?.revision ?? 1);
+      assert.match(failure, /etcdserver: no leader/);
+      this.watchResumptions++;
+      await sleep(PAUSE_MS);
     }
-    assert.fail('the API server closed the watch');
+  }
+
+  /** Records the events after `revision`, and returns why the watch ended. */
+  async #watchFrom(revision: number): Promise<string> {
+    const path = `${CONFIG_MAPS}?watch=true&resourceVersion=${revision}`;
+    const input = await this.#server.open('GET', path);
+    try {
+      for await (const line of createInterface({ input })) {
+        const event = JSON.parse(line) as { type: string; object: ConfigMap };
+        if (event.type !== 'ADDED') return line;
+        this.#watched.push(writeOf(event.object));
+      }
+      return 'the API server closed the watch';
+    } finally {
+      input.destroy();
+    }
   }
 }
 

@@ -23,6 +23,8 @@ import { until } from '../until.ts';
 const PKI = '/etc/kubernetes/pki';
 const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
 const COMMAND_TIMEOUT_MS = 60_000;
+/** What the manifest's startup probe allows. */
+const STARTUP_MS_MAX = 240_000;
 const LOG_CHARS_MAX = 100_000;
 
 /**
@@ -185,6 +187,7 @@ export class KubeadmNode {
           assert.ok(this.#isRunning(), `${this.name} exited:\n${this.log}`);
           return (await this.#probe(name)).code === 0;
         },
+        STARTUP_MS_MAX,
       );
     }
     const { code, stderr } = await this.#probe('livenessProbe');
@@ -195,9 +198,12 @@ export class KubeadmNode {
   request(path: string, body?: unknown): Promise<string> {
     return this.#succeed(
       ...curl(this.clientUrl + path),
-      ...['--cacert', this.path(`${PKI}/etcd/ca.crt`)],
-      ...['--cert', this.path(`${PKI}/etcd/healthcheck-client.crt`)],
-      ...['--key', this.path(`${PKI}/etcd/healthcheck-client.key`)],
+      '--cacert',
+      this.path(`${PKI}/etcd/ca.crt`),
+      '--cert',
+      this.path(`${PKI}/etcd/healthcheck-client.crt`),
+      '--key',
+      this.path(`${PKI}/etcd/healthcheck-client.key`),
       ...(body === undefined ? [] : ['--data', JSON.stringify(body)]),
     );
   }
