@@ -1,6 +1,6 @@
 /**
  * Handles files that are newer than the WAL. They remain when an earlier copy of the data directory
- * is put back over it without emptying it first, as kubeadm's rollback does.
+ * is put back over it without emptying it first.
  *
  * A state that is merely ahead of its WAL is still refused: the WAL may have lost acknowledged writes.
  * Files are moved only if the backend was rolled back too, and nothing is deleted.
