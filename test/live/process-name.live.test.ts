@@ -20,9 +20,11 @@ describe('the name of the process', () => {
       symlinkSync(ownCommand('etcd-ts').at(-1) ?? '', link);
       const url = `http://127.0.0.1:${await freePort()}`;
       const flags = [
-        ...['--data-dir', join(folder, 'data')],
+        '--data-dir',
+        join(folder, 'data'),
         `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
-        ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
+        `--listen-client-urls=${url}`,
+        `--advertise-client-urls=${url}`,
       ];
       const member = spawn(link, flags, { stdio: 'ignore' });
       t.after(async () => {

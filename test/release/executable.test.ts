@@ -87,7 +87,9 @@ describe('the release archive', () => {
   });
 });
 
-describe('the executable on a bare, read-only root', { skip: skip || networkSkipReason() }, () => {
+describe('the executable on a bare, read-only root', {
+  skip: skip === false ? networkSkipReason() : skip,
+}, () => {
   it('serves with every kind of thread, the console and auto TLS, and survives kill -9', async (t) => {
     const folder = folderFor(t);
     const place = bareRoot(t, folder);
@@ -103,7 +105,9 @@ describe('the executable on a bare, read-only root', { skip: skip || networkSkip
       folder,
       servesTls: true,
       flags: [
-        ...['--auto-tls', '--write-db-interval=1s', `--listen-console-urls=${consoleUrl}`],
+        '--auto-tls',
+        '--write-db-interval=1s',
+        `--listen-console-urls=${consoleUrl}`,
         `--auth-token=jwt,sign-method=HS256,priv-key=${folder}/jwt.key`,
         `--limits-file=${folder}/limits.yaml`,
       ],
@@ -170,7 +174,7 @@ describe('the executable on a bare, read-only root', { skip: skip || networkSkip
   });
 });
 
-describe('the executable and S3', { skip: skip || s3SkipReason() }, () => {
+describe('the executable and S3', { skip: skip === false ? s3SkipReason() : skip }, () => {
   it('makes an encrypted backup, and restores it', async (t) => {
     const s3 = new S3Server();
     t.after(() => s3.dispose());
