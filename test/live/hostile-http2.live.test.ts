@@ -226,25 +226,21 @@ describe('hostile peers', () => {
       );
     }
 
+    // An overrun of a stream's window is in data-receiver.test.ts. Over TCP it takes several reads,
+    // between which the member may respond or enlarge the window.
     it('of one stream -> the stream ends by its code, and the connection goes on', (t) =>
       unharmed(t, async () => {
         const client = await attacker(
-          many(3, (at) => headers(2 * at + 1, grpc(PUT), 'open')),
+          many(2, (at) => headers(2 * at + 1, grpc(PUT), 'open')),
           windowUpdate(1, LARGEST),
-          many(5, () => data(3, new Uint8Array(16_384), 'open')),
-          windowUpdate(5, 0),
+          windowUpdate(3, 0),
           bomb(3),
           request(11, PUT, putBytes('k', Buffer.from('v'))),
         );
         await client.untilFrame(/HEADERS 11 end/);
         assert.deepEqual(
           client.frames.filter((line) => /RST|HEADERS 9/.test(line)),
-          [
-            'RST_STREAM 1 FLOW_CONTROL_ERROR',
-            'RST_STREAM 3 FLOW_CONTROL_ERROR',
-            'RST_STREAM 5 PROTOCOL_ERROR',
-            'HEADERS 9 end',
-          ],
+          ['RST_STREAM 1 FLOW_CONTROL_ERROR', 'RST_STREAM 3 PROTOCOL_ERROR', 'HEADERS 9 end'],
         );
         client.destroy();
       }));
