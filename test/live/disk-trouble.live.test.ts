@@ -165,7 +165,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     const member = await MemberProcess.launch({ kind: 'etcd-ts', folder });
     assert.equal(await member.exited, 1);
     t.diagnostic(lastWords(member));
-    assert.match(lastWords(member), /data: EEXIST: file already exists/);
+    assert.match(lastWords(member), /data: not a directory/);
     rmSync(folder, { recursive: true });
   });
 
