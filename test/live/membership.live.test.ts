@@ -80,6 +80,8 @@ const STEPS: readonly MembershipStep[] = [
   remove(0),
 ];
 
+const ALARM = '/etcdserverpb.Maintenance/Alarm';
+
 /** What came of each step, with the ids of members as names. */
 async function answersOf(
   steps: readonly MembershipStep[],
@@ -89,12 +91,17 @@ async function answersOf(
   const client = grpcClient(member.endpoint);
   const ids: string[] = [];
   const answers: { step: string; answer: unknown }[] = [];
+  let hasQuorum = true;
   try {
     for (const [method, request] of steps) {
+      // etcd 3.5 responds to a change before raft knows that it is applied, and raft silently drops
+      // the next change until then. Listing alarms commits another entry, which ends that window.
+      if (hasQuorum) await callBytes(client, ALARM, encodeRequest(ALARM, {}));
       const answer = await answered(client, method, request(ids));
       const added = (answer['member'] as Fields | undefined)?.['ID'];
       if (method === 'MemberList') ids[0] ??= idOfFirst(answer);
       if (typeof added === 'string') ids.push(added);
+      if (typeof added === 'string' && request(ids)['isLearner'] === false) hasQuorum = false;
       const text = JSON.stringify(inOrder(answer, ids));
       const named = ids.reduce((found, id, at) => found.replaceAll(id, `member ${at}`), text);
       answers.push({
