@@ -2,6 +2,7 @@
 import { type BackupLocation, backupLocation } from './backup-url.ts';
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
+import { urlTexts } from './member-url.ts';
 
 export interface BackupConfig {
   /** The parsed `--backup-url`. */
@@ -21,6 +22,8 @@ export interface SelfHealingConfig {
    */
   readonly autoReclaimRetentionMs: number | undefined;
   readonly autoPromoteLearners: boolean;
+  /** Peer URLs at which a member may add itself to the cluster. */
+  readonly autoJoinUrls: readonly string[];
   readonly absentMemberTimeMs: number;
   readonly autoRepairIntervalMs: number;
   readonly slowDiskThresholdMs: number;
@@ -50,6 +53,9 @@ export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
     const text = '--backup-age-recipients takes public keys (age1…), and was given a private key';
     throw new ConfigError('CONFIG_INVALID', text);
   }
+  if (values['auto-join-urls'].length > 0 && values['auto-repair-interval'] === 0) {
+    throw new ConfigError('CONFIG_INVALID', '--auto-join-urls requires --auto-repair-interval');
+  }
   const url = values['backup-url'];
   const schedule = {
     backupIntervalMs: values['backup-interval'],
@@ -63,6 +69,7 @@ export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
       ? values['auto-reclaim-retention']
       : undefined,
     autoPromoteLearners: values['auto-promote-learners'],
+    autoJoinUrls: urlTexts(values['auto-join-urls']),
     absentMemberTimeMs: values['absent-member-time'],
     autoRepairIntervalMs: values['auto-repair-interval'],
     slowDiskThresholdMs: values['slow-disk-threshold'],

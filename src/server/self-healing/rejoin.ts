@@ -10,6 +10,7 @@
  *   empty when it bootstrapped;
  * - joins with the ID that it has in the cluster, if it has never started;
  * - sends `rejoin` to have the leader replace it (`readmit.ts`), if it may have run before;
+ * - sends `join` to be added as a learner (`auto-join.ts`), if the cluster does not list it;
  * - or waits. A peer that does not respond may hold the only copy of the data.
  */
 import { messageOf } from '../../base/error-text.ts';
@@ -29,6 +30,7 @@ import {
 } from '../storage/bootstrap-plan.ts';
 import type { StorageIdentity } from '../storage/open-storage.ts';
 import type { FoundCluster } from '../storage/remote-cluster.ts';
+import { mayJoin } from './auto-join.ts';
 import type { EmptyReport } from './member-report.ts';
 import {
   hasHistory,
@@ -179,7 +181,15 @@ export class Rejoin {
   async #tryEmptyStart(initial: InitialCluster): Promise<Step> {
     const survey = await surveyPeers(initial, this.#ports);
     const { running, silent, nonces } = survey;
-    const isUnused = !running.some(hasHistory);
+    const autoJoins = mayJoin(
+      urlTexts(initial.own.peerUrls),
+      this.#config.selfHealing.autoJoinUrls,
+    );
+    // A cluster that is scaled up just after its bootstrap has no history yet. The new members, whose
+    // initial cluster is larger, must not bootstrap a second one.
+    const isScaled =
+      autoJoins && running.some(({ cluster }) => cluster.members.length !== initial.members.length);
+    const isUnused = !isScaled && !running.some(hasHistory);
     // A peer that saw this process empty before it bootstrapped proves that this member has never
     // voted: the cluster is younger than the process, which has not joined raft yet. Without this,
     // the slowest member of a new cluster would find a history and be replaced.
@@ -193,17 +203,48 @@ export class Rejoin {
     if (this.#isNew && isUnused) return `${noResponse(survey)}; ${OVERRIDE}`;
     const found = findOwn(initial, survey);
     if (found === undefined) {
-      // After a `rejoin`, the leader may be between removing this member and adding the new one.
-      if (running.length === 0 || this.#oldMember !== undefined) return notFound(initial, survey);
-      // The URLs may differ as text and still resolve to the same addresses.
-      if (!this.#isNew) return this.#joinByAddress(survey);
-      throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
+      return autoJoins ? this.#join(initial, survey) : this.#tryUnlisted(initial, survey);
     }
     if (!isUnstarted(found, survey)) return this.#replace(found, survey);
     // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
-    if (this.#isNew && found.own.name === '') return joiningPlan(found.own.id, found);
+    if ((this.#isNew || autoJoins) && found.own.name === '')
+      return joiningPlan(found.own.id, found);
     const plan = await planBootstrap(this.#config, this.#ports);
     return plan.member === found.own.id ? plan : 'the peers disagree about the ID of this member';
+  }
+
+  /** For a member that no running peer lists, and that may not add itself. */
+  async #tryUnlisted(initial: InitialCluster, survey: Survey): Promise<Step> {
+    // After a `rejoin`, the leader may be between removing this member and adding the new one.
+    if (survey.running.length === 0 || this.#oldMember !== undefined)
+      return notFound(initial, survey);
+    // The URLs may differ as text and still resolve to the same addresses.
+    if (!this.#isNew) return this.#joinByAddress(survey);
+    throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
+  }
+
+  /**
+   * Sends `join` once to every member, since the leader is unknown. If the response is lost, the
+   * next survey finds this member listed as never started.
+   */
+  async #join(initial: InitialCluster, survey: Survey): Promise<Step> {
+    const { askIn, disks } = this.#ports;
+    const cluster = survey.running[0]?.cluster;
+    if (cluster === undefined) return notFound(initial, survey);
+    if (survey.running.some((peer) => peer.cluster.id !== cluster.id))
+      return 'the other members of --initial-cluster belong to different clusters';
+    // A learner that cannot start would keep all later members from joining.
+    disks.rehearse();
+    const urls = urlTexts(initial.own.peerUrls).join();
+    const responses = await Promise.allSettled(
+      cluster.members.map((other) => askIn(cluster.id)(other, 'join', urls)),
+    );
+    const reasons: string[] = [];
+    for (const response of responses) {
+      if (response.status === 'rejected') reasons.push(messageOf(response.reason));
+      else return joiningPlan(BigInt(`0x${response.value}`), { cluster });
+    }
+    return `no leader has agreed to add it as a learner: ${reasons.join('; ')}`;
   }
 
   /** Finds this member as a normal join does, by resolved addresses. Rejects as that join would. */
@@ -307,7 +348,10 @@ function rejoinText({ own, cluster }: Found, to: ClusterMember, { running }: Sur
 }
 
 /** The plan for joining the running cluster as `member`, with an empty log. */
-function joiningPlan(member: MemberId, { own, cluster }: Found): BootstrapPlan {
+function joiningPlan(
+  member: MemberId,
+  { own, cluster }: Partial<Found> & Pick<Found, 'cluster'>,
+): BootstrapPlan {
   const others = cluster.members.filter((other) => other !== own);
   return { member, cluster: cluster.id, founders: undefined, others };
 }

@@ -4,6 +4,7 @@ import type { SelfHealingConfig } from '../config/self-healing-config.ts';
 import { PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
 import type { ExtensionRpc } from '../member/tasks/task-ports.ts';
 import { AbsentMembers } from './absent-members.ts';
+import { addLearner } from './auto-join.ts';
 import { checkLearnerState, LearnerPromotion } from './learner-promotion.ts';
 import { readmit } from './readmit.ts';
 import { SlowDisk, type SlowDiskPorts } from './slow-disk.ts';
@@ -19,6 +20,7 @@ export class SelfHealing {
   readonly absences: AbsentMembers | undefined;
   readonly repair: StateRepair | undefined;
   readonly disk: SlowDisk | undefined;
+  readonly #autoJoinUrls: readonly string[];
   readonly #ports: SelfHealingPorts;
   readonly #periodic: PeriodicTasks;
 
@@ -31,6 +33,7 @@ export class SelfHealing {
       autoRepairIntervalMs,
       slowDiskThresholdMs,
     } = config;
+    this.#autoJoinUrls = config.autoJoinUrls;
     this.#ports = ports;
     this.#periodic = new PeriodicTasks({
       ...ports,
@@ -82,6 +85,8 @@ export class SelfHealing {
         return this.repair?.sendState(text);
       case 'report':
         return this.repair?.report(text);
+      case 'join':
+        return this.repair && addLearner(text, this.#autoJoinUrls, this.#ports);
       case 'rejoin':
         return this.repair && readmit(text, this.#ports);
       default:

@@ -26,6 +26,7 @@ const SELF_HEALING: SelfHealingConfig = {
   backup: BACKUP,
   autoReclaimRetentionMs: undefined,
   autoPromoteLearners: true,
+  autoJoinUrls: [],
   absentMemberTimeMs: 0,
   autoRepairIntervalMs: 4000,
   slowDiskThresholdMs: 0,

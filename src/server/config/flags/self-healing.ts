@@ -1,6 +1,6 @@
 /** Flags with which a cluster looks after itself; etcd has none of them. */
 import { flag } from '../flag.ts';
-import { bool, durationWithUnit, fail, type Kind, strings, text } from '../kinds.ts';
+import { bool, durationWithUnit, fail, type Kind, strings, text, urls } from '../kinds.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -62,6 +62,11 @@ export const SELF_HEALING_FLAGS = {
     bool,
     false,
     'Promote learners to voting members once they have caught up with the leader.',
+  ),
+  'auto-join-urls': flag(
+    urls(''),
+    [],
+    'Peer URLs of members that may add themselves to the running cluster as learners, when they start without data. Requires --auto-repair-interval.',
   ),
   'absent-member-time': flag(
     longDuration,

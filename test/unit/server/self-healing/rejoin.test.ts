@@ -27,6 +27,11 @@ interface Scene {
   readonly published?: readonly string[];
   /** `c` was added with `member add`, and has no name yet. */
   readonly isAdded?: boolean;
+  /** The running cluster consists of `a` and `b`. */
+  readonly isUnlisted?: boolean;
+  readonly autoJoinUrls?: readonly string[];
+  /** Of `b`; that of `a` is 7. */
+  readonly clusterOfB?: bigint;
   readonly hasLeader?: boolean;
   readonly disks?: Partial<LocalDisks>;
 }
@@ -34,7 +39,7 @@ interface Scene {
 /** Starts the empty member `c`, and gives it ten seconds. */
 async function start(scene: Scene) {
   const { published = [], hasLeader = true, isAdded = false } = scene;
-  const members = NAMES.map(
+  const members = NAMES.slice(0, scene.isUnlisted === true ? 2 : 3).map(
     (name): ClusterMember => ({
       id: memberId([urlOf(name)], 'etcd-cluster'),
       name: isAdded && name === 'c' ? '' : name,
@@ -50,8 +55,10 @@ async function start(scene: Scene) {
   const log = (_: string, fields?: object): void => {
     seen.log += JSON.stringify(fields);
   };
+  const defaults = (await load({})).config;
   const config = {
-    ...(await load({})).config,
+    ...defaults,
+    selfHealing: { ...defaults.selfHealing, autoJoinUrls: scene.autoJoinUrls ?? [] },
     name: 'c',
     initialCluster: NAMES.map((name) => `${name}=${urlOf(name)}`).join(),
     initialAdvertisePeerUrls: [parseMemberUrl(urlOf('c'))],
@@ -71,13 +78,14 @@ async function start(scene: Scene) {
       cluster: (url) =>
         peerAt(url) === 'down' || peerAt(url) === 'empty'
           ? fail('Unavailable')
-          : Promise.resolve({ id: 7n, members }),
+          : Promise.resolve({ id: url === urlOf('b') ? (scene.clusterOfB ?? 7n) : 7n, members }),
       versions: () => fail('Unavailable'),
     },
     askIn: () => (to, name, text) => {
       const peer = peerAt(to.peerURLs[0]);
       if (peer === 'down') return fail('Unavailable');
       if (name === 'rejoin') seen.texts.add(`${to.name} ${text}`);
+      if (name === 'join') seen.texts.add(`join ${text}`);
       if (peer === 'etcd') return fail('Unimplemented');
       if (name === 'report')
         return Promise.resolve(
@@ -150,5 +158,44 @@ describe('Rejoin: an empty member with auto-repair', () => {
     const disks = { unmounted: () => ['/mnt/etcd'] };
     const { outcome, rejoin } = await start({ a: 'empty', b: 'empty', disks });
     assert.deepEqual([outcome, rejoin.report()], ['waits', undefined]);
+  });
+});
+
+describe('Rejoin: an empty member that the running cluster does not list', () => {
+  const scene = { a: {}, b: {}, isUnlisted: true, autoJoinUrls: NAMES.map(urlOf) };
+
+  it('CARE-I12: --auto-join-urls lists it -> it asks to be added, and starts with that ID', async () => {
+    const { outcome, texts } = await start(scene);
+    assert.deepEqual([outcome, [...texts]], [NEW_ID, [`join ${urlOf('c')}`]]);
+    const waiting = await start({ ...scene, hasLeader: false });
+    assert.equal(waiting.outcome, 'waits');
+    assert.match(waiting.log, /no leader has agreed to add it as a learner/);
+  });
+
+  it('CARE-I12: the flag does not list it -> it fails to start', async () => {
+    const { outcome, rejoins } = await start({ ...scene, autoJoinUrls: [urlOf('a')] });
+    assert.match(String(outcome), /run etcdctl member add/);
+    assert.equal(rejoins, 0);
+  });
+
+  it('CARE-I12: the smaller cluster has seen no election yet -> it does not bootstrap a second one', async () => {
+    const { outcome } = await start({ ...scene, a: { term: 1 }, b: 'empty', hasLeader: false });
+    assert.equal(outcome, 'waits');
+  });
+
+  it('no peer runs -> it bootstraps or waits, as without the flag', async () => {
+    assert.equal((await start({ ...scene, a: 'empty', b: 'empty' })).outcome, OLD_ID);
+    assert.equal((await start({ ...scene, a: 'down', b: 'empty' })).outcome, 'waits');
+  });
+
+  it('its peers are in different clusters, or its disk cannot be written -> it asks nobody', async () => {
+    const split = await start({ ...scene, clusterOfB: 8n });
+    assert.deepEqual([split.outcome, split.rejoins], ['waits', 0]);
+    const error = new FileError('FILE_NO_PERMISSION', { path: '/data', message: 'denied' });
+    const rehearse = (): void => {
+      throw error;
+    };
+    const denied = await start({ ...scene, disks: { rehearse } });
+    assert.deepEqual([denied.outcome, denied.rejoins], [error, 0]);
   });
 });

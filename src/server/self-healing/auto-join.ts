@@ -1,0 +1,45 @@
+/**
+ * `--auto-join-urls`: a member without data, which the running cluster does not list, has the leader
+ * add it as a learner. This is the leader's side of the peer request `join`; `rejoin.ts` sends it.
+ *
+ * Adding a learner changes no quorum and removes nothing. It does send all data to a new address,
+ * so the leader accepts only URLs that its own flag lists.
+ */
+import { hexId } from '../cluster/member.ts';
+import { awaitReadIndex, reconfigure } from '../member/tasks/async-calls.ts';
+import type { TaskPorts } from '../member/tasks/task-ports.ts';
+import { RepairError } from './repair-error.ts';
+
+export function mayJoin(peerUrls: readonly string[], autoJoinUrls: readonly string[]): boolean {
+  return peerUrls.every((url) => autoJoinUrls.includes(url));
+}
+
+/**
+ * Handles `join`, whose body is the requester's peer URLs, joined by commas. Resolves to the hex ID
+ * of the new learner. Members join one at a time. Rejects with a RepairError, or as `member add`
+ * does if a member has one of the URLs, or too few voters are connected.
+ */
+export async function addLearner(
+  text: string,
+  autoJoinUrls: readonly string[],
+  { member, logger }: Pick<TaskPorts, 'member' | 'logger'>,
+): Promise<string> {
+  const { raft, reconfiguration } = member;
+  const urls = [...new Set(text.split(','))];
+  if (!raft.isLeader) throw new RepairError('REPAIR_REJECTED', 'it is not the leader');
+  if (!mayJoin(urls, autoJoinUrls)) {
+    throw new RepairError('REPAIR_REJECTED', 'its --auto-join-urls does not list these URLs');
+  }
+  await awaitReadIndex(member);
+  // `--max-learners` is checked only at apply, so a waiting member would add an entry per attempt.
+  if (member.cluster.members.some(({ isLearner }) => isLearner)) {
+    throw new RepairError('REPAIR_REJECTED', 'another learner has not been promoted yet');
+  }
+  const learner = reconfiguration.newMember(urls, true);
+  await reconfigure((done) => reconfiguration.add(learner, done));
+  logger.info('added a learner that asked to join', {
+    'member-id': hexId(learner.id),
+    'peer-urls': urls,
+  });
+  return hexId(learner.id);
+}
