@@ -85,6 +85,12 @@ export const restoreCommand: Command = {
       about: 'Directory for temporary files. Needs free space of twice the database size',
       defaultText: '.',
     },
+    {
+      name: 'if-missing',
+      type: 'bool',
+      about:
+        'Do nothing, and exit with 0, if --data-dir already holds a member. For init containers',
+    },
     ...NEW_MEMBER_FLAGS,
     ...BRING_BACK_FLAGS,
     ...CLIENT_FLAGS,
@@ -111,6 +117,9 @@ async function run(call: CommandCall): Promise<void> {
       ExitCode.badArguments,
     );
   }
+  if (flags.isSet('if-missing') && hasMember(call)) {
+    return print(`${flags.text('data-dir')} already holds a member; nothing was restored.\n`);
+  }
   const nowMs = ports.clock.wallMs();
   const request = { target: targetOf(flags, nowMs), series: flags.text('series'), nowMs };
   const folder = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
@@ -135,6 +144,14 @@ async function run(call: CommandCall): Promise<void> {
   } finally {
     backup.close();
   }
+}
+
+/** A restore renames `member` into place when it is complete, so its presence rules out half of one. */
+function hasMember({ flags, ports }: CommandCall): boolean {
+  if (flags.text('data-dir') === '') {
+    throw new CommandError('--if-missing requires --data-dir', ExitCode.badArguments);
+  }
+  return ports.files.stat(resolve(flags.text('data-dir'), 'member')) !== undefined;
 }
 
 async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> {
