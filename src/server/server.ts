@@ -4,9 +4,11 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
 import type { LogWriter } from '../wal/index.ts';
+import { readRootPassword } from './authn/root-password.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
 import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
@@ -180,6 +182,7 @@ export class Server {
     await checkRecipients(config.selfHealing.backup?.recipients ?? []);
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
     const settings = await openLiveSettings(config, this.#logger);
+    const rootPassword = await readRootPassword(config.rootPasswordFile, readFile);
     if (config.enablePprof) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
     if (config.selfHealing.autoRepairIntervalMs > 0) {
@@ -221,6 +224,7 @@ export class Server {
     await this.#serving.openConsole(this.#ports);
     await this.#member.published;
     await selfHealing.start();
+    if (rootPassword !== undefined) await this.#serving.enableAuth(rootPassword);
     await this.#ports.serveClients(handlers);
   }
 

@@ -10,6 +10,7 @@ import { failureOf } from './api/rpc-errors.ts';
 import type { ServiceOptions } from './api/service-table.ts';
 import { serviceTable } from './api/service-table.ts';
 import { KnownPasswords } from './authn/passwords.ts';
+import { enableAuth } from './authn/root-password.ts';
 import { NO_LOGINS, type SignedTokens } from './authn/signed-tokens.ts';
 import { openStore } from './backup/stores/open-store.ts';
 import { readRestoredFrom } from './backup/stores/restored-from.ts';
@@ -195,6 +196,13 @@ export class Serving implements Reloadable {
   async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
     const text = await this.selfHealing.serve(name, Buffer.from(body).toString());
     return text === undefined ? this.#openStatusHandler().answer(name, body) : Buffer.from(text);
+  }
+
+  /** To be called when the member is published, and before it serves clients. */
+  enableAuth(rootPassword: string): Promise<void> {
+    const { member, logger } = this.#parts;
+    const ports = { member, passwords: this.#passwords, scheduler: realScheduler };
+    return enableAuth(rootPassword, { ...ports, logger: logger.named('auth') });
   }
 
   /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */

@@ -42,7 +42,7 @@ import {
   type MessageCodec,
 } from '../../pb/index.ts';
 import type { AuthRequestOf, AuthResponseOf, RequestOf } from '../apply/requests.ts';
-import type { Passwords } from '../authn/passwords.ts';
+import { PASSWORD_BYTES_MAX, type Passwords } from '../authn/passwords.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
 import { completeHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
@@ -56,9 +56,6 @@ export interface AuthServicePorts {
   readonly random: Random;
   readonly signedTokens: SignedTokens | undefined;
 }
-
-/** Longest password. bcrypt ignores the bytes behind that, so etcd refuses longer ones. */
-const PASSWORD_BYTES_MAX = 72;
 
 const NAME_TOO_LONG = new RpcError(
   'InvalidArgument',

@@ -1,5 +1,8 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 
+/** bcrypt ignores the bytes after these, so etcd rejects longer passwords. */
+export const PASSWORD_BYTES_MAX = 72;
+
 /** Hashes passwords and checks them, where the time that bcrypt takes holds up nothing else. */
 export interface Passwords {
   /**

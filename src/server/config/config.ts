@@ -141,6 +141,8 @@ export interface Config {
   /** Threads that serve all connections of clients; `auto`: by the cores, and only for many clients. */
   readonly connectionThreads: number | 'auto';
   readonly bcryptCost: number;
+  /** Empty unless the member is to enable authentication at its start. */
+  readonly rootPasswordFile: string;
   readonly tokens: TokenOptions;
   /** How long a simple token is good after its last use. */
   readonly authTokenTtlMs: number;
@@ -331,6 +333,7 @@ function limits(values: FlagValues) {
     maxConcurrentStreams: values['max-concurrent-streams'],
     connectionThreads: values['connection-threads'],
     bcryptCost: values['bcrypt-cost'],
+    rootPasswordFile: values['root-password-file'],
     tokens: tokenOptions(values['auth-token']),
     authTokenTtlMs: (values['auth-token-ttl'] || FLAGS['auth-token-ttl'].defaultValue) * 1000,
     grpcKeepaliveMinTimeMs: values['grpc-keepalive-min-time'],

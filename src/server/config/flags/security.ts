@@ -179,6 +179,11 @@ export const AUTH_FLAGS = {
     'simple',
     'Type of auth token: "simple", or "jwt" with options, such as jwt,sign-method=RS256,priv-key=key.pem,pub-key=pub.pem,ttl=10m.',
   ),
+  'root-password-file': flag(
+    text,
+    '',
+    'Path to a file with the password of the user root. If authentication is disabled when the member starts, it gives root that password and enables authentication before it serves clients.',
+  ),
   'bcrypt-cost': flag(
     uint,
     10,

@@ -142,6 +142,7 @@ const V2_FLAGS: Readonly<Record<string, string>> = {
 /** Flags that etcd has not. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   'audit-log-path': '',
+  'root-password-file': '',
   'backup-url': '',
   'backup-interval': '6h',
   'backup-log-interval': '10s',
@@ -150,6 +151,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'auto-reclaim-space': 'false',
   'auto-reclaim-retention': '5m',
   'auto-promote-learners': 'false',
+  'auto-join-urls': '',
   'absent-member-time': '0s',
   'auto-repair-interval': '0s',
   'slow-disk-threshold': '0s',

@@ -1,0 +1,82 @@
+/**
+ * `--root-password-file`: enables authentication before the member serves its first client, which
+ * otherwise takes three etcdctl commands against a cluster that is open until the last one.
+ */
+import { AuthError } from '../../auth/index.ts';
+import { messageOf } from '../../base/error-text.ts';
+import {
+  AuthEnableRequest,
+  AuthUserAddRequest,
+  AuthUserChangePasswordRequest,
+  AuthUserGrantRoleRequest,
+} from '../../pb/index.ts';
+import { ConfigError } from '../config/errors.ts';
+import { propose, sleep } from '../member/tasks/async-calls.ts';
+import type { TaskPorts } from '../member/tasks/task-ports.ts';
+import { PASSWORD_BYTES_MAX, type Passwords } from './passwords.ts';
+
+const ROOT = 'root';
+const RETRY_MS = 1000;
+
+/**
+ * The password in a file, without a byte order mark and the line end; undefined for no path. Rejects
+ * with CONFIG_FILE, since a misread password would lock the operator out.
+ */
+export async function readRootPassword(
+  path: string,
+  readFile: (path: string) => Promise<Uint8Array>,
+): Promise<string | undefined> {
+  if (path === '') return undefined;
+  const invalid = (reason: string): ConfigError =>
+    new ConfigError('CONFIG_FILE', `--root-password-file ${path}: ${reason}`);
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw invalid(messageOf(error));
+  });
+  const password = new TextDecoder().decode(bytes).replace(/\r?\n$/, '');
+  if (password === '') throw invalid('the file is empty');
+  if (/[\p{Cc}\uFFFD]/u.test(password)) throw invalid('expected one line of UTF-8 text');
+  if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX)
+    throw invalid(`the password is longer than ${PASSWORD_BYTES_MAX} bytes`);
+  return password;
+}
+
+export interface RootPasswordPorts extends Pick<TaskPorts, 'member' | 'scheduler' | 'logger'> {
+  readonly passwords: Passwords;
+}
+
+/**
+ * Resolves when authentication is enabled, and changes nothing if it already is. The member must have
+ * applied all entries up to its own start. All members may run this at once: each step can be
+ * repeated, and is denied once any member has enabled authentication.
+ */
+export async function enableAuth(password: string, ports: RootPasswordPorts): Promise<void> {
+  const { member, scheduler, logger } = ports;
+  const isEnabled = (): boolean => member.auth.isEnabled;
+  while (!isEnabled()) {
+    try {
+      await setUpRoot(password, ports);
+      await propose(member, 'authEnable', AuthEnableRequest.create({}));
+      logger.info('enabled authentication with the password of --root-password-file');
+    } catch (error) {
+      if (isEnabled()) return;
+      logger.warn('failed to enable authentication; retrying', { error });
+      await sleep(scheduler, RETRY_MS);
+    }
+  }
+}
+
+async function setUpRoot(
+  password: string,
+  { member, passwords }: RootPasswordPorts,
+): Promise<void> {
+  const user = { name: ROOT, hashedPassword: await passwords.hash(password) };
+  try {
+    await propose(member, 'authUserAdd', AuthUserAddRequest.create(user));
+  } catch (error) {
+    if (!(error instanceof AuthError && error.code === 'AUTH_USER_EXISTS')) throw error;
+    // Otherwise a root with a forgotten password would become the only way in.
+    await propose(member, 'authUserChangePassword', AuthUserChangePasswordRequest.create(user));
+  }
+  const grant = AuthUserGrantRoleRequest.create({ user: ROOT, role: ROOT });
+  await propose(member, 'authUserGrantRole', grant);
+}

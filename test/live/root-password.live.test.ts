@@ -1,0 +1,34 @@
+/** `--root-password-file` on a member that already has data. The Helm chart's tests cover a cluster. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { ctl } from '../support/self-healing.ts';
+
+describe('--root-password-file', { skip: liveSkipReason('etcdctl') }, () => {
+  it('sets the password while auth is disabled, and never once it is enabled', async (t) => {
+    const open = await MemberProcess.start({ kind: 'etcd-ts' });
+    await ctl(open, 'user', 'add', 'root:forgotten');
+    await open.stop();
+
+    const { folder } = open;
+    const file = join(folder, 'password');
+    writeFileSync(file, 'first\n');
+    const flags = [`--root-password-file=${file}`];
+    const member = await MemberProcess.start({ kind: 'etcd-ts', folder, flags });
+    t.after(() => member.dispose());
+    assert.match(await ctl(member, 'put', 'k', 'v'), /user name is empty/);
+    assert.match(
+      await ctl(member, '--user=root:forgotten', 'put', 'k', 'v'),
+      /authentication failed/,
+    );
+    assert.equal(await ctl(member, '--user=root:first', 'put', 'k', 'v'), 'OK\n');
+
+    await member.kill();
+    writeFileSync(file, 'second\n');
+    await member.restart();
+    assert.equal(await ctl(member, '--user=root:first', 'put', 'k', 'v'), 'OK\n');
+    assert.doesNotMatch(member.log, /enabled authentication/);
+  });
+});
