@@ -19,7 +19,7 @@ export class S3Server {
   #child: ChildProcess | undefined;
 
   /** Makes the bucket `backups`, and puts its keys into the environment of this process. */
-  async start(): Promise<void> {
+  async start(address = '127.0.0.1'): Promise<void> {
     const [accessKey, secretKey] = ['test-access', 'test-secret'];
     const users = join(this.#folder, 'users.json');
     const actions = ['Admin', 'Read', 'Write', 'List'];
@@ -36,8 +36,8 @@ export class S3Server {
     });
     const flags = [
       `-dir=${this.#folder}`,
-      '-ip=127.0.0.1',
-      '-ip.bind=127.0.0.1',
+      `-ip=${address}`,
+      `-ip.bind=${address}`,
       '-s3',
       `-s3.config=${users}`,
       '-master.volumeSizeLimitMB=64',
@@ -48,7 +48,7 @@ export class S3Server {
     for (const part of ['master', 'volume', 'filer', 's3']) {
       const port = await freePort();
       flags.push(`-${part}.port=${port}`, `-${part}.port.grpc=${await freePort()}`);
-      this.endpoint = `http://127.0.0.1:${port}`;
+      this.endpoint = `http://${address}:${port}`;
     }
     this.#child = spawn('weed', ['server', ...flags], { stdio: 'ignore', cwd: this.#folder });
     const client = new S3Client({

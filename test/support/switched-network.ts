@@ -47,6 +47,11 @@ export class SwitchedNetwork {
     }
   }
 
+  /** The address at which the hosts reach this process. */
+  get ownAddress(): string {
+    return `${this.#subnet}.${BRIDGE_HOST}`;
+  }
+
   get places(): Place[] {
     return Array.from({ length: this.#hosts }, (_, host) => ({
       address: this.#address(host),

@@ -20,7 +20,7 @@ function textOf(path: string): string {
   return readFileSync(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
 }
 
-const RULES = (parse(textOf('contrib/prometheus/alerts.yaml')) as RuleFile).groups.flatMap(
+const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFile).groups.flatMap(
   ({ rules }) => rules,
 );
 
@@ -36,7 +36,7 @@ function metricsOf(expr: string): string[] {
   return expr.replaceAll(/\{[^}]*\}/g, '').match(/\w+_\w+/g) ?? [];
 }
 
-describe('contrib/prometheus/alerts.yaml', () => {
+describe('contrib/helm/etcd-ts/files/alerts.yaml', () => {
   it('every metric in a rule is one that a member exports', () => {
     const exported = new Set([...Object.keys(SERVED), ...Object.keys(OWN), ...OPTIONAL]);
     assert.ok(RULES.length > 0);

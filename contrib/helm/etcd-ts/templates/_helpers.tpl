@@ -1,0 +1,65 @@
+{{/* At most 50 characters, since Kubernetes appends a hash to it in a label of each pod. */}}
+{{- define "etcd-ts.fullname" -}}
+{{- $derived := contains "etcd" .Release.Name | ternary .Release.Name (print .Release.Name "-etcd-ts") -}}
+{{- .Values.fullnameOverride | default $derived | trunc 50 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "etcd-ts.selector" -}}
+app.kubernetes.io/name: etcd-ts
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "etcd-ts.labels" -}}
+{{ include "etcd-ts.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* The metadata of a resource. Takes a list of the root context and the name's suffix. */}}
+{{- define "etcd-ts.metadata" -}}
+{{- $ := first . -}}
+name: {{ include "etcd-ts.fullname" $ }}{{ last . }}
+namespace: {{ $.Release.Namespace | quote }}
+labels:
+  {{- include "etcd-ts.labels" $ | nindent 2 }}
+{{- end }}
+
+{{- define "etcd-ts.scheme" -}}
+{{- eq .Values.tls.source "none" | ternary "http" "https" -}}
+{{- end }}
+
+{{/* The domain under which each pod has its name. */}}
+{{- define "etcd-ts.domain" -}}
+{{ include "etcd-ts.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* Takes a list of the root context and a pod's ordinal. */}}
+{{- define "etcd-ts.host" -}}
+{{ include "etcd-ts.fullname" (first .) }}-{{ last . }}.{{ include "etcd-ts.domain" (first .) }}
+{{- end }}
+
+{{- define "etcd-ts.peerUrl" -}}
+{{ include "etcd-ts.scheme" (first .) }}://{{ include "etcd-ts.host" . }}:2380
+{{- end }}
+
+{{/*
+The names in the members' certificate, joined by commas. They cover five members at any size, so
+that scaling changes no certificate. A wildcard would make peers depend on reverse DNS.
+*/}}
+{{- define "etcd-ts.dnsNames" -}}
+{{- $name := include "etcd-ts.fullname" . -}}
+{{- $service := print $name "." .Release.Namespace -}}
+{{- $names := list -}}
+{{- range until 5 }}{{ $names = append $names (include "etcd-ts.host" (list $ .)) }}{{ end -}}
+{{- concat $names (list $name $service (print $service ".svc") (print $service ".svc." .Values.clusterDomain) "localhost") | join "," -}}
+{{- end }}
+
+{{- define "etcd-ts.tlsSecret" -}}
+{{- eq .Values.tls.source "secret" | ternary .Values.tls.secretName (print (include "etcd-ts.fullname" .) "-tls") -}}
+{{- end }}
+
+{{/* Runs etcdctl in the first pod, whose environment has the endpoint and the certificate. */}}
+{{- define "etcd-ts.etcdctl" -}}
+kubectl --namespace {{ .Release.Namespace }} exec -it {{ include "etcd-ts.fullname" . }}-0 -- etcdctl{{ if .Values.auth.enabled }} --user root{{ end }}
+{{- end }}

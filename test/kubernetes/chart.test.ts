@@ -1,0 +1,162 @@
+/** What the Helm chart renders, as helm and a real kube-apiserver judge it. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import { load } from '../support/config-sources.ts';
+import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
+import { CHART, NAMESPACE, Tools } from '../support/kubernetes/helm.ts';
+import type { PodSpec } from '../support/kubernetes/pod.ts';
+import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
+import { MemberProcess, ROOT } from '../support/processes.ts';
+
+const AUTH = { enabled: true, secretName: 'root' };
+const RECIPIENT = `age1${'q'.repeat(58)}`;
+const MONITORING = { serviceMonitor: true, rules: true, labels: { release: 'prometheus' } };
+
+const VARIANTS: Record<string, object> = {
+  defaults: {},
+  'one member without TLS': { replicas: 1, tls: { source: 'none' }, podAntiAffinity: 'preferred' },
+  'five members with an own Secret': { replicas: 5, tls: { source: 'secret', secretName: 'own' } },
+  'cert-manager': { tls: { source: 'cert-manager', issuerRef: { name: 'ca', kind: 'Issuer' } } },
+  'a restore': {
+    replicas: 1,
+    tls: { source: 'none' },
+    restore: { url: 's3://b/p', toRevision: 12_345_678, ageIdentitySecret: 'age' },
+  },
+  'all options': {
+    fullnameOverride: 'x'.repeat(50),
+    tls: { source: 'secret', secretName: 'own' },
+    auth: AUTH,
+    console: { enabled: true },
+    backup: { url: 's3://b/p?region=x&endpoint=https://s3', ageRecipients: [RECIPIENT] },
+    monitoring: MONITORING,
+    image: { tag: '1.0', pullSecrets: [{ name: 'registry' }] },
+    persistence: { storageClassName: 'ssd' },
+    networkPolicy: { clients: [{ podSelector: { matchLabels: { app: 'patroni' } } }] },
+    podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
+    serviceAccount: { annotations: { role: 'backup' } },
+    nodeSelector: { disk: 'ssd' },
+    tolerations: [{ key: 'dedicated', operator: 'Exists' }],
+    priorityClassName: 'system-cluster-critical',
+    podAnnotations: { note: 'true' },
+    extraArgs: ['--auto-compaction-retention=1h'],
+    extraEnv: [{ name: 'AWS_CA_BUNDLE', value: '/ca/ca.crt' }],
+    extraVolumes: [{ name: 'ca', configMap: { name: 'ca' } }],
+    extraVolumeMounts: [{ name: 'ca', mountPath: '/ca' }],
+  },
+};
+
+interface Resource {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly data: Record<string, string>;
+  readonly spec: {
+    readonly template: { readonly metadata: object; readonly spec: PodSpec };
+    readonly groups: readonly { readonly rules: readonly { readonly expr: string }[] }[];
+  };
+}
+
+describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
+  let store: MemberProcess;
+  let api: ApiServer;
+  let tools: Tools;
+  before(async () => {
+    store = await MemberProcess.start({ kind: 'etcd-ts' });
+    api = await ApiServer.start({ flags: [`--etcd-servers=http://${store.endpoint}`] });
+    tools = await Tools.open(api);
+  });
+  after(async () => {
+    await api.dispose();
+    await store.dispose();
+  });
+
+  const TEMPLATE = ['template', 'db', CHART, '--values=-'];
+  async function render(values: object): Promise<Resource[]> {
+    const text = await tools.run('helm', TEMPLATE, values);
+    return parseAllDocuments(text).map((document) => document.toJS() as Resource);
+  }
+  const find = (resources: readonly Resource[], wanted: string): Resource =>
+    resources.find(({ kind }) => kind === wanted) ?? assert.fail(`no ${wanted}`);
+
+  /** Pod Security admission rejects pods, and only warns of a StatefulSet. */
+  function createPod({ metadata, spec }: Resource['spec']['template']) {
+    const claim = { name: 'data', persistentVolumeClaim: { claimName: 'data' } };
+    return api.request('POST', `/api/v1/namespaces/${NAMESPACE}/pods?dryRun=All`, {
+      metadata: { ...metadata, name: 'db-0' },
+      spec: { ...spec, volumes: [...(spec.volumes ?? []), claim] },
+    });
+  }
+
+  it('passes helm lint, and has the version of the package', async () => {
+    await tools.run('helm', ['lint', '--strict', CHART]);
+    const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+      version: string;
+    };
+    const chart = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8')) as { appVersion: string };
+    assert.equal(chart.appVersion, version);
+  });
+
+  for (const [name, values] of Object.entries(VARIANTS)) {
+    it(`${name} -> accepted under the restricted level, with flags that the server accepts`, async () => {
+      const resources = await render(values);
+      // The schemas of cert-manager and the Prometheus Operator are not installed.
+      const items = resources.filter(({ apiVersion }) => !/cert-manager|coreos/.test(apiVersion));
+      const list = { apiVersion: 'v1', kind: 'List', items };
+      await tools.run('kubectl', ['create', '--dry-run=server', '--validate=strict', '-f-'], list);
+      const { template } = find(resources, 'StatefulSet').spec;
+      const { status, body } = await createPod(template);
+      assert.equal(status, 201, body);
+      const [, ...argv] = template.spec.containers[0].command;
+      await load({
+        argv: argv.map((flag) => flag.replaceAll('$(POD_NAME)', 'db-0')),
+        env: find(resources, 'ConfigMap').data,
+      });
+    });
+  }
+
+  it('a pod that may run as root -> rejected, so the level is enforced', async () => {
+    const values = { tls: { source: 'none' }, podSecurityContext: { runAsNonRoot: false } };
+    const { status, body } = await createPod(
+      find(await render(values), 'StatefulSet').spec.template,
+    );
+    assert.equal(status, 403);
+    assert.match(body, /violates PodSecurity/);
+  });
+
+  it('alert rules -> every metric exists, and is limited to the release', async () => {
+    const resources = await render({ tls: { source: 'none' }, monitoring: MONITORING });
+    const { groups } = find(resources, 'PrometheusRule').spec;
+    const scope = `{job="db-etcd-ts-headless",namespace="${NAMESPACE}"`;
+    for (const { expr } of groups.flatMap(({ rules }) => rules)) {
+      const metrics = [...expr.matchAll(/\b(?:up\b|(?:etcd|nodejs)_\w+)/g)];
+      assert.ok(metrics.length > 0 && !expr.includes('}{'), expr);
+      for (const { 0: metric, index } of metrics) {
+        assert.ok(expr.startsWith(metric + scope, index), expr);
+        // Those of etcd-ts are checked in alert-rules.test.ts.
+        assert.ok(/^(up$|etcd_ts_)/.test(metric) || metric in SERVED || metric in OWN, metric);
+      }
+    }
+  });
+
+  it('values that cannot work -> rejected with the reason', async () => {
+    for (const [values, reason] of [
+      [{ replicas: 2 }, /replicas/],
+      [{ replicaCount: 3 }, /replicaCount/],
+      [{ backup: { url: '/backups' } }, /backup.url/],
+      [{ tls: { source: 'secret' } }, /requires tls.secretName/],
+      [{ tls: { secretName: 'own' } }, /requires tls.source=secret/],
+      [{ auth: { secretName: 'root' } }, /must be set together/],
+      [{ console: { enabled: true } }, /requires auth.enabled/],
+      [{ restore: { url: 's3://b' } }, /requires replicas=1/],
+    ] as const) {
+      const { code, stderr } = await tools.try('helm', TEMPLATE, {
+        tls: { source: 'none' },
+        ...values,
+      });
+      assert.equal(code, 1, JSON.stringify(values));
+      assert.match(stderr, reason);
+    }
+  });
+});

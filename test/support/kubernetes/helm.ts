@@ -1,0 +1,46 @@
+/** Runs helm and kubectl against a test's API server, in a namespace that enforces `restricted`. */
+import assert from 'node:assert/strict';
+import { dirname, join } from 'node:path';
+import { ROOT, type RunResult, run } from '../processes.ts';
+import type { ApiServer } from './api-server.ts';
+
+export const CHART = join(ROOT, 'contrib/helm/etcd-ts');
+export const NAMESPACE = 'store';
+const COMMAND_MS_MAX = 180_000;
+
+export class Tools {
+  readonly #env: Record<string, string>;
+
+  constructor(api: ApiServer) {
+    const home = dirname(api.kubeconfig);
+    this.#env = { ...api.env, HELM_CACHE_HOME: home, HELM_CONFIG_HOME: home, HELM_DATA_HOME: home };
+  }
+
+  static async open(api: ApiServer): Promise<Tools> {
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+    const metadata = { name: NAMESPACE, labels };
+    const { status, body } = await api.request('POST', '/api/v1/namespaces', { metadata });
+    assert.equal(status, 201, body);
+    return new Tools(api);
+  }
+
+  /** Never rejects for an exit status. `input` is the command's stdin, as JSON unless it is text. */
+  try(
+    program: 'helm' | 'kubectl',
+    args: readonly string[],
+    input: unknown = '',
+  ): Promise<RunResult> {
+    return run(program, [`--namespace=${NAMESPACE}`, ...args], {
+      env: this.#env,
+      input: typeof input === 'string' ? input : JSON.stringify(input),
+      timeoutMs: COMMAND_MS_MAX,
+    });
+  }
+
+  /** The output of a command that must succeed. */
+  async run(...command: Parameters<Tools['try']>): Promise<string> {
+    const { code, stdout, stderr } = await this.try(...command);
+    assert.equal(code, 0, `${command[0]} ${command[1].join(' ')}: ${stderr}`);
+    return stdout;
+  }
+}
