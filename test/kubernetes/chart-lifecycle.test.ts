@@ -13,7 +13,6 @@ import type { Pod } from '../support/kubernetes/pod.ts';
 import { StatefulSet } from '../support/kubernetes/stateful-set.ts';
 import { ETCDCTL_TIMEOUTS, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { S3Server, s3SkipReason } from '../support/s3-server.ts';
-import { comes } from '../support/self-healing.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
 import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
@@ -250,7 +249,10 @@ describe('a cluster of the Helm chart', { skip }, () => {
     await writers.stop();
     const revision = await KV.revision(clients[0]);
     const pod = await leader();
-    await comes(/^0$/, async () => (await metric(pod, 'etcd_ts_backup_unsaved_seconds')) ?? '');
+    await until(
+      () => `the backup has all writes:\n${pod.log.slice(-8000)}`,
+      async () => (await metric(pod, 'etcd_ts_backup_unsaved_seconds')) === '0',
+    );
     await set.dispose();
 
     values = { ...values, restore: { url: backupUrl } };
