@@ -67,6 +67,8 @@ backup:
 # Creates the cluster from a backup. See "Restore" in README.md.
 restore:
   url: ""
+  # Chooses among the backups of several clusters at that URL. A failed restore lists their names.
+  series: ""
   # At most one of these; the default is the newest state. Times look like 2026-03-01T09:30:00Z.
   toRevision: 0
   toTime: ""

@@ -36,6 +36,8 @@ export interface MemberReport
 /** The response of a member that has no data and waits. The nonce identifies its process. */
 export interface EmptyReport {
   readonly nonce: string;
+  /** With auto-join, the size of the cluster that it would bootstrap. */
+  readonly size?: number | undefined;
 }
 
 /**
@@ -83,12 +85,12 @@ export async function requestReport(
 }
 
 /** Resolves to the nonce of a peer that waits without data, else to undefined. Never rejects. */
-export async function requestNonce(
+export async function requestEmptyReport(
   callPeer: CallPeer,
   peer: ClusterMember,
-): Promise<string | undefined> {
+): Promise<EmptyReport | undefined> {
   const text = await callPeer(peer, 'report', '').catch(() => '');
-  return parseLike<EmptyReport>({ nonce: '' }, text)?.nonce;
+  return parseLike<EmptyReport>({ nonce: '' }, text);
 }
 
 /** Parses the body of a `report` request; undefined if it is empty or malformed. */

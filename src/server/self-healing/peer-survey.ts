@@ -9,7 +9,7 @@ import type { InitialCluster } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type FoundCluster, firstAnswer, type RemoteCluster } from '../storage/remote-cluster.ts';
-import { type MemberReport, requestNonce, requestReport } from './member-report.ts';
+import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 
 /** Timeout of `/members` at each peer URL. */
 const TIMEOUT_MS = 1000;
@@ -36,6 +36,8 @@ export interface Survey {
   readonly nonces: readonly string[];
   /** Peers that are down, unreachable or still starting. Any of them may have data. */
   readonly silent: readonly ClusterMember[];
+  /** Those of `silent` that wait without data, but with an initial cluster of another size. */
+  readonly mismatched: readonly ClusterMember[];
 }
 
 /** Asks all other initial members once, in parallel. Never rejects. */
@@ -44,6 +46,7 @@ export async function surveyPeers(
   { remote, askIn }: SurveyPorts,
 ): Promise<Survey> {
   const [running, nonces, silent]: [RunningPeer[], string[], ClusterMember[]] = [[], [], []];
+  const mismatched: ClusterMember[] = [];
   const others = members.filter(({ name }) => name !== own.name);
   await Promise.all(
     others.map(async ({ name, peerUrls }) => {
@@ -52,9 +55,12 @@ export async function surveyPeers(
       const cluster = await firstAnswer(peerURLs, (url) => remote.cluster(url, TIMEOUT_MS));
       if (cluster === undefined) {
         // A member that is still starting serves only `report`, and ignores the cluster ID.
-        const nonce = await requestNonce(askIn(0n), peer);
-        if (nonce === undefined) silent.push(peer);
-        else nonces.push(nonce);
+        const empty = await requestEmptyReport(askIn(0n), peer);
+        // A peer with another initial cluster would bootstrap a second cluster.
+        const isOther = (empty?.size ?? members.length) !== members.length;
+        if (isOther) mismatched.push(peer);
+        if (empty === undefined || isOther) silent.push(peer);
+        else nonces.push(empty.nonce);
         return;
       }
       const report = await requestReport(askIn(cluster.id), peer);
@@ -66,7 +72,7 @@ export async function surveyPeers(
   // The peer that has applied most has the newest membership.
   const applied = ({ report }: RunningPeer): number => report?.appliedIndex ?? 0;
   running.sort((a, b) => applied(b) - applied(a) || byName(a.peer, b.peer));
-  return { running, nonces, silent: silent.sort(byName) };
+  return { running, nonces, silent: silent.sort(byName), mismatched: mismatched.sort(byName) };
 }
 
 /**

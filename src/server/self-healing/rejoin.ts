@@ -90,6 +90,8 @@ export class Rejoin {
   readonly #config: Config;
   readonly #ports: RejoinPorts;
   #isWaiting = false;
+  /** Of the initial cluster; set only with auto-join, under which that changes with each scaling. */
+  #size: number | undefined;
   /** This member's old identity, once it has sent `rejoin`. */
   #oldMember: ClusterMember | undefined;
 
@@ -108,7 +110,7 @@ export class Rejoin {
   report(): string | undefined {
     const { disks, nonce } = this.#ports;
     if (!this.#isWaiting || disks.hasWal() || disks.unmounted([]).length > 0) return undefined;
-    return JSON.stringify({ nonce } satisfies EmptyReport);
+    return JSON.stringify({ nonce, size: this.#size } satisfies EmptyReport);
   }
 
   /**
@@ -122,6 +124,7 @@ export class Rejoin {
     const listed = await initialClusterOf(this.#config, names);
     const initial = this.#isNew ? await wholeCluster(this.#config, listed, this.#ports) : listed;
     let logged = '';
+    if (this.#config.selfHealing.autoJoinUrls.length > 0) this.#size = initial.members.length;
     this.#isWaiting = true;
     try {
       for (let tries = 0; !disks.hasWal(); tries++) {
@@ -194,13 +197,13 @@ export class Rejoin {
     // voted: the cluster is younger than the process, which has not joined raft yet. Without this,
     // the slowest member of a new cluster would find a history and be replaced.
     const isExpected = running.some(
-      ({ report }) => report?.nonces.includes(this.#ports.nonce) === true,
+      ({ report }) => !isScaled && report?.nonces.includes(this.#ports.nonce) === true,
     );
     if (this.#isNew && (isExpected || (isUnused && silent.length === 0))) {
       this.nonces = nonces;
       return planBootstrap(this.#config, this.#ports);
     }
-    if (this.#isNew && isUnused) return `${noResponse(survey)}; ${OVERRIDE}`;
+    if (this.#isNew && isUnused) return bootstrapObstacle(survey);
     const found = findOwn(initial, survey);
     if (found === undefined) {
       return autoJoins ? this.#join(initial, survey) : this.#tryUnlisted(initial, survey);
@@ -354,6 +357,12 @@ function joiningPlan(
 ): BootstrapPlan {
   const others = cluster.members.filter((other) => other !== own);
   return { member, cluster: cluster.id, founders: undefined, others };
+}
+
+function bootstrapObstacle(survey: Survey): string {
+  if (survey.mismatched.length === 0) return `${noResponse(survey)}; ${OVERRIDE}`;
+  const names = survey.mismatched.map(nameOf).join(', ');
+  return `${names} started with another --initial-cluster; restart all members with the same one`;
 }
 
 function noResponse({ silent }: Survey): string {

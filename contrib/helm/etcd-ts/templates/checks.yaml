@@ -26,7 +26,32 @@
   {{- fail "monitoring.rules requires monitoring.serviceMonitor" }}
 {{- end }}
 
+{{- if regexMatch "(?i)force.new.cluster" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
+  {{- fail "--force-new-cluster would make each pod a cluster of its own; restore a backup instead" }}
+{{- end }}
+{{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
+  {{- if and (eq (toJson .spec.selector.matchLabels) (include "etcd-ts.selector" $ | fromYaml | toJson)) (ne .metadata.name $name) }}
+    {{- fail (printf "this release runs as %s, and another name would start an empty cluster; set fullnameOverride=%s" .metadata.name .metadata.name) }}
+  {{- end }}
+{{- end }}
+{{- if not $running }}
+  {{- range untilStep $replicas 5 1 }}
+    {{- if lookup "v1" "PersistentVolumeClaim" $namespace (print "data-" $name "-" .) }}
+      {{- fail (printf "the claim data-%s-%d belongs to a larger cluster; install with its number of replicas" $name .) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- if $running }}
+  {{- /* The pod of a removed member exits. */ -}}
+  {{- if eq (int .Values.scaleDownRevision) .Release.Revision }}
+    {{- range untilStep $replicas (int $running.spec.replicas) 1 }}
+      {{- $pod := print $name "-" . }}
+      {{- range dig "status" "containerStatuses" (list) (lookup "v1" "Pod" $namespace $pod) }}
+        {{- if .ready }}{{ fail (printf "%s is still a member; remove it first" $pod) }}{{ end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
   {{- $before := int $running.spec.replicas }}
   {{- if and (lt $replicas $before) (ne (int .Values.scaleDownRevision) .Release.Revision) }}
     {{- $etcdctl := include "etcd-ts.etcdctl" . }}

@@ -108,6 +108,9 @@ spec:
             {{- with .toRevision }}
             - --to-revision={{ int64 . }}
             {{- end }}
+            {{- with .series }}
+            - {{ print "--series=" . | quote }}
+            {{- end }}
             {{- with .toTime }}
             - {{ print "--to-time=" . | quote }}
             {{- end }}

@@ -32,6 +32,8 @@ interface Scene {
   readonly autoJoinUrls?: readonly string[];
   /** Of `b`; that of `a` is 7. */
   readonly clusterOfB?: bigint;
+  /** The size that empty peers report. */
+  readonly emptySize?: number;
   readonly hasLeader?: boolean;
   readonly disks?: Partial<LocalDisks>;
 }
@@ -89,7 +91,9 @@ async function start(scene: Scene) {
       if (peer === 'etcd') return fail('Unimplemented');
       if (name === 'report')
         return Promise.resolve(
-          JSON.stringify(peer === 'empty' ? { nonce: to.name } : { ...REPORT, ...peer }),
+          JSON.stringify(
+            peer === 'empty' ? { nonce: to.name, size: scene.emptySize } : { ...REPORT, ...peer },
+          ),
         );
       seen.rejoins++;
       return hasLeader ? Promise.resolve(hexId(NEW_ID)) : fail('Unavailable');
@@ -181,6 +185,16 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
   it('CARE-I12: the smaller cluster has seen no election yet -> it does not bootstrap a second one', async () => {
     const { outcome } = await start({ ...scene, a: { term: 1 }, b: 'empty', hasLeader: false });
     assert.equal(outcome, 'waits');
+  });
+
+  it('CARE-I12: its peers wait with, or have bootstrapped, a smaller cluster -> no second one', async () => {
+    const waiting = await start({ ...scene, a: 'empty', b: 'empty', emptySize: 2 });
+    assert.deepEqual(
+      [waiting.outcome, waiting.rejoin.report()],
+      ['waits', '{"nonce":"own","size":3}'],
+    );
+    assert.match(waiting.log, /a, b started with another --initial-cluster/);
+    assert.equal((await start({ ...scene, a: { nonces: ['own'] } })).outcome, NEW_ID);
   });
 
   it('no peer runs -> it bootstraps or waits, as without the flag', async () => {
