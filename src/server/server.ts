@@ -221,10 +221,13 @@ export class Server {
     storage.entries.length = 0;
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
-    await this.#serving.openConsole(this.#ports);
+    // The console starts early, to show why a member has no quorum, unless that would bypass auth.
+    const awaitsAuth = rootPassword !== undefined && !this.#member.auth.isEnabled;
+    if (!awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#member.published;
     await selfHealing.start();
     if (rootPassword !== undefined) await this.#serving.enableAuth(rootPassword);
+    if (awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#ports.serveClients(handlers);
   }
 

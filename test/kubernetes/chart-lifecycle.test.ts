@@ -220,13 +220,12 @@ describe('a cluster of the Helm chart', { skip }, () => {
       });
       await writers.untilAcknowledged(10);
     }
-    await deploy('etcd', /--set (scaleDownRevision=\d+)/.exec(stderr)?.[1] ?? '');
+    await deploy('etcd', /--set (confirmRevision=\d+)/.exec(stderr)?.[1] ?? '');
     await checkCluster();
   });
 
-  it('a change of the peer URLs, or a restore over existing volumes -> rejected', async () => {
-    assert.match((await helm('etcd', 'tls.source=none')).stderr, /peer URLs .* cannot be changed/);
-    const restore = ['replicas=1', 'scaleDownRevision=4', 'restore.url=s3://b'];
+  it('a restore over existing volumes -> rejected', async () => {
+    const restore = ['replicas=1', 'confirmRevision=4', 'restore.url=s3://b'];
     assert.match((await helm('etcd', ...restore)).stderr, /the claim data-etcd-0 exists/);
   });
 

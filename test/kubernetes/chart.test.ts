@@ -1,5 +1,6 @@
 /** What the Helm chart renders, as helm and a real kube-apiserver judge it. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -10,6 +11,7 @@ import { CHART, NAMESPACE, Tools } from '../support/kubernetes/helm.ts';
 import type { PodSpec } from '../support/kubernetes/pod.ts';
 import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
 import { MemberProcess, ROOT } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const AUTH = { enabled: true, secretName: 'root' };
 const RECIPIENT = `age1${'q'.repeat(58)}`;
@@ -150,6 +152,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       [{ auth: { secretName: 'root' } }, /must be set together/],
       [{ console: { enabled: true } }, /requires auth.enabled/],
       [{ restore: { url: 's3://b' } }, /requires replicas=1/],
+      [{ extraArgs: ['--force-new-cluster'] }, /a cluster of its own/],
     ] as const) {
       const { code, stderr } = await tools.try('helm', TEMPLATE, {
         tls: { source: 'none' },
@@ -158,5 +161,94 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       assert.equal(code, 1, JSON.stringify(values));
       assert.match(stderr, reason);
     }
+  });
+
+  describe('a change of a release', () => {
+    const CORE = `/api/v1/namespaces/${NAMESPACE}`;
+
+    /** Helm's error, or '' if it has installed or upgraded the release. */
+    async function deploy(release: string, ...settings: string[]): Promise<string> {
+      const flags = ['tls.source=none', ...settings].map((setting) => `--set=${setting}`);
+      const result = await tools.try('helm', ['upgrade', '--install', release, CHART, ...flags]);
+      return result.code === 0 ? '' : result.stderr;
+    }
+
+    async function addClaim(pod: string): Promise<number> {
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+      const claim = { metadata: { name: `data-${pod}` }, spec };
+      const { status, body } = await api.request('POST', `${CORE}/persistentvolumeclaims`, claim);
+      assert.equal(status, 201, body);
+      return Date.parse(JSON.parse(body).metadata.creationTimestamp as string);
+    }
+
+    /** Creates the object of a pod, with the status that a kubelet would report. */
+    async function addReadyPod(name: string): Promise<void> {
+      const securityContext = {
+        runAsNonRoot: true,
+        allowPrivilegeEscalation: false,
+        capabilities: { drop: ['ALL'] },
+        seccompProfile: { type: 'RuntimeDefault' },
+      };
+      const spec = { containers: [{ name: 'etcd', image: 'etcd-ts', securityContext }] };
+      const { body } = await api.request('POST', `${CORE}/pods`, { metadata: { name }, spec });
+      const pod = JSON.parse(body);
+      pod.status.containerStatuses = [{ name: 'etcd', ready: true }];
+      const updated = await api.request('PUT', `${CORE}/pods/${name}/status`, pod);
+      assert.equal(updated.status, 200, updated.body);
+    }
+
+    it('that would lose the quorum -> rejected', async () => {
+      assert.equal(await deploy('etcd-a'), '');
+      await addReadyPod('etcd-a-1');
+      assert.equal(await deploy('etcd-a', 'logLevel=warn'), '');
+      await addReadyPod('etcd-a-2');
+      assert.match(await deploy('etcd-a'), /only 2 of 3 members are ready.*confirmRevision=3/);
+      assert.match(await deploy('etcd-a', 'replicas=1', 'confirmRevision=3'), /still a member/);
+      assert.equal(await deploy('etcd-a', 'confirmRevision=3'), '');
+      assert.match(await deploy('etcd-a', 'fullnameOverride=b'), /would start an empty cluster/);
+    });
+
+    it('that would start the volumes of another cluster -> rejected', async () => {
+      assert.equal(await deploy('etcd-b', 'replicas=1'), '');
+      const createdMs = await addClaim('etcd-b-1');
+      await until('the next second of a timestamp', () => Date.now() >= createdMs + 1000);
+      await addClaim('etcd-b-0');
+      await addReadyPod('etcd-b-0');
+      assert.match(await deploy('etcd-b'), /data-etcd-b-1 is older than those of all running/);
+
+      await tools.run('helm', ['uninstall', 'etcd-b']);
+      assert.match(await deploy('etcd-b', 'replicas=1'), /belongs to a larger cluster/);
+      assert.match(await deploy('etcd-b', 'clusterDomain=x'), /peer URLs .* cannot be changed/);
+      assert.equal(await deploy('etcd-b'), '');
+    });
+
+    it('to another restore target -> rejected once the restore has completed', async () => {
+      const restore = (revision: number) =>
+        deploy('etcd-c', 'replicas=1', 'restore.url=s3://b', `restore.toRevision=${revision}`);
+      assert.equal(await restore(1), '');
+      await addClaim('etcd-c-0');
+      assert.equal(await restore(2), '');
+      await addReadyPod('etcd-c-0');
+      assert.match(await restore(3), /the restore has completed/);
+      assert.equal(await restore(2), '');
+    });
+
+    it('to another client name -> replaces only that certificate', async () => {
+      const certificates = async (name: string): Promise<X509Certificate[]> => {
+        const settings = ['tls.source=generated', `tls.clientCommonName=${name}`];
+        assert.equal(await deploy('etcd-d', ...settings), '');
+        const read = async (suffix: string): Promise<X509Certificate> => {
+          const { body } = await api.request('GET', `${CORE}/secrets/etcd-d-${suffix}`);
+          return new X509Certificate(atob(JSON.parse(body).data['tls.crt'] as string));
+        };
+        return Promise.all(['ca', 'tls', 'client-tls'].map(read));
+      };
+      const [before, after] = [await certificates('one'), await certificates('two')];
+      assert.deepEqual(
+        after.map(({ fingerprint }, at) => fingerprint === before[at]?.fingerprint),
+        [true, true, false],
+      );
+      assert.equal(after[2]?.subject, 'CN=two');
+    });
   });
 });

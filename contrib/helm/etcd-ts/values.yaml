@@ -1,7 +1,7 @@
 # Members of the cluster: 1, 3 or 5. To lower it, see "Scale" in README.md.
 replicas: 3
-# Confirms one scale-down. A rejected upgrade prints the value to use.
-scaleDownRevision: 0
+# Confirms one upgrade that puts the quorum at risk, such as a scale-down. The rejection prints the value.
+confirmRevision: 0
 
 image:
   # No image is published: build the Dockerfile, and push it to your registry.

@@ -212,6 +212,8 @@ export class MemberListeners {
 /** Whether the peer ports are as hard to get through as the client ports. */
 export function servesClientsOnPeerPorts(config: Config): boolean {
   const { listenClientUrls, listenPeerUrls, clientTls, peerTls } = config;
+  // The peer ports are served before `--root-password-file` has enabled authentication.
+  if (config.rootPasswordFile !== '') return false;
   if (!listenClientUrls.every(isSecure)) return true;
   const asksClients = clientTls?.requiresClientCert === true;
   const asksPeers = peerTls.accepting?.requiresClientCert === true;

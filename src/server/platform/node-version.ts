@@ -6,7 +6,7 @@
 import * as zlib from 'node:zlib';
 
 /** The versions of Node that `package.json` asks for. */
-const NEEDED = '20.20';
+const NEEDED = '20.19, or 22.12 and later';
 
 /** Says on stderr what is needed, and returns false, when this version of Node is too old. */
 export function isNodeNewEnough(program: string): boolean {
@@ -26,5 +26,5 @@ export function tooOldText(
 ): string | undefined {
   if (node.major >= 20 && node.hasCrc32) return undefined;
   const found = `${process.execPath} is ${process.version}`;
-  return `${program} needs Node.js ${NEEDED} or newer, but ${found}.\n`;
+  return `${program} needs Node.js ${NEEDED}, but ${found}.\n`;
 }

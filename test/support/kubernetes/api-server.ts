@@ -12,7 +12,7 @@ import { freePort, type Place, temporaryFolder } from '../processes.ts';
 import { Authority } from '../tls/certificates.ts';
 import { until } from '../until.ts';
 
-const PROGRAMS = ['kube-apiserver', 'kubeadm'];
+const PROGRAMS = ['kube-apiserver', 'kubeadm', 'kubectl', 'helm'];
 /** A start takes several seconds of CPU time. */
 const READY_MS_MAX = 180_000;
 const LOG_CHARS_MAX = 100_000;

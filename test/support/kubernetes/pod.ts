@@ -149,7 +149,7 @@ export class Pod {
   ): Promise<[string, ...string[]]> {
     const { place, read } = this.#options;
     const { runAsUser, runAsGroup, fsGroup } = this.spec.securityContext;
-    const env: Record<string, string> = { PATH: '/image', HOME: '/' };
+    const env: Record<string, string> = { PATH: '/image' };
     const expand = (text: string): string =>
       text.replaceAll(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? assert.fail(all));
     for (const { configMapRef, secretRef } of container.envFrom) {

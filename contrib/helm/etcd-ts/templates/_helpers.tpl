@@ -63,3 +63,8 @@ that scaling changes no certificate. A wildcard would make peers depend on rever
 {{- define "etcd-ts.etcdctl" -}}
 kubectl --namespace {{ .Release.Namespace }} exec -it {{ include "etcd-ts.fullname" . }}-0 -- etcdctl{{ if .Values.auth.enabled }} --user root{{ end }}
 {{- end }}
+
+{{/* Identifies the state that a restore produces. */}}
+{{- define "etcd-ts.restoreTarget" -}}
+{{ omit .Values.restore "ageIdentitySecret" | toJson }}
+{{- end }}

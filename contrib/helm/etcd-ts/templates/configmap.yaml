@@ -7,5 +7,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "etcd-ts.metadata" (list . "") | nindent 2 }}
+  annotations:
+    # The volumes outlive the release. A reinstall checks that it keeps their peer URLs.
+    helm.sh/resource-policy: keep
 data:
   ETCD_INITIAL_CLUSTER: {{ join "," $members | quote }}

@@ -37,6 +37,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "etcd-ts.metadata" (list . "") | nindent 2 }}
+  {{- if .Values.restore.url }}
+  annotations:
+    etcd-ts/restore: {{ include "etcd-ts.restoreTarget" . | quote }}
+  {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless

@@ -1,11 +1,18 @@
 {{- if eq .Values.tls.source "generated" }}
-{{- /* Existing Secrets are reused. To renew a certificate, delete its Secret and upgrade. */ -}}
+{{- /* A certificate is reused until its names change. To renew it, delete its Secret and upgrade. */ -}}
 {{- $name := include "etcd-ts.fullname" . }}
 {{- $days := 3650 }}
+{{- $subjects := dict
+  "-tls" (list $name (list "127.0.0.1") (include "etcd-ts.dnsNames" . | splitList "," | concat (list)))
+  "-client-tls" (list .Values.tls.clientCommonName (list) (list)) }}
 {{- $secrets := dict }}
 {{- range list "-ca" "-tls" "-client-tls" }}
   {{- with lookup "v1" "Secret" $.Release.Namespace (print $name .) }}
-    {{- $_ := set $secrets (trimPrefix $name .metadata.name) .data }}
+    {{- $suffix := trimPrefix $name .metadata.name }}
+    {{- $names := get $subjects $suffix | toJson | sha256sum }}
+    {{- if eq (dig "metadata" "annotations" "etcd-ts/names" $names .) $names }}
+      {{- $_ := set $secrets $suffix .data }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
@@ -20,9 +27,6 @@
   {{- $_ := set $secrets "-ca" (dict "tls.crt" (b64enc $ca.Cert) "tls.key" (b64enc $ca.Key)) }}
 {{- end }}
 
-{{- $subjects := dict
-  "-tls" (list $name (list "127.0.0.1") (include "etcd-ts.dnsNames" . | splitList "," | concat (list)))
-  "-client-tls" (list .Values.tls.clientCommonName (list) (list)) }}
 {{- range $suffix, $subject := $subjects }}
   {{- if not (hasKey $secrets $suffix) }}
     {{- $pair := genSignedCert (index $subject 0) (index $subject 1) (index $subject 2) $days $ca }}
@@ -39,6 +43,7 @@ metadata:
   annotations:
     # The volumes outlive the release, and so must the certificates that its clients hold.
     helm.sh/resource-policy: keep
+    etcd-ts/names: {{ get $subjects $suffix | toJson | sha256sum | quote }}
 type: kubernetes.io/tls
 data:
   {{- toYaml $data | nindent 2 }}

@@ -3,6 +3,7 @@
  * the AWS config files. Credentials are left to the SDK's default chain. See docs/object-stores.md.
  */
 import { readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { loadSharedConfigFiles } from '@smithy/core/config';
 import type { BucketPlace } from '../../config/backup-url.ts';
 
@@ -20,6 +21,7 @@ type Section = Readonly<Record<string, string | undefined>>;
 
 /** Reads the config files again on each call. Rejects if the CA bundle cannot be read. */
 export async function loadAwsSettings(location: BucketPlace): Promise<AwsSettings> {
+  ensureHome();
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = variable('AWS_PROFILE') ?? 'default';
   const profile: Section = { ...configFile[name], ...credentialsFile[name] };
@@ -37,6 +39,15 @@ export async function loadAwsSettings(location: BucketPlace): Promise<AwsSetting
     forcePathStyle: style === 'path' || (style !== 'virtual' && endpoint !== undefined),
     ca: await readCaBundles(variable('AWS_CA_BUNDLE') ?? profile['ca_bundle']),
   };
+}
+
+/** The SDK looks for `~/.aws`, and throws for a user with neither HOME nor a passwd entry. */
+function ensureHome(): void {
+  try {
+    homedir();
+  } catch {
+    process.env['HOME'] = '/';
+  }
 }
 
 /** The endpoint from the config file: that of the profile's `services` section, else its own. */

@@ -45,4 +45,9 @@ describe('servesClientsOnPeerPorts: only where that is no way around TLS', () =>
       });
     }
   }
+
+  it('--root-password-file -> false, since auth may not be enabled yet', async () => {
+    const { config } = await load({ argv: ['--root-password-file=password'] });
+    assert.equal(servesClientsOnPeerPorts(config), false);
+  });
 });

@@ -16,7 +16,7 @@ describe('node-version', () => {
       const text = tooOldText('etcd-ts', { major, hasCrc32 });
       assert.equal(text === undefined, isFine);
       if (text !== undefined)
-        assert.match(text, /^etcd-ts needs Node\.js 20\.20 or newer, but .*\n$/);
+        assert.match(text, /^etcd-ts needs Node\.js 20\.19, or 22\.12 and later, but .*\n$/);
     });
   }
 
