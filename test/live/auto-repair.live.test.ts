@@ -48,10 +48,10 @@ describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
     const obstacle = join(victim.dataDir, 'wrong-state.tmp');
     mkdirSync(obstacle);
     victim.spawn();
-    await comes(/failed to repair the state.*EISDIR/, () => victim.log);
+    await comes(/failed to compare KV hashes or repair this member.*EISDIR/, () => victim.log);
     assert.doesNotMatch(victim.log, /applying snapshot/);
     rmSync(obstacle, { recursive: true });
-    await comes(/repaired the state/, () => victim.log);
+    await comes(/repair finished/, () => victim.log);
     assert.equal(await ctl(victim, 'get', 'k'), 'k\nas-written\n');
   });
 });

@@ -72,7 +72,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       }, /space exceeded/);
     await underLoad(t, cluster, undefined, async () => {
       await fill(() => '/report');
-      await comes(/cleared NOSPACE/, () => cluster.members.map(({ log }) => log).join());
+      await comes(/cleared the NOSPACE alarm/, () => cluster.members.map(({ log }) => log).join());
     });
     // Discard the rest of the history, so that live keys alone raise the next alarm.
     await comes(/^200/, () => page(one, '/readyz'));
@@ -126,7 +126,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     await victim.kill();
     await victim.restart();
     assert.equal(await ctl(victim, 'get', 'k'), 'k\nas-written\n');
-    assert.doesNotMatch(victim.log, /differs/);
+    assert.doesNotMatch(victim.log, /has diverged from|KV hash differs/);
   });
 
   it('CARE-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
@@ -142,9 +142,9 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     await comes(/^503 .*state failed/s, () => page(sound, '/readyz'));
     assert.match(await page(victim, '/readyz'), /^503 .*state failed/s);
     assert.doesNotMatch(await ctl(victim, 'get', 'k', '--consistency=s'), /rotten/);
-    assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared CORRUPT/);
+    assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared the CORRUPT alarm/);
     absent.spawn();
-    await comes(/repaired the state/, () => victim.log);
+    await comes(/repair finished/, () => victim.log);
     await comes(/^200/, () => page(victim, '/readyz'));
     assert.equal(await ctl(victim, 'put', 'again', 'v'), 'OK\n');
     for (const member of cluster.members)
@@ -173,14 +173,14 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     const replace = (name: string) =>
       utl('member', 'replace', name, `--endpoints=${cluster.endpoints}`);
     assert.match(await replace('m1'), /^1 Error: m1 is still running/);
-    assert.match(await replace('m7'), /^1 Error: m7 is none of the members/);
+    assert.match(await replace('m7'), /^1 Error: member m7 not found/);
     await ctl(victim, 'put', 'load/1', 'v');
     await Promise.all([victim.stop(), dead.kill()]);
     damage(victim);
     victim.spawn();
-    assert.match(await replace('m1'), /^1 Error: 1 of 3 voters answer, and the quorum is 2/);
+    assert.match(await replace('m1'), /^1 Error: 1 of 3 voters respond, and the quorum is 2/);
     assert.equal(await victim.exited, 1);
-    assert.match(victim.log, /m1 cannot be replaced: .*knows no leader/);
+    assert.match(victim.log, /m1 cannot be replaced: .*it has no leader/);
     assert.deepEqual(readdirSync(victim.dataDir), ['member']);
     assert.doesNotMatch(alive.log, /configuration change through raft/);
   });
@@ -191,7 +191,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
   }, async (t) => {
     const cluster = await clusterWith(t, 3, '--slow-disk-threshold=250ms', STABLE_LEADER);
     const slow = await cluster.leader();
-    await comes(/measured the disk of the log.*writes a second/, () => slow.log);
+    await comes(/measured WAL fsync latency.*writes a second/, () => slow.log);
     await underLoad(t, cluster, slow, async () => {
       const syncs = 'fsync,fdatasync';
       const tracer = spawn(
@@ -204,10 +204,13 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       const next = await cluster.leader();
       await sleep(4000);
       assert.ok(next !== slow && next === (await cluster.leader()));
-      assert.match(await page(slow, '/health'), /"true","reason":"a sync of the log takes/);
+      assert.match(await page(slow, '/health'), /"true","reason":"WAL fsync takes/);
       tracer.kill();
     });
-    await comes(/quick again/, async () => (await ctl(slow, 'put', 'k', 'v')) + slow.log);
+    await comes(
+      /fsync latency is back below/,
+      async () => (await ctl(slow, 'put', 'k', 'v')) + slow.log,
+    );
   });
 });
 

@@ -18,7 +18,7 @@ export function scrubSeries(passes: Readonly<Record<string, number>>): NumberSer
   return {
     type: 'counter',
     name: 'etcd_ts_scrub_passes_total',
-    help: 'Passes of the background scrub over all stored values, by result.',
+    help: 'Total number of background passes that verified the checksums of all stored values, by result.',
     read: () => Object.entries(passes).map(([result, value]) => ({ labels: { result }, value })),
   };
 }

@@ -16,19 +16,23 @@ export function memorySeries(
       ),
       byConsumer(
         'etcd_ts_memory_share_bytes',
-        'The share of the memory budget of a consumer.',
+        'Bytes of the memory budget that are assigned to each cache or buffer.',
         () => namedShares(plan.shares),
       ),
-      byConsumer('etcd_ts_memory_used_bytes', 'The memory that a consumer holds.', () => {
-        const { index, valueCache, writeBuffer, ranges } = member.store.memoryBytes;
-        return [
-          ['key_index', index],
-          ['value_cache', valueCache],
-          ['raft_log', member.raft.logBytes],
-          ['write_buffer', writeBuffer],
-          ['ranges', ranges],
-        ];
-      }),
+      byConsumer(
+        'etcd_ts_memory_used_bytes',
+        'Bytes of memory that each cache, buffer or index currently uses.',
+        () => {
+          const { index, valueCache, writeBuffer, ranges } = member.store.memoryBytes;
+          return [
+            ['key_index', index],
+            ['value_cache', valueCache],
+            ['raft_log', member.raft.logBytes],
+            ['write_buffer', writeBuffer],
+            ['ranges', ranges],
+          ];
+        },
+      ),
     ],
   };
 }

@@ -16,17 +16,17 @@ function backupSeries({ backups }: SelfHealing): Series[] {
   return [
     gauge(
       'etcd_ts_backup_unsaved_seconds',
-      'Age of the oldest write that is not in the backup; on the leader.',
+      'Age of the oldest write that is not yet in the continuous backup. Only the leader exports it.',
       () => (log?.isInCharge === true ? log.unsavedMs() / 1000 : undefined),
     ),
     gauge(
       'etcd_ts_backup_snapshot_timestamp_seconds',
-      'Time of the newest snapshot in the backup; on the leader.',
+      'Unix time of the newest snapshot in the continuous backup. Only the leader exports it.',
       () => log?.series && (log.series.base?.atMs ?? 0) / 1000,
     ),
     counted(
       'etcd_ts_backup_failures_total',
-      'Failed attempts to back up.',
+      'Total number of failed backup operations, by part: log, snapshot or retention.',
       'part',
       () => backups?.failures,
     ),
@@ -37,14 +37,14 @@ function healingSeries({ space, learners, absences, repair, disk }: SelfHealing)
   return [
     counted(
       'etcd_ts_space_actions_total',
-      'Steps taken to reclaim space.',
+      'Total number of steps taken by --auto-reclaim-space, by action: compact, defragment or disarm.',
       'action',
       () => space?.actions,
     ),
     {
       type: 'gauge',
       name: 'etcd_ts_prefix_bytes',
-      help: 'Size of the keys and newest values under the largest prefixes.',
+      help: 'Size of the keys and current values under each of the largest key prefixes.',
       read: () =>
         space?.prefixes.map((share) => ({
           labels: { prefix: prefixText(share) },
@@ -53,13 +53,13 @@ function healingSeries({ space, learners, absences, repair, disk }: SelfHealing)
     },
     counter(
       'etcd_ts_learner_promotions_total',
-      'Learners that were promoted unasked.',
+      'Total number of learners that were promoted automatically.',
       () => learners?.promoted,
     ),
     {
       type: 'gauge',
       name: 'etcd_ts_member_absent_seconds',
-      help: 'Time for which a member has not been connected to this one.',
+      help: 'How long an absent member has been disconnected from this member.',
       read: () =>
         absences?.absent.map(({ member, hasStarted, ms }) => ({
           labels: { id: hexId(member.id), name: member.name, started: String(hasStarted) },
@@ -68,28 +68,28 @@ function healingSeries({ space, learners, absences, repair, disk }: SelfHealing)
     },
     counted(
       'etcd_ts_state_comparisons_total',
-      "Comparisons of the state with the majority's.",
+      'Total number of KV hash comparisons with the other members, by result.',
       'result',
       () => repair?.comparisons,
     ),
     gauge(
       'etcd_ts_state_repairing',
-      'Whether a wrong state is being replaced.',
+      '1 while this member rejects clients because its KV hash differs from that of other members, otherwise 0.',
       () => repair && Number(repair.isRepairing),
     ),
     counter(
       'etcd_ts_state_repairs_total',
-      'Wrong states that were replaced.',
+      "Total number of completed repairs of this member's diverged backend.",
       () => repair?.repairs,
     ),
     gauge(
       'etcd_ts_disk_slow',
-      'Whether syncs of the log are over the threshold.',
+      '1 while WAL fsync latency is above --slow-disk-threshold, otherwise 0.',
       () => disk && Number(disk.isSlow),
     ),
     counter(
       'etcd_ts_disk_hand_overs_total',
-      'Hand-overs because of a slow disk.',
+      'Total number of leadership transfers because of a slow disk.',
       () => disk?.handOvers,
     ),
   ];
@@ -98,7 +98,7 @@ function healingSeries({ space, learners, absences, repair, disk }: SelfHealing)
 export function limitSeries(limits: RateLimiter): Series {
   return counted(
     'etcd_ts_limit_refusals_total',
-    'Calls that were over a limit.',
+    'Total number of requests that were rejected by each rate limit.',
     'limit',
     () => limits.refusals,
   );
@@ -114,13 +114,13 @@ export function reloadSeries(meters: ReloadMeters): Series[] {
   return [
     counted(
       'etcd_ts_reloads_total',
-      'Times that settings were read again.',
+      'Total number of configuration reloads, by result: applied or failed.',
       'result',
       () => meters.results,
     ),
     gauge(
       'etcd_ts_settings_needing_restart',
-      'Changed settings that take a restart.',
+      'Number of changed settings that take effect only after a restart.',
       () => meters.waiting.length,
     ),
   ];

@@ -22,7 +22,7 @@ export interface Absence {
  * each absence.
  */
 export class AbsentMembers implements PeriodicTask {
-  readonly purpose = 'look for absent members';
+  readonly purpose = 'check for absent members';
   readonly intervalMs = 1000;
   /** The members that have been disconnected for at least `--absent-member-time`. */
   absent: readonly Absence[] = [];
@@ -53,14 +53,16 @@ export class AbsentMembers implements PeriodicTask {
     conditions.members = this.absent.map(textOf).join('; ') || undefined;
     for (const absence of this.absent.filter(({ member }) => !reported.has(member.id))) {
       const id = hexId(absence.member.id);
-      const hint = `start it, or run: etcdutl-ts member replace ${id}, or: etcdctl member remove ${id}`;
-      logger.warn('a member is absent', { reason: textOf(absence), hint });
+      const hint = `start the member, replace it (etcdutl-ts member replace ${id}), or remove it (etcdctl member remove ${id})`;
+      logger.warn('a member is unreachable or has not started', { reason: textOf(absence), hint });
     }
   }
 }
 
 function textOf({ member, hasStarted, ms }: Absence): string {
   const time = goDurationText(1000 * Math.floor(ms / 1000));
-  const what = hasStarted ? `has been away for ${time}` : `was added, and has not come in ${time}`;
+  const what = hasStarted
+    ? `has been unreachable for ${time}`
+    : `was added ${time} ago and has not started`;
   return `member ${nameOf(member)} (${member.peerURLs.join()}) ${what}`;
 }

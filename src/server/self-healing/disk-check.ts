@@ -39,11 +39,11 @@ function measureDisk(folder: string, thresholdMs: number, ports: DiskCheckPorts)
   const ms = Math.max(times[times.length >> 1] ?? 0, 0.001);
   const rate = `one client gets at most ${Math.ceil(1000 / ms)} writes a second`;
   const rating =
-    (ms >= thresholdMs && 'too slow to lead; give the log an SSD of its own (--wal-dir)') ||
-    (ms > GOOD_MS && 'enough for light use, slow for Kubernetes') ||
-    'quick enough for any use';
+    (ms >= thresholdMs && 'too slow for a leader; put the WAL on a dedicated SSD (--wal-dir)') ||
+    (ms > GOOD_MS && 'fast enough for light use, but slow for Kubernetes') ||
+    'fast enough for any use';
   const fields = { folder, 'sync-takes': goDurationText(ms), meaning: `${rating}: ${rate}` };
-  ports.logger[ms > GOOD_MS ? 'warn' : 'info']('measured the disk of the log', fields);
+  ports.logger[ms > GOOD_MS ? 'warn' : 'info']('measured WAL fsync latency', fields);
 }
 
 /** Appends and fsyncs one page at a time; returns the duration of each step in ms. */

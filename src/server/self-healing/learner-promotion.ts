@@ -32,7 +32,10 @@ export async function checkLearnerState(
   if (learner?.isLearner !== true) return undefined;
   const report = await requestReport(callPeer, learner);
   if (report === 'unsupported' || (report !== 'silent' && report.isTrusted)) return undefined;
-  return new ServerError('SERVER_LEARNER_NOT_READY', 'the learner does not serve a trusted state');
+  return new ServerError(
+    'SERVER_LEARNER_NOT_READY',
+    'the learner is unreachable, has not compared its KV hash yet, or is being repaired',
+  );
 }
 
 /**
@@ -77,7 +80,7 @@ export class LearnerPromotion implements PeriodicTask {
     if (ready === undefined) return;
     await reconfigure((done) => member.reconfiguration.promote(ready.id, done));
     this.promoted++;
-    logger.info('promoted a learner, since it is in sync', {
+    logger.info('promoted a learner that has caught up with the leader', {
       'member-id': hexId(ready.id),
       name: ready.name,
     });

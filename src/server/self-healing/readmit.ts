@@ -49,11 +49,11 @@ export async function readmit(
   const request = parseLike<RejoinRequest>({ urls: '', id: '' }, text);
   const urls = request?.urls ?? text;
   if (!raft.isLeader)
-    throw rejection(raft.leader === 0n ? 'it knows no leader' : 'it does not lead');
+    throw rejection(raft.leader === 0n ? 'it has no leader' : 'it is not the leader');
   // Confirms the leadership, and that all committed membership changes are applied here.
   await awaitReadIndex(member);
   const old = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
-  if (old === undefined) throw rejection('no member has these URLs; run etcdctl member add');
+  if (old === undefined) throw rejection('no member has these peer URLs; run etcdctl member add');
   // An initial member has a name from the bootstrap on, so it always counts as started.
   const hasStarted =
     old.name !== '' ||
@@ -89,7 +89,7 @@ export async function readmit(
     'former-member-id': hexId(old.id),
     'member-id': hexId(next.id),
   };
-  logger.warn('replaced a member, since it has lost its data', fields);
+  logger.warn('replaced a member that lost its data', fields);
   return hexId(next.id);
 }
 

@@ -54,7 +54,7 @@ const FIRST_PAUSE_MS = 50;
 const REMINDER_TRIES = 30;
 
 const OVERRIDE =
-  'only if you know that they have no data: to bootstrap without them, start a majority of the members once without --auto-repair-interval';
+  'if you are sure that they have no data, you can bootstrap without them: start a majority of the members once without --auto-repair-interval';
 
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
@@ -132,7 +132,10 @@ export class Rejoin {
         // The volume may have been mounted during the survey.
         if (typeof step !== 'string') return disks.hasWal() ? undefined : step;
         if (step !== logged || tries % REMINDER_TRIES === 0)
-          logger.warn('this member has no data, and waits before it starts', { reason: step });
+          logger.warn(
+            'this member has no data; waiting until it can safely bootstrap or join the cluster',
+            { reason: step },
+          );
         logged = step;
         await sleep(scheduler, Math.min(FIRST_PAUSE_MS * (tries + 1), TRY_MS));
       }
@@ -273,9 +276,12 @@ export class Rejoin {
     if (missing !== undefined) return missing;
     if (this.#oldMember === undefined) {
       disks.rehearse();
-      logger.warn('this member has lost its data: asking to come back as a new one', {
-        'former-member-id': hexId(own.id),
-      });
+      logger.warn(
+        'this member has lost its data; asking the leader to replace it with a new member',
+        {
+          'former-member-id': hexId(own.id),
+        },
+      );
     }
     this.#oldMember = own;
     // The leader is unknown, so ask every member that was not silent; all others reject the

@@ -36,7 +36,7 @@ export interface SlowDiskPorts extends TaskPorts {
 
 /** Samples WAL fsync latency, keeps the health condition `disk`, and transfers leadership. */
 export class SlowDisk implements PeriodicTask {
-  readonly purpose = 'hand over from a slow disk';
+  readonly purpose = 'transfer leadership away from a slow disk';
   readonly intervalMs = 500;
   /** Completed leadership transfers. */
   handOvers = 0;
@@ -79,9 +79,11 @@ export class SlowDisk implements PeriodicTask {
     if (sample === undefined) return;
     this.#samples = [...this.#samples, sample].slice(-KEPT_SAMPLES);
     const took = goDurationText(Math.round(sample));
-    member.conditions.disk = this.isSlow ? `a sync of the log takes ${took}` : undefined;
-    if (this.isSlow && !wasSlow) logger.warn('the disk of the log is slow', { took });
-    if (wasSlow && !this.isSlow) logger.info('the disk of the log is quick again', { took });
+    member.conditions.disk = this.isSlow ? `WAL fsync takes ${took}` : undefined;
+    if (this.isSlow && !wasSlow)
+      logger.warn('WAL fsync latency is above --slow-disk-threshold', { took });
+    if (wasSlow && !this.isSlow)
+      logger.info('WAL fsync latency is back below --slow-disk-threshold', { took });
     if (this.isSlow && member.raft.isLeader && nowMs >= this.#cooldownUntilMs)
       await this.#moveLeader(took);
   }
@@ -124,9 +126,12 @@ export class SlowDisk implements PeriodicTask {
       )
       .sort((a, b) => a.ms - b.ms);
     if (best === undefined)
-      throw new RepairError('REPAIR_REJECTED', 'no member in sync tells of a better disk');
+      throw new RepairError(
+        'REPAIR_REJECTED',
+        'no up-to-date voter reports an fsync latency below half of --slow-disk-threshold',
+      );
     const fields = { to: nameOf(best.voter), took, 'takes-there': goDurationText(best.ms) };
-    logger.warn('handing leadership over, since the disk is slow', fields);
+    logger.warn('transferring leadership, since WAL fsync is slow on this member', fields);
     this.#cooldownUntilMs = member.clock.monotonicMs() + COOLDOWN_MS;
     await transferLeadership(member, best.voter.id);
     this.handOvers++;

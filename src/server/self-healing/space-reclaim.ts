@@ -87,7 +87,7 @@ export class SpaceReclaim implements PeriodicTask {
     const revision = this.#expired;
     if (revision > Math.max(1, member.store.compactRevision)) {
       const retention = goDurationText(this.#autoReclaimRetentionMs);
-      logger.warn('compacting, since the quota is near', {
+      logger.warn('compacting, since the database is near its quota', {
         revision,
         retention,
         ...sizeFields(member.size),
@@ -106,7 +106,7 @@ export class SpaceReclaim implements PeriodicTask {
     });
     if (member.size.totalBytes - member.size.inUseBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes)
       return;
-    logger.warn('defragmenting, since the quota is near', sizeFields(member.size));
+    logger.warn('defragmenting, since the database is near its quota', sizeFields(member.size));
     await member.defragment();
     this.actions.defragment++;
   }
@@ -122,7 +122,7 @@ export class SpaceReclaim implements PeriodicTask {
         continue;
       await disarmAlarm(member, id, AlarmType.NOSPACE);
       this.actions.disarm++;
-      logger.info('cleared NOSPACE, since there is room again', {
+      logger.info('cleared the NOSPACE alarm, since the database is below its quota again', {
         'member-id': hexId(id),
         ...sizeFields(member.size),
       });
@@ -147,7 +147,7 @@ export class SpaceReclaim implements PeriodicTask {
       .map((one) => `${prefixText(one)} ${humanBytes(one.bytes)}`);
     const used = `${humanBytes(size.totalBytes)} of ${humanBytes(Math.max(0, quota.bytes))}`;
     conditions.space = isFull
-      ? `NOSPACE: ${used} are taken; largest prefixes: ${largest.join(', ') || 'none'}`
+      ? `NOSPACE: ${used} used; largest prefixes: ${largest.join(', ') || 'none'}`
       : undefined;
   }
 }

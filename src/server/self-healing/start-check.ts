@@ -39,7 +39,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   if (strangers.length > 0) {
     throw new ServerError(
       'SERVER_START_REFUSED',
-      `failed to join ${strangers.map(nameOf).join(', ')}: the cluster was bootstrapped twice with the same IDs, and this member has the other history; its data is unchanged`,
+      `failed to join ${strangers.map(nameOf).join(', ')}: the cluster was bootstrapped twice with the same IDs, and this member's data is from the other bootstrap; the data was left unchanged`,
     );
   }
   if (members.length === 0) return false;
@@ -58,7 +58,10 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     return true;
   }
   if (vote.dissenters.length > 0) {
-    logger.error('states differ, and no majority agrees: nothing is repaired', voteFields(vote));
+    logger.error(
+      'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
+      voteFields(vote),
+    );
     const dissenters = [...provenance.record.dissenters, ...vote.dissenters.map(hexId)];
     provenance.update({ dissenters: [...new Set(dissenters)] });
   }

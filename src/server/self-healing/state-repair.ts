@@ -50,7 +50,7 @@ export interface StateRepairPorts extends TaskPorts, HashVotePorts {
  * and `send-state`.
  */
 export class StateRepair implements PeriodicTask {
-  readonly purpose = 'repair the state';
+  readonly purpose = 'compare KV hashes or repair this member';
   /** How often {@link run} polls for work. Comparisons have their own schedule, `#dueMs`. */
   readonly intervalMs = 250;
   /** Comparisons by result: confirmed, outvoted, and neither. */
@@ -149,7 +149,7 @@ export class StateRepair implements PeriodicTask {
     if (to === undefined || !raft.isLeader || this.isRepairing) {
       throw new RepairError(
         'REPAIR_REJECTED',
-        'only a sound leader sends its state, and only to members',
+        'state transfer denied: this member is not a healthy leader, or the requester is not a member',
       );
     }
     raft.resync.send(to.id);
@@ -168,12 +168,9 @@ export class StateRepair implements PeriodicTask {
     if (vote !== undefined && vote.differing.length > 0) this.#dueMs = -Infinity;
     const reason =
       vote === undefined
-        ? 'hashes cannot be compared now'
-        : 'no majority of independent voters has its hash';
-    throw new RepairError(
-      'REPAIR_REJECTED',
-      `failed to confirm the state of this member: ${reason}`,
-    );
+        ? 'KV hashes cannot be compared at the moment'
+        : 'no majority of independent voters has the same KV hash';
+    throw new RepairError('REPAIR_REJECTED', `failed to verify this member's data: ${reason}`);
   }
 
   /** Undefined if hashes cannot be compared now, or a snapshot replaced the state meanwhile. */
@@ -223,7 +220,7 @@ export class StateRepair implements PeriodicTask {
     if (isOutvoted) {
       this.repairs++;
       logger.info(
-        'repaired the state: it equals that of the majority; serving again',
+        "repair finished: the KV hash matches the majority's; serving clients again",
         voteFields(vote),
       );
     }
@@ -244,7 +241,7 @@ export class StateRepair implements PeriodicTask {
     for (const { memberID: id } of member.alarms.list(AlarmType.CORRUPT)) {
       if (!vote.hashes.has(id) && vote.hashes.size < member.cluster.members.length) continue;
       this.#proposeAlarm(AlarmAction.DEACTIVATE, id, () =>
-        logger.info('cleared CORRUPT, since the hashes agree', {
+        logger.info('cleared the CORRUPT alarm, since the KV hashes match', {
           'member-id': hexId(id),
           ...voteFields(vote),
         }),
@@ -282,7 +279,10 @@ export class StateRepair implements PeriodicTask {
     const isLasting = nowMs >= graceEndMs;
     if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
     if (vote.dissenters.length > 0)
-      logger.error('states differ, and no majority agrees: nothing is repaired', voteFields(vote));
+      logger.error(
+        'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
+        voteFields(vote),
+      );
     // Within the grace period, a member that was confirmed before keeps serving.
     if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
     provenance.update({ dissenters });
@@ -292,7 +292,10 @@ export class StateRepair implements PeriodicTask {
     if (!isLasting || isOutvoted || member.cluster.isLearner) return;
     if (member.alarms.has(member.raft.id, AlarmType.CORRUPT)) return;
     this.#proposeAlarm(AlarmAction.ACTIVATE, member.raft.id, () =>
-      logger.error('raised CORRUPT, since no majority decides between the states', { dissenters }),
+      logger.error(
+        'raised the CORRUPT alarm, since KV hashes differ and no majority agrees on one',
+        { dissenters },
+      ),
     );
   }
 
@@ -307,7 +310,7 @@ export class StateRepair implements PeriodicTask {
     // A repair that is being retried has been logged already.
     if (this.#saving !== undefined) return;
     logger.error(
-      'the state differs from that of the majority: serving no clients until it is replaced',
+      'this member has diverged from the majority; rejecting clients until its backend is replaced',
       voteFields(vote),
     );
   }
@@ -324,7 +327,7 @@ export class StateRepair implements PeriodicTask {
     if (provenance.record.isOutvoted) return this.#saveStateOnce();
     throw new RepairError(
       'REPAIR_REJECTED',
-      'rejected a snapshot: this state may be the correct one',
+      "rejected a snapshot: no majority contradicts this member's data, which may be the correct copy",
     );
   }
 
@@ -341,7 +344,7 @@ export class StateRepair implements PeriodicTask {
     const { member, logger, putAside } = this.#ports;
     const state = await member.stateSnapshot();
     try {
-      logger.warn('put the wrong state aside', { path: await putAside(state) });
+      logger.warn('saved a copy of the diverged backend', { path: await putAside(state) });
     } finally {
       await state.close();
     }
@@ -354,7 +357,7 @@ export class StateRepair implements PeriodicTask {
     if (!member.raft.isLeader || to === undefined) return;
     member.raft.resync.cancel();
     await transferLeadership(member, to).catch((error: unknown) =>
-      logger.warn('failed to hand over', { error }),
+      logger.warn('failed to transfer leadership', { error }),
     );
   }
 
@@ -371,7 +374,10 @@ export class StateRepair implements PeriodicTask {
       await this.#saveStateOnce();
       const leader = member.cluster.member(member.raft.leader);
       if (leader === undefined || !this.#donors.includes(leader.id)) {
-        throw new RepairError('REPAIR_REJECTED', 'no member of the majority leads');
+        throw new RepairError(
+          'REPAIR_REJECTED',
+          "waiting for a leader that has the majority's KV hash",
+        );
       }
       if (resync.hasArrived) return;
       // Pause first: the snapshot is useless if this member has applied beyond its index.
@@ -394,8 +400,8 @@ export class StateRepair implements PeriodicTask {
     const served = !this.isRepairing;
     const serves = !isOutvoted && dissenters.length === 0;
     const reason = isOutvoted
-      ? 'the state differs from that of the majority, and is being replaced'
-      : `the state differs from that of ${dissenters.join(', ')}, and no majority allows a repair`;
+      ? 'this member has diverged from the majority, and its backend is being replaced'
+      : `this member's KV hash differs from that of ${dissenters.join(', ')}, and there is no majority to repair from`;
     member.conditions.state = serves ? undefined : reason;
     if (serves === served) return;
     member.shared.changed();

@@ -16,7 +16,9 @@ const keyList: Kind<readonly string[]> = {
   parse: (given) => {
     const keys = given.split(/[\s,]+/).filter((key) => key !== '');
     // A template with empty variables must not switch encryption off.
-    return keys.length === 0 && given.includes(',') ? fail('has commas, but no key') : keys;
+    return keys.length === 0 && given.includes(',')
+      ? fail('the list has commas, but no public key')
+      : keys;
   },
   fromYaml: (value) =>
     keyList.parse(typeof value === 'string' ? value : strings.fromYaml(value).join()),

@@ -24,6 +24,6 @@ describe('checkLearnerState', () => {
     assert.equal((await check(fail('Unavailable')))?.code, 'SERVER_LEARNER_NOT_READY');
     reconfiguration.checkLearner = () => check(report(false));
     const promoting = reconfigure((done) => reconfiguration.promote(learner.id, done));
-    await assert.rejects(sim.settled(promoting), /does not serve a trusted state/);
+    await assert.rejects(sim.settled(promoting), /has not compared its KV hash yet/);
   });
 });

@@ -51,7 +51,7 @@ describe('a leader with a slow disk', () => {
 
   it('no disk is clearly better -> stays, and says so', async () => {
     const { moves, sync } = leaderBeside(60, 300);
-    await assert.rejects(sync(300, 4), /better disk/);
+    await assert.rejects(sync(300, 4), /no up-to-date voter/);
     assert.deepEqual(moves, []);
   });
 });
