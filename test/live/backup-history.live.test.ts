@@ -86,7 +86,7 @@ describe('the histories of a backup', { skip }, () => {
     await drill.stop();
     await comes(/another cluster is writing/, () => production.log);
     const [, series] =
-      /^1 Error: these histories overlap.*\n(\S+): .*\n.* restored from \1 at r1\n$/.exec(
+      /^1 Error: several cluster histories overlap.*\n(\S+): .*\n.* restored from \1 at r1\n$/.exec(
         await restore('--trial'),
       ) ?? assert.fail();
     assert.match(await restore('--trial', `--series=${series}`), /^0 The state of revision 1 /);
@@ -119,7 +119,10 @@ describe('the histories of a backup', { skip }, () => {
     const snapshot = paths.find((path) => /-r2-.*age$/.test(path)) ?? assert.fail();
     assert.equal((await run('age', ['-d', '-i', key, '-o', plain, snapshot])).code, 0);
     assert.match(await utl('snapshot', 'restore', plain, `--data-dir=${join(folder, 'd')}`), /^0 /);
-    assert.match(await restore('--trial'), /^1 .*is encrypted: give --age-identity/s);
+    assert.match(
+      await restore('--trial'),
+      /^1 .*is encrypted: pass the private key with --age-identity/s,
+    );
     assert.match(await restore('--trial', `--age-identity=${key}`), /^0 The state of revision 3 /);
   });
 
@@ -148,7 +151,7 @@ describe('the histories of a backup', { skip }, () => {
       '--backup-interval=1s',
     );
     await ctl(member, 'put', 'k', 'v');
-    await comes(/removed files/, () => member.log);
+    await comes(/removed backup files/, () => member.log);
     await member.stop();
     assert.match(await restore('--trial'), /^0 The state of revision 42 /);
     assert.match(await restore('--list'), /-0001-\S+ from revision 3 .* to revision 80 /);

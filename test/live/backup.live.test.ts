@@ -134,7 +134,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     );
     assert.match(
       await utl('restore', url, '--trial', '--to-revision=5'),
-      /^1 Error: the backup does not have that moment.*from revision 21/s,
+      /^1 Error: the backup does not cover the requested time or revision.*from revision 21/s,
     );
   });
 
@@ -165,7 +165,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
       1,
       `--backup-url=s3://backups/x?endpoint=${s3.endpoint}/none`,
     );
-    await comes(/^200 .*the backup of the log fails: s3:\/\/backups\/x\/: \w/, async () =>
+    await comes(/^200 .*the backup of the log is failing: s3:\/\/backups\/x\/: \w/, async () =>
       page(await cluster.leader(), '/health'),
     );
   });
@@ -217,7 +217,7 @@ describe('undo', { skip }, () => {
       );
       assert.match(
         await undo('--to-revision=50'),
-        /^1 Error: revision 50 is compacted; a backup may have it/,
+        /^1 Error: revision 50 is compacted; if you have a continuous backup/,
       );
       await root('auth disable');
       assert.deepEqual(await content(client), before);

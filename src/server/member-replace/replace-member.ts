@@ -67,13 +67,13 @@ export async function replaceMember(
     ({ ID, name }) => wanted.member === name || wanted.member === hexId(ID),
   );
   if (oldMember === undefined)
-    throw rejection(`${wanted.member} is none of the members: ${namesOf(members)}`);
+    throw rejection(`member ${wanted.member} not found; the members are: ${namesOf(members)}`);
   if (twin !== undefined)
-    throw rejection(`several members are named ${wanted.member}: give the id`);
+    throw rejection(`several members are named ${wanted.member}: give the member ID instead`);
   const others = members.filter((member) => member !== oldMember);
   const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
-  if (holders.length > 0) throw rejection(`${namesOf(holders)} has these peer URLs`);
+  if (holders.length > 0) throw rejection(`the peer URLs are already used by ${namesOf(holders)}`);
   if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
     throw rejection(`another member is named ${wanted.name}`);
   // Check before each attempt: the member may come back while the cluster rejects its removal.
@@ -90,7 +90,7 @@ export async function replaceMember(
   } catch (error) {
     const rest = `etcdctl member add ${wanted.member} --peer-urls ${peerURLs.join()}`;
     throw rejection(
-      `${wanted.member} is removed, but no member added (${messageOf(error)}); run: ${rest}`,
+      `${wanted.member} was removed, but adding the new member failed (${messageOf(error)}); run: ${rest}`,
     );
   }
 }
@@ -114,7 +114,7 @@ async function checkQuorum(
   ];
   if (alive >= quorum) return members.filter((member) => !dead.includes(member));
   throw rejection(
-    `${alive} of ${voters.length} voters answer, and the quorum is ${quorum}; silent: ${namesOf(dead)}. ` +
+    `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${namesOf(dead)}. ` +
       'Start one of them, or restore the cluster from a backup',
   );
 }

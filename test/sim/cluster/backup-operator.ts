@@ -269,7 +269,10 @@ function seriesOf(name: string): string {
 
 /** A restore may refuse, or report that files are lost. */
 function unlessExplained(error: unknown): undefined {
-  if (error instanceof BackupError && !error.message.includes('leads to revision'))
+  if (
+    error instanceof BackupError &&
+    !error.message.includes('the replay differs from the original')
+  )
     return undefined;
   throw error;
 }

@@ -62,7 +62,7 @@ export class Backups {
     this.#pruning.close();
     await new Promise<void>((resolve, reject) => {
       const timer = scheduler.after(CLOSING_MS, () => {
-        logger.warn('stopping before the last writes are in the backup', {
+        logger.warn('timed out uploading the last writes to the backup; stopping without them', {
           'waited-ms': CLOSING_MS,
         });
         resolve();
@@ -71,15 +71,17 @@ export class Backups {
         .close()
         .finally(() => timer.cancel())
         .then(resolve, reject);
-    }).catch((error: unknown) => logger.warn('failed to back up the log', { error }));
+    }).catch((error: unknown) => logger.warn('failed to back up the raft log', { error }));
     this.#store.close();
   }
 
   #task(part: Part, work: { run(): Promise<void> }): PeriodicTask {
     const isRetention = part === 'retention';
-    const subject = isRetention ? 'the retention of the backup' : `the backup of the ${part}`;
+    const subject = isRetention
+      ? 'the removal of expired backup files'
+      : `the backup of the ${part}`;
     const task = {
-      purpose: isRetention ? 'remove old files of the backup' : `back up the ${part}`,
+      purpose: isRetention ? 'remove expired backup files' : `back up the ${part}`,
       intervalMs: CHECK_INTERVAL_MS,
       run: async (): Promise<void> => {
         try {
@@ -88,7 +90,7 @@ export class Backups {
           task.intervalMs = CHECK_INTERVAL_MS;
         } catch (error) {
           this.failures[part]++;
-          this.#errors.set(part, `${subject} fails: ${messageOf(error)}`);
+          this.#errors.set(part, `${subject} is failing: ${messageOf(error)}`);
           task.intervalMs = Math.min((isRetention ? 8 : 2) * task.intervalMs, RETRY_MS[part]);
           throw error;
         } finally {

@@ -73,8 +73,8 @@ export async function chooseSeries(
     own.restoredFrom?.ancestor !== undefined
       ? `the cluster was restored from ${own.restoredFrom.ancestor.series}`
       : newest === undefined
-        ? 'there is none'
-        : `this member's log does not continue ${newest.name}`;
+        ? 'the backup has no series of this cluster yet'
+        : `this member's raft log does not continue ${newest.name}`;
   return {
     kind: 'begin',
     manifest: withPresentEnd(own.restoredFrom, all),
@@ -108,7 +108,7 @@ async function afterFailover(
   const { endIndex, revision } = manifest.ancestor;
   if (link === 'differs' || endIndex > own.appliedIndex || revision > own.revision)
     return undefined;
-  const reason = `this member's log does not continue ${series.name}`;
+  const reason = `this member's raft log does not continue ${series.name}`;
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 
@@ -133,11 +133,11 @@ async function afterStart(
   if (best === undefined) return undefined;
   const { series, link, isWhole } = best;
   if (isWhole) {
-    const reason = `the cluster has started again after ${series.name}`;
+    const reason = `the cluster was restarted after ${series.name}`;
     return { kind: 'begin', manifest: descendantOf(series, 'restart'), link, reason };
   }
   const manifest = descendantOf(series, 'copy', link.segment.revision);
-  const reason = `this member's log does not continue ${series.name}`;
+  const reason = `this member's raft log does not continue ${series.name}`;
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 

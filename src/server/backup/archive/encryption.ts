@@ -79,7 +79,10 @@ export async function* decrypt(
   name: string,
 ): AsyncIterable<Uint8Array> {
   if (identities.length === 0)
-    throw new BackupError('BACKUP_REJECTED', `${name} is encrypted: give --age-identity`);
+    throw new BackupError(
+      'BACKUP_REJECTED',
+      `${name} is encrypted: pass the private key with --age-identity`,
+    );
   const decrypter = new (await import('age-encryption')).Decrypter();
   for (const identity of identities) decrypter.addIdentity(identity);
   try {

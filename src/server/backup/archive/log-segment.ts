@@ -139,11 +139,17 @@ export async function readSegment(store: BackupStore, name: string): Promise<Seg
     return { header: { name, previous: '', last, isEncrypted: false }, hash, body: rest };
   }
   if (!equalBytes(format, FORMAT_2))
-    throw new BackupError('BACKUP_DAMAGED', `${name} has a format that this version does not know`);
+    throw new BackupError(
+      'BACKUP_DAMAGED',
+      `${name} has an unknown format: it is corrupt, or from a newer version of etcd-ts`,
+    );
   const headerBytes = rest.indexOf(NEWLINE) + 1;
   const header = JSON.parse(latin1(rest.subarray(0, headerBytes))) as SegmentHeader;
   if (header.name !== name)
-    throw new BackupError('BACKUP_DAMAGED', `${name} was written as ${header.name}`);
+    throw new BackupError(
+      'BACKUP_DAMAGED',
+      `${name} was renamed or copied: its header names it ${header.name}`,
+    );
   return { header, hash, body: rest.subarray(headerBytes) };
 }
 

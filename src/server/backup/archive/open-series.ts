@@ -69,7 +69,7 @@ export async function openSeries(
   }
   const { series, link } = choice;
   const { index, revision } = link.segment;
-  logger.info('going on with the backup', { series: series.name, index });
+  logger.info('resuming the backup series', { series: series.name, index });
   const uptimeMs = uptimeOf(series.name, endOf(series)?.uptimeMs);
   const base = intactBase(series, index);
   return { head: { series: series.name, index, revision, hash: link.hash, uptimeMs, base } };
@@ -95,7 +95,7 @@ function beginSeries(
   const number = (all.at(-1)?.number ?? 0) + 1;
   const cluster = hexId(member.cluster.id);
   const series = seriesName(cluster, number, member.clock.wallMs(), random.below(2 ** 32));
-  logger.info('beginning a series of the backup', { series, reason });
+  logger.info('starting a new backup series', { series, reason });
   const bytes = encodeManifest(manifest ?? { origin: series, ancestor: undefined });
   // Without a link, archive everything that is still buffered.
   const index = link?.segment.index ?? (recent.first?.index ?? member.raft.appliedIndex + 1) - 1;

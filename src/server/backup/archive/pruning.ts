@@ -41,7 +41,7 @@ export class Pruning {
         if (this.#isClosing) return;
         await store.remove(name);
       }
-      logger.info('removed files of the backup that are beyond the retention', {
+      logger.info('removed backup files older than --backup-retention', {
         files: superseded.names.length,
         'superseded-by': superseded.by.name,
       });

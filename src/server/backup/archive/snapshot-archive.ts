@@ -114,7 +114,7 @@ export class SnapshotArchive {
       if (witness !== undefined && (member.store !== store || store.compactRevision > revision))
         throw new BackupError(
           'BACKUP_REJECTED',
-          'the state was compacted while its hash was compared',
+          'the snapshot could not be verified: a compaction ran during the KV hash comparison',
         );
       const file: SnapshotFile = {
         ...stamp,
@@ -163,7 +163,10 @@ export class SnapshotArchive {
   async *#whileOpen(series: SeriesWriter, chunks: Chunks): AsyncIterable<Uint8Array> {
     for await (const chunk of chunks) {
       if (this.#isClosing || this.#ports.log.series !== series)
-        throw new BackupError('BACKUP_REJECTED', 'this member no longer writes that series');
+        throw new BackupError(
+          'BACKUP_REJECTED',
+          'snapshot upload aborted: this member no longer writes that backup series',
+        );
       yield chunk;
     }
   }

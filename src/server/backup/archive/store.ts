@@ -66,7 +66,7 @@ export async function verify(store: BackupStore, name: string, sha256: string): 
 }
 
 function mismatch(name: string): BackupError {
-  return new BackupError('BACKUP_DAMAGED', `${name} does not match its SHA-256`);
+  return new BackupError('BACKUP_DAMAGED', `${name} is corrupt: SHA-256 checksum mismatch`);
 }
 
 /** A retryable upload of a file that fits in memory, verified by reading it back. */

@@ -65,13 +65,14 @@ async function nextEntries(
 ): Promise<ArchivedEntry[]> {
   const { baseIndex, reached, hashes } = chain;
   const checkFirst = (first: LogIndex): void => {
-    if (first > reached + 1) throw corruption(`the log before entry ${first} is missing`);
+    if (first > reached + 1)
+      throw corruption(`the backup lacks raft log entries before entry ${first}`);
   };
   checkFirst(firstIndex);
   const segment = await readSegment(backup, name);
   // A segment that directly follows or spans the snapshot has no predecessor to check against.
   if (firstIndex > baseIndex + 1 && !hashes.has(segment.header.previous))
-    throw corruption(`${name} does not continue the segment before it`);
+    throw corruption(`${name} does not continue the previous log segment`);
   const entries = await entriesOf(segment, identities);
   // Again by content, because file names of format 1 lack the first index.
   checkFirst(entries[0]?.index ?? 0);

@@ -50,7 +50,7 @@ export function historyOf(session: Pick<Session, 'open'>, prefix: Uint8Array): R
           reject(
             new RpcError(
               failure?.code ?? 'Unavailable',
-              `reading the history: ${failure?.message ?? 'it has ended'}`,
+              `failed to read the key history: ${failure?.message ?? 'the watch stream was closed'}`,
             ),
           ),
         onMessage: (message) => {

@@ -58,7 +58,9 @@ export class PointInTimeState {
    */
   async lend(directory: string, use: UseState): Promise<void> {
     if (await this.#attempt(directory, use)) return;
-    this.#ports.logger.info('starting over, to stop before the entry of the next revision');
+    this.#ports.logger.info(
+      'the replay passed the target revision; replaying again to stop before the next one',
+    );
     await this.#attempt(directory, use);
   }
 
@@ -118,19 +120,25 @@ export class PointInTimeState {
         await this.#download(base, path);
       } catch (error) {
         if (!isLost(error)) throw error;
-        logger.error('the snapshot is damaged', { error });
+        logger.error('skipping a corrupt or missing snapshot of the backup', { error });
         files.remove(path);
         continue;
       }
       const { snapshots } = this.#plan.history;
       if (base.verification !== 'confirmed' && snapshots.at(-1)?.verification === 'confirmed') {
-        logger.warn('no majority has confirmed this snapshot: its member may have been diverged', {
-          name: base.name,
-        });
+        logger.warn(
+          "this snapshot's KV hash was not confirmed by a majority: the member that saved it may have diverged",
+          {
+            name: base.name,
+          },
+        );
       }
       return base;
     }
-    throw new BackupError('BACKUP_DAMAGED', 'all snapshots before that moment are damaged');
+    throw new BackupError(
+      'BACKUP_DAMAGED',
+      'all snapshots before the restore target are corrupt or missing',
+    );
   }
 
   /** Decrypts the snapshot if necessary, and verifies its trailing checksum. */
@@ -173,7 +181,7 @@ export class PointInTimeState {
         if (next.revision !== 0 && next.revision !== revision) {
           throw new BackupError(
             'BACKUP_REJECTED',
-            `entry ${next.index} leads to revision ${revision}, not to ${next.revision}`,
+            `the replay differs from the original: entry ${next.index} produced revision ${revision}, expected ${next.revision}`,
           );
         }
         if (revision > target.revision) {
@@ -181,11 +189,14 @@ export class PointInTimeState {
           return;
         }
         this.#reached = next;
-        this.#logProgress('applying the log', { revision });
+        this.#logProgress('replaying the raft log', { revision });
       }
       // A snapshot or mark has a later revision than the log leads to, so segments are missing.
       if (store.currentRevision < (endOf(history)?.revision ?? 0))
-        throw new BackupError('BACKUP_DAMAGED', 'the log ends before the next snapshot');
+        throw new BackupError(
+          'BACKUP_DAMAGED',
+          'log segments are missing: the raft log ends before the next snapshot',
+        );
     } catch (error) {
       if (!isLost(error)) throw error;
       this.#stopAtDefect(error.message, store);
@@ -200,10 +211,10 @@ export class PointInTimeState {
   #stopAtDefect(defect: string, { currentRevision: revision }: Store): void {
     if (revision !== this.#plan.target.revision) {
       const whole = restorePointText({ ...this.#reached, revision });
-      throw new BackupError('BACKUP_DAMAGED', `${defect}; the backup is whole up to ${whole}`);
+      throw new BackupError('BACKUP_DAMAGED', `${defect}; the backup is intact up to ${whole}`);
     }
     this.#ports.logger.warn(
-      'the log after this revision is lost: users, roles and leases that changed before the next revision may be missing',
+      'the backup lacks the raft log after this revision: changes to users, roles and leases before the next revision may be missing',
       { revision, error: defect },
     );
   }

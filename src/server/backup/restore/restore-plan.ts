@@ -68,7 +68,7 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   const usable = selectHistories(all, request.series).filter((one) => one.snapshots.length > 0);
   const rejection = (reason: string): BackupError =>
     new BackupError('BACKUP_REJECTED', [reason, ...usable.map(historyText)].join('\n'));
-  if (usable.length === 0) throw rejection('there is no backup at this place');
+  if (usable.length === 0) throw rejection('no backup found at --backup-url');
   const plans = usable.flatMap((history) => planIn(history, target) ?? []);
   // Without this check, a target that production has deleted or never uploaded would silently be
   // restored from a clone that has it.
@@ -77,9 +77,12 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
       !plans.some((one) => one.history === history) &&
       (wasRunningAt(history, target.atMs) || plans.every((one) => mayHaveHad(history, one))),
   );
-  if (plans.length === 0) throw rejection('the backup does not have that moment, but these:');
+  if (plans.length === 0)
+    throw rejection('the backup does not cover the requested time or revision; it covers:');
   if (pruned.length > 0)
-    throw rejection('the backup does not have that moment of every history; choose with --series:');
+    throw rejection(
+      'the backup does not cover the requested time or revision in every cluster history; choose one with --series:',
+    );
   const plan = plans.findLast((one) =>
     plans.every(
       (other) => lastFileOf(other) === lastFileOf(one) || follows(one.history, other.history),
@@ -88,8 +91,8 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   if (plan === undefined) {
     throw rejection(
       new Set(plans.map(({ history }) => history.tip.origin)).size > 1
-        ? 'these are backups of several clusters; choose with --series:'
-        : 'these histories overlap in time, as those of a cluster and of a drill or a clone do; choose with --series:',
+        ? '--backup-url holds backups of several clusters; choose one with --series:'
+        : 'several cluster histories overlap in time, for example after a test restore or a clone; choose one with --series:',
     );
   }
   checkClock(plan, request.nowMs);

@@ -14,26 +14,26 @@ export function warnOfPlan(
   logger: Logger,
 ): void {
   const series = historyText(history);
-  if (all.length > 1) logger.info('restoring from this history', { series });
+  if (all.length > 1) logger.info('restoring from this cluster history', { series });
   if (earlier.length > 0) {
-    logger.warn('earlier histories have that moment, too; --series chooses one of them', {
-      earlier: earlier.map(historyText),
-    });
+    logger.warn(
+      'earlier cluster histories also cover the restore target; use --series to choose one of them',
+      {
+        earlier: earlier.map(historyText),
+      },
+    );
   }
   const unusable = all.filter(
     ({ snapshots, tip }) => snapshots.length === 0 && tip.number > history.tip.number,
   );
   if (unusable.length > 0) {
-    logger.warn('a later history has no snapshot, so its writes cannot be restored', {
+    logger.warn('a later cluster history has no snapshot, so its writes cannot be restored', {
       later: unusable.map(({ tip }) => tip.name),
     });
   }
   if (target.atMs !== Infinity && target.atMs > (endOf(history)?.atMs ?? 0)) {
-    logger.warn(
-      'the series ends before that time: later writes, if there were any, are not in it',
-      {
-        series,
-      },
-    );
+    logger.warn('the backup ends before --to-time: any later writes are not restored', {
+      series,
+    });
   }
 }

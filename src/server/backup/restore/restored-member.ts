@@ -67,7 +67,7 @@ function warnOfConsequences(
   }
   if (cluster.members.length > 1 && target.revision === Infinity) {
     logger.warn(
-      'members form a cluster only if they are restored to the same moment; ' +
+      'members form a cluster only if they are restored to the same revision; ' +
         `stop the old cluster, and give --to-revision ${revision} or one absolute --to-time for all`,
     );
   }

@@ -36,7 +36,7 @@ export async function* download(
       body.destroy();
       throw new BackupError(
         'BACKUP_STORE',
-        `failed to resume ${name}: the response does not continue the previous one`,
+        `failed to resume the download of ${name}: the response does not continue the previous one`,
       );
     }
     try {
@@ -63,7 +63,7 @@ export async function* download(
 async function* chunksOf(body: Readable, silenceMs: number): AsyncIterable<Uint8Array> {
   const arm = () =>
     setTimeout(
-      () => body.destroy(new BackupError('BACKUP_STORE', `no data for ${silenceMs} ms`)),
+      () => body.destroy(new BackupError('BACKUP_STORE', `no data received for ${silenceMs} ms`)),
       silenceMs,
     );
   let timer = arm();

@@ -32,12 +32,12 @@ export const BRING_BACK_FLAGS: readonly CommandFlag[] = [
 ];
 
 const MEANINGS: Readonly<Record<KeyOutcome, string>> = {
-  recreate: 'deleted since',
-  revert: 'overwritten since',
-  delete: 'created since',
-  new: 'created since, and kept (see --delete-new)',
-  expired: 'left out, since their lease has ended (see --outlive-leases)',
-  conflict: 'left alone, since they have a later change',
+  recreate: 'deleted after the target revision',
+  revert: 'overwritten after the target revision',
+  delete: 'created after the target revision',
+  new: 'created after the target revision, and kept (see --delete-new)',
+  expired: 'skipped, since their lease has expired or was revoked (see --outlive-leases)',
+  conflict: 'skipped, since they have a later change',
   failed: 'rejected by the cluster',
 };
 
@@ -62,7 +62,7 @@ export async function printWriteBack(
     },
   });
   for (const [outcome, count] of counts) print(`${outcome}: ${count}, ${MEANINGS[outcome]}\n`);
-  if (counts.size === 0) print('No key differs.\n');
+  if (counts.size === 0) print('No keys differ from the target revision.\n');
   if (counts.has('failed'))
     throw new CommandError('the cluster rejected some keys; the others were processed as listed');
   return counts;
@@ -82,7 +82,9 @@ export async function restoreKeys(
     new WriteBack(cluster, options).run(differences(past, present)),
   );
   if (counts.has('conflict'))
-    throw new CommandError('some keys changed while this ran; run it again to overwrite them');
+    throw new CommandError(
+      'some keys changed while this command ran and were skipped; run it again to overwrite them',
+    );
   if (counts.size > 0)
     call.print(applies ? 'Done.\n' : 'Nothing was written: add --apply to do so.\n');
 }

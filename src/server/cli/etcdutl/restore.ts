@@ -113,7 +113,7 @@ async function run(call: CommandCall): Promise<void> {
   ];
   if (modes.filter(Boolean).length !== 1) {
     throw new CommandError(
-      'give one of --data-dir, --prefix, --trial and --list',
+      'give exactly one of --data-dir, --prefix, --trial and --list',
       ExitCode.badArguments,
     );
   }
@@ -174,7 +174,7 @@ async function useOf(call: CommandCall, folder: string): Promise<UseState | unde
   const options = await restoreOptions(call, `${folder}/moment.db`);
   checkFree(options, files);
   if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
-    throw new CommandError('--work-dir must lie outside of --data-dir', ExitCode.badArguments);
+    throw new CommandError('--work-dir must be outside --data-dir', ExitCode.badArguments);
   }
   return (state, plan, point) =>
     writeRestoredMember({ state, plan, point }, options, { files, logger });

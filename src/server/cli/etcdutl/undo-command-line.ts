@@ -19,7 +19,7 @@ export function undoCommandLine(
     const value = flags.isGiven(name) ? flags.text(name) : variable;
     if (value === undefined) continue;
     const isLogin = name === 'user' && value !== '';
-    if (isLogin) note = 'Set ETCDCTL_PASSWORD for it: the password is not shown.\n';
+    if (isLogin) note = 'The password is not shown: set ETCDCTL_PASSWORD before you run this.\n';
     words.push(
       `--${name}=${isLogin && flags.text('password') === '' ? value.split(':')[0] : value}`,
     );

@@ -11,7 +11,7 @@ import { type Command, type CommandCall, exactly } from './command.ts';
 import { BRING_BACK_FLAGS, type OutcomeCounts, printWriteBack } from './restore-keys.ts';
 import { undoCommandLine } from './undo-command-line.ts';
 
-const FROM_BACKUP = 'a backup may have it: etcdutl-ts restore --prefix';
+const FROM_BACKUP = 'if you have a continuous backup, use etcdutl-ts restore --prefix';
 
 export const undoCommand: Command = {
   name: 'undo',
@@ -43,7 +43,7 @@ async function runUndo(call: CommandCall, session: Session): Promise<void> {
   const [lower, from] = [flags.number('to-revision'), flags.number('from-revision')];
   if (from > 0 && (lower === 0 || lower > from))
     throw new CommandError(
-      '--from-revision needs a --to-revision that is not above it',
+      '--from-revision requires a --to-revision that is less than or equal to it',
       ExitCode.badArguments,
     );
   const prefix = utf8Bytes(args[0] ?? '');
@@ -58,7 +58,7 @@ async function runUndo(call: CommandCall, session: Session): Promise<void> {
   } catch (error) {
     if (!messageOf(error).includes('has been compacted')) throw error;
     throw new CommandError(
-      `${lower > 0 ? `revision ${lower}` : 'the revision to go back to'} is compacted; ${FROM_BACKUP}`,
+      `${lower > 0 ? `revision ${lower}` : 'the target revision'} is compacted; ${FROM_BACKUP}`,
     );
   }
 }
@@ -71,14 +71,16 @@ async function undoLastChange(
   const { flags, ports, print } = call;
   const last = changes.at(-1);
   if (last === undefined)
-    throw new CommandError(`the history has no change under this prefix; ${FROM_BACKUP}`);
+    throw new CommandError(
+      `no change under this prefix is left in the key history; ${FROM_BACKUP}`,
+    );
   for (const { revision, puts, deletes } of changes)
     print(`revision ${revision}: ${puts} written, ${deletes} deleted\n`);
   const range = { lower: last.revision - 1, upper: last.revision };
   const undone = await undo.rangeUndoneBy(changes, flags.isSet('delete-new'));
   if (undone !== undefined) return explainEarlierUndo(call, undo, undone, range);
   print(
-    `Undoing the last of these, as --from-revision ${range.upper} --to-revision ${range.lower} does:\n`,
+    `Undoing the last of these changes (same as --from-revision ${range.upper} --to-revision ${range.lower}):\n`,
   );
   if (flags.isSet('apply') && ports.confirm !== undefined) {
     const wouldWrite = hasWrites(await preview(call, undo, range));
@@ -110,7 +112,8 @@ async function undoRange(call: CommandCall, undo: Undo, range: RevisionRange): P
   const line = undoCommandLine(call, range);
   if (!call.flags.isSet('apply')) {
     const counts = await preview(call, undo, range);
-    if (hasWrites(counts)) call.print(`Nothing was written. To write exactly this, run:\n${line}`);
+    if (hasWrites(counts))
+      call.print(`Nothing was written. To apply exactly these changes, run:\n${line}`);
     else if (counts.size > 0) call.print('Nothing was written, and --apply would write nothing.\n');
     return;
   }

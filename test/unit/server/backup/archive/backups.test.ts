@@ -105,7 +105,7 @@ describe('backups: histories', () => {
     const { files, member } = await production(3);
     await (await start(member.clone(2), files)).step(4, 5);
     await member.idle();
-    await assert.rejects(valueAt(files, { revision: 5 }), /choose with --series/);
+    await assert.rejects(valueAt(files, { revision: 5 }), /choose one with --series/);
     await assertRestores(files, [5], seriesOf(files)[1]?.name);
   });
 
@@ -134,7 +134,7 @@ describe('backups: histories', () => {
         ? await start(member.sim, files, { backupRetentionMs: 1 })
         : member;
       await original.step(...upTo(7, 20));
-      await assert.rejects(valueAt(files, { revision: 6 }), /does not have that moment/);
+      await assert.rejects(valueAt(files, { revision: 6 }), /does not cover the requested time/);
       await assertRestores(files, [20]);
     }
   });
@@ -183,7 +183,7 @@ describe('backups: retention', () => {
     const { files } = await production(20, { backupRetentionMs: 10_500 });
     assert.deepEqual(snapshotsOf(files), [[8, 11, 14, 17, 20]]);
     await assertRestores(files, upTo(8, 20));
-    await assert.rejects(valueAt(files, { revision: 7 }), /does not have that moment/);
+    await assert.rejects(valueAt(files, { revision: 7 }), /does not cover the requested time/);
   });
 
   it('BACKUP-I2: however short -> the minimum stays; a series from before a restart goes', async () => {
@@ -227,7 +227,7 @@ describe('backups: retention', () => {
     const { files, member } = await production(10, { backupRetentionMs: 1 });
     files.get(named(files, /-r5-.*db$/))?.fill(1, 5000, 5004);
     await written(member.sim, 'k', '11');
-    assert.match(String(await member.idle()), /-r5-.*does not match its SHA-256/);
+    assert.match(String(await member.idle()), /-r5-.*SHA-256 checksum mismatch/);
     await assertRestores(files, upTo(2, 11));
   });
 
@@ -264,13 +264,16 @@ describe('backups: a store that fails', () => {
     files.get(segment)?.fill(1, 20, 24);
     await assert.rejects(
       valueAt(files),
-      /does not match its SHA-256; the backup is whole up to revision 6/,
+      /SHA-256 checksum mismatch; the backup is intact up to revision 6/,
     );
     files.delete(segment);
-    await assert.rejects(valueAt(files), /is missing; the backup is whole up to revision 6/);
+    await assert.rejects(
+      valueAt(files),
+      /lacks raft log entries before entry \d+; the backup is intact up to revision 6/,
+    );
     await assertRestores(files, [6]);
     for (const revision of [1, 10])
-      await assert.rejects(valueAt(files, { revision }), /does not have that moment/);
+      await assert.rejects(valueAt(files, { revision }), /does not cover the requested time/);
   });
 
   it('BACKUP-I3: a segment with other content and a valid checksum -> the chain shows it', async () => {
@@ -279,7 +282,7 @@ describe('backups: a store that fails', () => {
     const body = (files.get(name) ?? assert.fail()).slice(0, -32);
     body[body.lastIndexOf('3'.charCodeAt(0))] = 'x'.charCodeAt(0);
     files.set(name, await gather(appendChecksum([body])));
-    await assert.rejects(valueAt(files), /does not continue the segment before it/);
+    await assert.rejects(valueAt(files), /does not continue the previous log segment/);
   });
 
   it('BACKUP-I6: the directory, the snapshot or a segment vanishes -> reported, and a new snapshot follows', async () => {
@@ -321,7 +324,7 @@ describe('backups: a store that fails', () => {
     assert.equal(files.size, size + 1);
     denied = /^$/;
     files.get(named(files, /db$/))?.fill(1, 5000, 5004);
-    assert.match(String(await member.idle()), /does not match/);
+    assert.match(String(await member.idle()), /checksum mismatch/);
     await member.step(13);
     assert.deepEqual(snapshotsOf(files), [[13]]);
   });
@@ -398,7 +401,7 @@ describe('backups: content', () => {
     await (await start(member.sim, files, settings)).step(6, 7, 8, 'a secret value');
     assert.deepEqual(snapshotsOf(files), [[7, 8, 9]]);
     assert.doesNotMatch(latin1(concatBytes([...files.values()])), /a secret value|members_removed/);
-    await assert.rejects(valueAt(files), /is encrypted: give --age-identity/);
+    await assert.rejects(valueAt(files), /is encrypted: pass the private key with --age-identity/);
     await assert.rejects(
       valueAt(files, { identities: [await generateIdentity()] }),
       /not encrypted to any key/,

@@ -127,11 +127,14 @@ describe('the bucket store', () => {
       const Body = new Readable({ read: () => undefined });
       return Promise.resolve({ ETag, Body } as unknown as GetObjectCommandOutput);
     };
-    await assert.rejects(buffer(download('f', () => stalling('1'), 5)), /no data for 5 ms/);
+    await assert.rejects(
+      buffer(download('f', () => stalling('1'), 5)),
+      /no data received for 5 ms/,
+    );
     assert.equal(requests, 5);
     await assert.rejects(
       buffer(download('f', () => stalling(String(requests)), 5)),
-      /failed to resume f/,
+      /failed to resume the download of f/,
     );
   });
 
