@@ -14,5 +14,11 @@ export interface SignedTokens {
 /** For a cluster without logins, whose users are known by their certificates alone. */
 export const NO_LOGINS: SignedTokens = {
   find: (_token, done) => done(undefined),
-  sign: () => Promise.reject(new AuthError('AUTH_FAILED', 'there are no logins')),
+  sign: () =>
+    Promise.reject(
+      new AuthError(
+        'AUTH_FAILED',
+        'password authentication is disabled, since --auth-token is empty',
+      ),
+    ),
 };

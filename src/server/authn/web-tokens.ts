@@ -111,7 +111,8 @@ export class WebTokens implements SignedTokens {
         currentDate: new Date(this.#ports.clock.wallMs()),
       });
       const identity = identityIn(payload);
-      if (identity === undefined) return this.#refuse('it does not name a user and a revision');
+      if (identity === undefined)
+        return this.#refuse('the token has no valid username and revision claims');
       const expiryMs = payload.exp === undefined ? Infinity : payload.exp * 1000;
       this.#remember(token, { identity, expiryMs });
       return identity;
@@ -189,7 +190,9 @@ async function readKeys(
     throw refused("auth: public and private keys don't match");
   }
   if (reading.asymmetricKeyType !== type) {
-    throw refused(`a key of type ${reading.asymmetricKeyType} does not do for ${signMethod}`);
+    throw refused(
+      `a key of type ${reading.asymmetricKeyType} cannot be used with sign-method ${signMethod}`,
+    );
   }
   return { signing, reading };
 }

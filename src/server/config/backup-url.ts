@@ -21,17 +21,21 @@ export function backupLocation(given: string): BackupLocation {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'file:' && url.host === '') return { folder: unescaped(url.pathname) };
   if (url?.protocol === 's3:' && url.host !== '' && url.port === '') return bucketPlace(url);
-  throw invalid('give a folder, file:///folder, or s3://bucket/prefix?endpoint=https://host:port');
+  throw invalid(
+    'expected a directory, file:///directory, or s3://bucket/prefix?endpoint=https://host:port',
+  );
 }
 
 function bucketPlace({ username, host, pathname, searchParams }: URL): BucketPlace {
   const { endpoint, region, addressing_style: style, ...others } = Object.fromEntries(searchParams);
   const [unknown] = Object.keys(others);
   if (username !== '' || endpoint?.includes('@') === true) {
-    throw invalid('keys belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL');
+    throw invalid(
+      'credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL',
+    );
   }
   if (unknown !== undefined)
-    throw invalid(`there is no parameter ${unknown}, only endpoint, region and addressing_style`);
+    throw invalid(`unknown parameter ${unknown}; expected endpoint, region or addressing_style`);
   if (style !== undefined && style !== 'path' && style !== 'virtual')
     throw invalid('addressing_style must be path or virtual');
   if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint))) {

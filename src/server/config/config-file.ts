@@ -71,7 +71,7 @@ function checkOwnKeys(text: string): void {
     if (!Object.hasOwn(SELF_HEALING_FLAGS, key)) continue;
     const number = at + 1;
     if (number > firstLines)
-      throw invalidKey(key, `line ${number} is in a second document, which is not read`);
+      throw invalidKey(key, `line ${number} is in a second YAML document, which is not read`);
     if (CURLY_QUOTED_VALUE.test(line))
       throw invalidKey(key, `line ${number} has curly quotes; type straight ones (")`);
     const first = seen.get(key) ?? { number, line };

@@ -405,7 +405,7 @@ function noticesOf(
 ): Notice[] {
   const notices: Notice[] = [];
   if (values.name === FLAGS.name.defaultValue) {
-    const problem = 'members that share the default name are taken for one another';
+    const problem = 'several members with the default name cannot be told apart';
     notices.push(warning(`--name is not set: ${problem}`, { name: values.name }));
   }
   if (values['data-dir'] === '') {

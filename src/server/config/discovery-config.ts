@@ -69,7 +69,7 @@ export function checkDiscovery(values: FlagValues): void {
     );
   }
   if (values.discovery !== '' && !/^https?:\/\/[^/]/.test(values.discovery)) {
-    throw invalid(`--discovery must be a URL of HTTP (set to ${quoted(values.discovery)})`);
+    throw invalid(`--discovery must be an http or https URL (set to ${quoted(values.discovery)})`);
   }
   if ((values['discovery-token'] === '') !== (endpoints.length === 0)) {
     throw invalid('both --discovery-token and --discovery-endpoints must be set');

@@ -76,7 +76,7 @@ const QUOTED = /^(["'])(.*)\1$/s;
 function unquoted(environment: Environment): { values: [string, string][]; notices: Notice[] } {
   const given = etcdVariables(environment).map((name) => [name, environment[name] ?? ''] as const);
   const variables = given.filter(([, value]) => QUOTED.test(value)).map(([name]) => name);
-  const message = 'environment variables have quotes around their values - leaving them out';
+  const message = 'removed the quotes around the values of these environment variables';
   return {
     values: given.map(([name, value]) => [name, value.replace(QUOTED, '$2')]),
     notices: variables.length === 0 ? [] : [warning(message, { variables })],

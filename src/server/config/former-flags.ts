@@ -19,8 +19,8 @@ const USELESS: Readonly<Partial<Record<FormerFlagName, string>>> = {
   addr: 'use --advertise-client-urls',
   'bind-addr': 'use --listen-client-urls',
   'experimental-grpc-addr': 'gRPC is served at --listen-client-urls',
-  'experimental-v3demo': 'the present API is always served',
-  'log-package-levels': '--log-level is for all parts of the server',
+  'experimental-v3demo': 'the v3 API is always served',
+  'log-package-levels': '--log-level applies to all parts of the server',
   'peer-addr': 'use --initial-advertise-peer-urls',
   'peer-bind-addr': 'use --listen-peer-urls',
   peers: 'use --initial-cluster',
@@ -62,7 +62,7 @@ function presentOf(
     case 'peer-ca-file':
       return authority(former, value, ['peer-trusted-ca-file', 'peer-client-cert-auth'], others);
     default: {
-      const instead = '--enable-v2 serves that API from the keys of the present one';
+      const instead = 'use --enable-v2, which stores v2 keys in the v3 keyspace';
       throw new ConfigError('CONFIG_REFUSED', `refused to start with --${former} (${instead})`);
     }
   }
@@ -93,5 +93,8 @@ function assigned(name: FlagName, value: unknown): Assignment {
 
 function insteadOf(former: FormerFlagName, present: string): Notice {
   const fields = { 'flag-name': former };
-  return warning(`--${former} is of etcd 3.3 and before: it sets --${present} now`, fields);
+  return warning(
+    `--${former} is a flag of etcd 3.3 and earlier; treating it as --${present}`,
+    fields,
+  );
 }

@@ -79,7 +79,7 @@ const NO_PATTERN: Readonly<Record<string, RegExp>> = {
 };
 
 function selectorOf(key: string, value: StrictValue): string {
-  if (value.kind !== 'text') throw atLine(value.line, `${key} must be one text`);
+  if (value.kind !== 'text') throw atLine(value.line, `${key} must be a single string`);
   const { text, source, line } = value;
   if (!source.includes('*') || NO_PATTERN[key]?.test(text) === true) return text;
   const instead =
@@ -115,7 +115,8 @@ function fieldsOf(
   if (given.kind !== 'mapping')
     throw atLine(given.line, `${place} must be a mapping with ${known}`);
   for (const [key, { line }] of given.fields) {
-    if (!keys.includes(key)) throw atLine(line, `${place}: ${key} is none of ${known}`);
+    if (!keys.includes(key))
+      throw atLine(line, `${place}: unknown key ${key}; expected one of ${known}`);
   }
   return given.fields;
 }

@@ -113,7 +113,7 @@ class Converter {
     const fields = new Map<string, StrictValue>();
     for (const pair of node.items) {
       const key = this.value(pair.key, line);
-      if (key.kind !== 'text') throw atLine(key.line, 'a key must be text');
+      if (key.kind !== 'text') throw atLine(key.line, 'a key must be a string');
       const first = fields.get(key.text);
       if (first !== undefined) {
         const hint = 'each item of a list begins with a dash, and a key may be given once';

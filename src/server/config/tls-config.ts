@@ -220,7 +220,7 @@ export function tlsNotices(values: FlagValues): Notice[] {
   }
   const missing = missingCipherSuites(values['cipher-suites']);
   if (missing.length > 0) {
-    notices.push(warning('cipher suites that OpenSSL has not; ignoring them', { missing }));
+    notices.push(warning('ignoring cipher suites that OpenSSL does not support', { missing }));
   }
   return notices;
 }

@@ -71,7 +71,7 @@ function ttlMs(text: string): number {
   try {
     return nanosecondsToMs(readDuration(text));
   } catch {
-    throw invalid(`ttl is no duration: ${quoted(text)}`).withHint(durationHint(text));
+    throw invalid(`ttl is not a duration: ${quoted(text)}`).withHint(durationHint(text));
   }
 }
 

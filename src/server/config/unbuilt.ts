@@ -20,7 +20,7 @@ export function checkUnbuilt(values: FlagValues): Notice[] {
     return support.state === 'ignored' ? [withoutEffect(name, support.because)] : [];
   });
   const gates = unbuiltGates(values['feature-gates']).map((gate) =>
-    warning(`feature gate ${gate} has no effect: its feature is not built yet`, { gate }),
+    warning(`feature gate ${gate} has no effect: it is not implemented`, { gate }),
   );
   return [...ignored, ...gates];
 }

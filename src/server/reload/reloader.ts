@@ -65,7 +65,10 @@ export class Reloader {
       .then(() => this.#reload(target, cause))
       .catch((error: unknown) => {
         target.autoReload.results.failed++;
-        this.#logger.error('failed to reload; all settings stay as they are', { cause, error });
+        this.#logger.error(
+          'failed to reload the configuration; the previous settings stay in effect',
+          { cause, error },
+        );
       });
   }
 
@@ -98,7 +101,7 @@ export class Reloader {
       // So a file that is empty, or half written, does not bring back all defaults.
       throw new ConfigError(
         'CONFIG_FILE',
-        'the configuration no longer has auto-reload: that takes a restart',
+        'auto-reload is missing from the new configuration; turning it off requires a restart',
       );
     }
     const settings = autoReload

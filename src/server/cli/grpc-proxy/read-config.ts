@@ -50,7 +50,9 @@ export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
 export function proxyNotices(flags: CommandFlagValues): Notice[] {
   return ['enable-pprof', 'experimental-enable-grpc-logging']
     .filter((name) => flags.isSet(name))
-    .map((name) => warning(`--${name} has no effect: it is not built`, { 'flag-name': name }));
+    .map((name) =>
+      warning(`--${name} has no effect: it is not implemented in the proxy`, { 'flag-name': name }),
+    );
 }
 
 function checkResolver(flags: CommandFlagValues): void {

@@ -8,7 +8,7 @@ import { choiceHint } from '../value-hints.ts';
 const CLIENT = 'http://localhost:2379';
 const PEER = 'http://localhost:2380';
 
-const NO_PROXY = 'a proxy on the way to a discovery service is not built yet';
+const NO_PROXY = 'an HTTP proxy for the discovery service is not implemented';
 
 const V2_STAGES = ['write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'];
 

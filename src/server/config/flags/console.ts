@@ -10,7 +10,7 @@ function parseOrigins(given: string): string {
   const origins = texts.map((one) =>
     /^https?:\/\//i.test(one) && URL.canParse(one)
       ? new URL(one).origin
-      : fail(`${one} is no origin such as https://ops.example.com`),
+      : fail(`${one} is not an origin; expected one such as https://ops.example.com`),
   );
   return origins.join();
 }

@@ -2,7 +2,7 @@
 import { flag } from '../flag.ts';
 import { bool, commaStrings, inUnit, origins, strings, text, uint } from '../kinds.ts';
 
-const LOCAL_CALLS = 'the member calls itself without a connection';
+const LOCAL_CALLS = 'the member calls its own API in-process, without a connection';
 
 const CLIENT_SECTION = 'client-transport-security';
 const PEER_SECTION = 'peer-transport-security';

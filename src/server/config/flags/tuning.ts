@@ -29,7 +29,7 @@ export const TUNING_FLAGS = {
     'Defragment at startup if that frees at least this many megabytes. 0 disables.',
   ),
   'memory-mlock': flag(bool, false, "Lock the database's pages in memory.", {
-    ignored: 'memory locking is not built',
+    ignored: 'memory locking is not implemented',
   }),
   'max-learners': flag(int, 1, 'Maximum number of learners in the cluster.'),
   'compaction-batch-limit': flag(

@@ -124,7 +124,7 @@ describe('web tokens', () => {
       [options({ privateKeyPath: '/nowhere/key' }), /no such file/],
       [options({ privateKeyPath: noKey }), /./],
       [options(other), /auth: public and private keys don't match/],
-      [options(RSA, 'ES256'), /a key of type rsa does not do for ES256/],
+      [options(RSA, 'ES256'), /a key of type rsa cannot be used with sign-method ES256/],
       [options(keys.ec('P-256'), 'ES512'), /./],
     ];
     for (const [given, message] of cases) {

@@ -122,7 +122,7 @@ describe('etcd-ts grpc-proxy', () => {
     const flags = ['--listen-addr=127.0.0.1:0', '--endpoints=127.0.0.1:1', '--enable-pprof'];
     const { ending, err } = await runCommand('grpc-proxy', 'start', ...flags);
     assert.deepEqual(ending, { signal: 'SIGTERM' });
-    assert.match(err, /"msg":"--enable-pprof has no effect: it is not built"/);
+    assert.match(err, /"msg":"--enable-pprof has no effect: it is not implemented in the proxy"/);
     assert.match(err, /"msg":"started gRPC proxy"/);
   });
 });

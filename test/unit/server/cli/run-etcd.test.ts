@@ -140,7 +140,7 @@ describe('run-etcd: before a server', () => {
     [
       ['--discovery-proxy=x'],
       'refused to start with --discovery-proxy ' +
-        '(a proxy on the way to a discovery service is not built yet)',
+        '(an HTTP proxy for the discovery service is not implemented)',
     ],
     [
       ['--log-outputs', '/no/such/folder/x'],

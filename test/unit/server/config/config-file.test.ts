@@ -87,13 +87,16 @@ describe('config-file: values', () => {
     ['backup-url: /a\nbackup-url: /b\n', 'backup-url: line 2 contradicts line 1'],
     [
       'name: a\n---\nbackup-url: /b\n',
-      'backup-url: line 3 is in a second document, which is not read',
+      'backup-url: line 3 is in a second YAML document, which is not read',
     ],
     [
       'backup-retention: 7d\n',
       'backup-retention: must be a duration with the units h, m, s, ms, us or ns, not the string "7d"',
     ],
-    ['backup-age-recipients: ","\n', 'backup-age-recipients: has commas, but no key'],
+    [
+      'backup-age-recipients: ","\n',
+      'backup-age-recipients: the list has commas, but no public key',
+    ],
     ['log-outputs: stderr\n', 'log-outputs: must be a list of strings, not the string "stderr"'],
     ['log-outputs: [1]\n', 'log-outputs: must be a string, not the number 1'],
     [

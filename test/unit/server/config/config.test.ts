@@ -134,7 +134,7 @@ describe('config', () => {
     assert.deepEqual(
       notices.map(({ message }) => message),
       [
-        '--name is not set: members that share the default name are taken for one another',
+        '--name is not set: several members with the default name cannot be told apart',
         "'data-dir' was empty; using default",
       ],
     );

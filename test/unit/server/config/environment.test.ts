@@ -87,7 +87,7 @@ describe('environment', () => {
     );
     assert.deepEqual(notices[0], {
       level: 'warn',
-      message: 'environment variables have quotes around their values - leaving them out',
+      message: 'removed the quotes around the values of these environment variables',
       fields: { variables: ['ETCD_NAME', 'ETCD_DATA_DIR', 'ETCD_DISCOVERY'] },
     });
   });

@@ -132,7 +132,7 @@ describe('former-flags: environment', () => {
       code: 'CONFIG_REFUSED',
       message:
         'refused to start with --experimental-enable-v2v3 ' +
-        '(--enable-v2 serves that API from the keys of the present one)',
+        '(use --enable-v2, which stores v2 keys in the v3 keyspace)',
     }));
 
   const useless: readonly (readonly [string, string, string])[] = [

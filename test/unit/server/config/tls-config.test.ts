@@ -185,7 +185,7 @@ describe('tls-config: notices', () => {
     assert.deepEqual(await noticesOf([...HTTPS, ...FILES, '--cipher-suites', suites]), [
       [
         'warn',
-        'cipher suites that OpenSSL has not; ignoring them',
+        'ignoring cipher suites that OpenSSL does not support',
         { missing: ['TLS_RSA_WITH_RC4_128_SHA'] },
       ],
     ]);

@@ -33,7 +33,7 @@ describe('token options', () => {
     ['simple,', '"" is not name=value'],
     ['jwt,pub-key=a=b', '"pub-key=a=b" is not name=value'],
     ['jwt,ttl=1m,ttl=2m', 'ttl is given twice'],
-    ['jwt,sign-method=RS256,ttl=5', 'ttl is no duration: "5"'],
+    ['jwt,sign-method=RS256,ttl=5', 'ttl is not a duration: "5"'],
   ] as const;
   for (const [text, reason] of bad) {
     it(`'${text}' -> CONFIG_INVALID`, () =>
