@@ -262,7 +262,10 @@ export class Http2Connection implements Flushable {
   #afterInput(): void {
     if (this.isClosed) return;
     if (this.#control.isOverfull) {
-      this.abort(ErrorCode.ENHANCE_YOUR_CALM, 'too much that is not read');
+      this.abort(
+        ErrorCode.ENHANCE_YOUR_CALM,
+        'too many control frames are queued for a client that does not read',
+      );
       return;
     }
     if (this.#control.size > 0 || this.#table.sendQueue.isReady) this.#markDirty();
@@ -277,7 +280,7 @@ export class Http2Connection implements Flushable {
 
   #checkTimeLimits(nowMs: number): void {
     if (!this.#dispatcher.hasSettings && nowMs - this.#openedAtMs >= SETUP_MS_MAX) {
-      this.abort(ErrorCode.SETTINGS_TIMEOUT, 'no SETTINGS');
+      this.abort(ErrorCode.SETTINGS_TIMEOUT, 'timed out waiting for SETTINGS');
       return;
     }
     // Frames of an open block are part of it.
@@ -286,7 +289,7 @@ export class Http2Connection implements Flushable {
       this.#unfinished = unfinished;
       this.#unfinishedSinceMs = nowMs;
     } else if (unfinished !== 0 && nowMs - this.#unfinishedSinceMs >= FRAME_MS_MAX) {
-      this.abort(ErrorCode.ENHANCE_YOUR_CALM, 'a frame takes too long');
+      this.abort(ErrorCode.ENHANCE_YOUR_CALM, 'timed out waiting for the rest of a frame');
     }
   }
 

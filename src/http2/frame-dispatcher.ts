@@ -179,7 +179,7 @@ export class FrameDispatcher implements FrameHandler {
     if (frame.streamId === 0) throw new Http2Error('PROTOCOL_ERROR', 'PRIORITY on stream 0');
     checkLength(frame, PRIORITY_BYTES);
     if (readU31(frame.bytes, frame.start) === frame.streamId) {
-      throw new Http2Error('PROTOCOL_ERROR', 'depends on itself');
+      throw new Http2Error('PROTOCOL_ERROR', 'a stream depends on itself');
     }
     this.#parts.guard.count('ignored');
   }
@@ -193,10 +193,10 @@ export class FrameDispatcher implements FrameHandler {
 
 function checkConnectionFrame(frame: Frame): void {
   if (frame.streamId === 0) return;
-  throw new Http2Error('PROTOCOL_ERROR', 'a frame about the connection on a stream');
+  throw new Http2Error('PROTOCOL_ERROR', 'a connection-level frame has a stream ID');
 }
 
 function checkLength(frame: Frame, bytes: number): void {
   if (frame.end - frame.start === bytes) return;
-  throw new Http2Error('FRAME_SIZE_ERROR', `frame of type ${frame.type}`);
+  throw new Http2Error('FRAME_SIZE_ERROR', `invalid length for a frame of type ${frame.type}`);
 }

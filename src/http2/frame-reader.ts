@@ -143,7 +143,7 @@ export class FrameReader {
     frame.flags = bytes[at + 4] as number;
     frame.streamId = readU31(bytes, at + 5);
     if (this.#length > FRAME_PAYLOAD_BYTES_MAX) {
-      throw new Http2Error('FRAME_SIZE_ERROR', `frame of ${this.#length} bytes`);
+      throw new Http2Error('FRAME_SIZE_ERROR', `frame of ${this.#length} bytes is too large`);
     }
   }
 

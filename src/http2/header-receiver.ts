@@ -71,7 +71,8 @@ export class HeaderReceiver {
     if ((streamId & 1) === 0) throw new Http2Error('PROTOCOL_ERROR', 'HEADERS on an even stream');
     const dependency = stripPadding(frame);
     const endsStream = (frame.flags & FrameFlag.END_STREAM) !== 0;
-    if (dependency === streamId) throw new Http2Error('PROTOCOL_ERROR', 'depends on itself');
+    if (dependency === streamId)
+      throw new Http2Error('PROTOCOL_ERROR', 'a stream depends on itself');
     if ((frame.flags & FrameFlag.END_HEADERS) !== 0) {
       this.#onBlock(frame, endsStream);
       return;
@@ -84,7 +85,7 @@ export class HeaderReceiver {
 
   onContinuation(frame: Frame): void {
     if (this.#openId === 0 || frame.streamId !== this.#openId) {
-      throw new Http2Error('PROTOCOL_ERROR', 'CONTINUATION of no block');
+      throw new Http2Error('PROTOCOL_ERROR', 'CONTINUATION without a header block');
     }
     if (++this.#continuations > CONTINUATION_FRAMES_MAX) {
       throw new Http2Error('ENHANCE_YOUR_CALM', 'too many: CONTINUATION');
@@ -194,7 +195,7 @@ export class HeaderReceiver {
     if (this.#table.wasResetByUs(streamId)) {
       this.#guard.count('ignored');
     } else if (this.#table.wasPassedOver(streamId)) {
-      throw new Http2Error('PROTOCOL_ERROR', 'stream ids must grow');
+      throw new Http2Error('PROTOCOL_ERROR', 'stream IDs must increase');
     } else {
       throw new Http2Error('STREAM_CLOSED', 'HEADERS on a closed stream');
     }

@@ -199,7 +199,7 @@ describe('hostile peers', () => {
       [
         'too large',
         frame({ type: 0x42 }, new Uint8Array(16_385)),
-        'FRAME_SIZE_ERROR frame of 16385 bytes',
+        'FRAME_SIZE_ERROR frame of 16385 bytes is too large',
       ],
       ['a window grown by 0', windowUpdate(0, 0), 'PROTOCOL_ERROR WINDOW_UPDATE of 0'],
       ['a window that overflows', windowUpdate(0, LARGEST), 'FLOW_CONTROL_ERROR window too large'],

@@ -70,7 +70,10 @@ export class HpackDecoder {
       if (((this.#bytes[this.#at] as number) & 0xe0) !== 0x20) return;
       const bytesMax = this.#readInteger(5);
       if (updates > SIZE_UPDATES_MAX || bytesMax > TABLE_BYTES_MAX) {
-        throw new HpackError('HPACK_TABLE_SIZE', `table size ${bytesMax}, update ${updates}`);
+        throw new HpackError(
+          'HPACK_TABLE_SIZE',
+          `invalid dynamic table size update: size ${bytesMax}, update number ${updates}`,
+        );
       }
       this.#table.resize(bytesMax);
     }
@@ -84,7 +87,8 @@ export class HpackDecoder {
       this.#table.add(field);
       return field;
     }
-    if (first >= 0x20) throw new HpackError('HPACK_TABLE_SIZE', 'table size update behind a field');
+    if (first >= 0x20)
+      throw new HpackError('HPACK_TABLE_SIZE', 'dynamic table size update after a header field');
     // Without indexing, or never indexed: the same to one who does not pass it on.
     return this.#readLiteral(4);
   }
@@ -108,7 +112,8 @@ export class HpackDecoder {
     const isHuffman = ((this.#bytes[this.#at] as number) & 0x80) !== 0;
     const length = this.#readInteger(7);
     const start = this.#at;
-    if (length > this.#end - start) throw new HpackError('HPACK_CUT', 'string beyond its block');
+    if (length > this.#end - start)
+      throw new HpackError('HPACK_CUT', 'string extends past the header block');
     this.#at = start + length;
     return isHuffman
       ? decodeHuffman(this.#bytes, start, this.#at)
@@ -128,7 +133,7 @@ export class HpackDecoder {
   }
 
   #readByte(): number {
-    if (this.#at >= this.#end) throw new HpackError('HPACK_CUT', 'block is cut short');
+    if (this.#at >= this.#end) throw new HpackError('HPACK_CUT', 'header block is truncated');
     return this.#bytes[this.#at++] as number;
   }
 }

@@ -118,7 +118,7 @@ interface Leader {
   readonly kv: KeyValue;
 }
 
-const HAS_HEADER = 'answers of our own services have a header';
+const HAS_HEADER = 'every response of an etcd service has a header';
 
 function isPut(event: Event): boolean {
   return event.type === EventType.PUT;

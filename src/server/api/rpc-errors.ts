@@ -165,7 +165,7 @@ const TABLE: Record<MappedCode, Row> = {
   API_REPAIRING: ['Unavailable', 'etcdserver: this member is repairing its state'],
   API_RESERVED_KEYS: [
     'FailedPrecondition',
-    'etcdserver: keys that begin with _etcd-ts/v2/ are those of the v2 API',
+    'etcdserver: keys with the prefix _etcd-ts/v2/ are reserved for the v2 API',
   ],
 };
 

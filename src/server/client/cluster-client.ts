@@ -180,7 +180,7 @@ export class ClusterClient {
 
 const NO_ANSWER: CallFailure = {
   code: 'Internal',
-  message: 'the server ended the call without an answer',
+  message: 'the server closed the stream without a response',
   progress: 'taken',
 };
 

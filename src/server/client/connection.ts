@@ -117,7 +117,7 @@ export class Connection {
       settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
     });
     const timer = this.#ports.scheduler.after(dialTimeoutMs, () => {
-      session.destroy(new ClientError('CLIENT_TIMEOUT', `no answer within ${dialTimeoutMs} ms`));
+      session.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${dialTimeoutMs} ms`));
     });
     this.#session = session;
     this.#open.add(session);

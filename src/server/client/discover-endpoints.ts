@@ -85,7 +85,9 @@ async function problemOf(
   return new Promise((resolve) => {
     const socket = tls({ host: target, port, ...DIALLING });
     socket.setTimeout(PROOF_TIMEOUT_MS, () => {
-      socket.destroy(new ClientError('CLIENT_TIMEOUT', `no answer within ${PROOF_TIMEOUT_MS} ms`));
+      socket.destroy(
+        new ClientError('CLIENT_TIMEOUT', `no response within ${PROOF_TIMEOUT_MS} ms`),
+      );
     });
     socket.once('secureConnect', () => {
       resolve(undefined);

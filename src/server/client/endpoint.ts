@@ -25,7 +25,7 @@ export function parseEndpoint(given: string): Endpoint {
   if (socket !== undefined) {
     const address = { path: socket['path'] ?? '' };
     if (Buffer.byteLength(address.path) > SOCKET_PATH_BYTES_MAX) {
-      const why = `the path of a unix socket may have ${SOCKET_PATH_BYTES_MAX} bytes`;
+      const why = `a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes`;
       throw new ClientError('CLIENT_ENDPOINT', `invalid endpoint ${JSON.stringify(text)}: ${why}`);
     }
     return { text, isSecure: socket['secure'] === 's', authority: 'localhost', address };

@@ -58,7 +58,7 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
     bytes += (chunk as Buffer).length;
     if (bytes > REMOTE_ANSWER_BYTES_MAX) {
       response.destroy();
-      throw new ServerError('SERVER_START_REFUSED', 'the answer is too long');
+      throw new ServerError('SERVER_START_REFUSED', "the peer's response is too large");
     }
     chunks.push(chunk as Buffer);
   }

@@ -100,7 +100,11 @@ export class V2Registry implements Registry {
 }
 
 function answerOf({ status, body }: PeerResponse): V2Answer {
-  if (status >= 500) throw new DiscoveryError('DISCOVERY_UNAVAILABLE', `answered with ${status}`);
+  if (status >= 500)
+    throw new DiscoveryError(
+      'DISCOVERY_UNAVAILABLE',
+      `the discovery service responded with HTTP status ${status}`,
+    );
   try {
     const answer: unknown = JSON.parse(body.toString());
     if (typeof answer === 'object' && answer !== null) return answer;

@@ -82,13 +82,13 @@ function misdirected(host: string): HttpRefusal {
   const name = JSON.stringify(host);
   const text = [
     '',
-    `This member does not answer to the Host ${name} of your request.`,
+    `This member does not accept the Host header ${name} of your request.`,
     '',
-    'To be answered, do one of these:',
-    '- use TLS, with which every name is accepted',
+    'To fix this, do one of the following:',
+    '- use TLS, with which every host name is accepted',
     `- add the name to the whitelist: --host-whitelist ${name}`,
     '',
-    'Other names are refused since they may come from "DNS rebinding" (CVE-2018-5702).',
+    'Other host names are rejected to prevent "DNS rebinding" attacks (CVE-2018-5702).',
     '',
     '',
   ].join('\n');

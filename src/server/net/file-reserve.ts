@@ -42,7 +42,7 @@ export class FileReserve {
     // A new descriptor has the lowest number that is free: all below it are in use.
     if (descriptorOf(socket) < this.#end) return true;
     socket.destroy();
-    this.refused(`too many open files: the process may have ${this.#limit}`);
+    this.refused(`too many open files: the limit of this process is ${this.#limit} (ulimit -n)`);
     return false;
   }
 

@@ -113,7 +113,7 @@ async function addressOf(url: MemberUrl): Promise<ListenOptions> {
 function prepareSocketPath({ path, text }: UnixUrl): void {
   const bytes = Buffer.byteLength(path);
   if (bytes > SOCKET_PATH_BYTES_MAX) {
-    const why = `the path of a unix socket may have ${SOCKET_PATH_BYTES_MAX} bytes, this has ${bytes}`;
+    const why = `a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes, but this one has ${bytes}`;
     throw new ListenError('LISTEN_FAILED', `${text}: ${why}`);
   }
   if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path, { force: true });

@@ -230,7 +230,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
     }
-    this.#ports.logger.warn('ignored the URLs of a remote peer', {
+    this.#ports.logger.warn('ignored the invalid URLs of a remote peer', {
       'remote-peer-id': hexId(id),
       'remote-peer-urls': urls,
     });

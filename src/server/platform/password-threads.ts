@@ -140,7 +140,10 @@ export class PasswordThreads implements Passwords {
 
   #noteFailure(error: unknown): void {
     this.#hasThreadFailed = true;
-    this.#logger.warn('a password thread failed; no more are started until a restart', { error });
+    this.#logger.warn(
+      'a password hashing thread failed; no new ones are started until the member restarts',
+      { error },
+    );
   }
 
   /** Ends the threads; passwords that wait end as SERVER_STOPPED. */

@@ -108,7 +108,7 @@ function failureOf(
       options,
       (error, _output, complaint) => {
         if (error === null) resolve(undefined);
-        else if (error.killed === true) resolve(`not done in ${timeoutMs} ms`);
+        else if (error.killed === true) resolve(`timed out after ${timeoutMs} ms`);
         else resolve(complaint.trim() || error.message);
       },
     );

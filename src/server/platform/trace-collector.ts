@@ -50,7 +50,7 @@ export async function sendTraces(
       stream.on('close', () => {
         const answer = [status['grpc-status'] ?? 'nothing', status['grpc-message'] ?? ''].join(' ');
         if (status['grpc-status'] === '0') resolve();
-        else reject(new TraceExportError(`the collector answered ${answer}`));
+        else reject(new TraceExportError(`the collector responded with gRPC status ${answer}`));
       });
       stream.resume();
       stream.end(framedMessage(0, request));
@@ -65,6 +65,6 @@ function connectedTo(address: string): ClientHttp2Session {
   try {
     return connect(`http://${address}`, { ...DIALLING });
   } catch (error) {
-    throw new TraceExportError(`${address} is no address`, error);
+    throw new TraceExportError(`invalid collector address ${address}`, error);
   }
 }

@@ -71,7 +71,8 @@ function forwardWaiting(call: UnaryCall, request: Uint8Array, { path, upstream }
     onEnd: (failure) => {
       if (failure !== undefined) call.fail(failure);
       else if (response !== undefined) call.reply(response);
-      else call.fail({ code: 'Internal', message: 'the member ended the call without an answer' });
+      else
+        call.fail({ code: 'Internal', message: 'the member closed the stream without a response' });
     },
   });
   remote.send(request);

@@ -169,4 +169,4 @@ class KeepAliveLine {
   }
 }
 
-const ENDED: RpcFailure = { code: 'Unavailable', message: 'the member ended the stream' };
+const ENDED: RpcFailure = { code: 'Unavailable', message: 'the member closed the stream' };

@@ -122,7 +122,7 @@ export class ConnectionThreads implements ClientThreads {
         {
           type: 'gauge',
           name: 'etcd_ts_thread_connections',
-          help: 'Client connections of each connection thread.',
+          help: 'Number of client connections on each connection thread.',
           read: () =>
             this.#threads.map(({ connections: value, number }) => ({
               labels: { thread: String(number) },
@@ -131,7 +131,7 @@ export class ConnectionThreads implements ClientThreads {
         },
         counter(
           'etcd_ts_thread_reads_total',
-          'Reads that connection threads answered themselves.',
+          'Total number of reads that connection threads served without the main thread.',
           () => (this.#threads.length === 0 ? undefined : this.#reads),
         ),
       ],

@@ -43,8 +43,8 @@ export class TreeImport {
   run(done: () => void): void {
     const { logger, settled } = this.#ports;
     this.#from(0, (isTaken) => {
-      if (isTaken) logger.info('imported the keys of the v2 API', { rows: this.#rows.length });
-      else logger.warn('keys of the v2 API were not imported: the cluster has others already');
+      if (isTaken) logger.info("imported etcd's v2 keys", { rows: this.#rows.length });
+      else logger.warn("did not import etcd's v2 keys: the cluster already has other v2 keys");
       settled();
       done();
     });
@@ -58,7 +58,7 @@ export class TreeImport {
     proposeAsRoot(member, transaction({ put }, 0), (outcome) => {
       const { error } = outcome;
       if (error !== undefined) {
-        logger.warn('keys of the v2 API wait to be imported', { error });
+        logger.warn("failed to import etcd's v2 keys; retrying", { error });
         scheduler.after(RETRY_MS, () => this.#from(first, done));
       } else if (outcome.response.succeeded) this.#from(first + put.length, done);
       else done(false);

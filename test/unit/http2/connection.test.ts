@@ -182,7 +182,7 @@ describe('http2 connection: time limits', () => {
       tickFor(peer, SETUP_MS_MAX - TICK_MS);
       assert.ok(!peer.connection.isClosed);
       peer.wait(TICK_MS);
-      assert.equal(peer.read().at(-1), 'GOAWAY 0 SETTINGS_TIMEOUT no SETTINGS');
+      assert.equal(peer.read().at(-1), 'GOAWAY 0 SETTINGS_TIMEOUT timed out waiting for SETTINGS');
     }
   });
 
@@ -204,7 +204,10 @@ describe('http2 connection: time limits', () => {
       tickFor(peer, FRAME_MS_MAX / 2);
       assert.ok(!peer.connection.isClosed);
       peer.wait(TICK_MS);
-      assert.match(peer.read().at(-1) ?? '', /ENHANCE_YOUR_CALM a frame takes too long$/);
+      assert.match(
+        peer.read().at(-1) ?? '',
+        /ENHANCE_YOUR_CALM timed out waiting for the rest of a frame$/,
+      );
     }
   });
 
@@ -298,7 +301,10 @@ describe('http2 connection: H2-I6 floods', () => {
     flood(peer, 'badRequests', resetsMax - 20_000, 100_001);
     assert.ok(!peer.connection.isClosed);
     flood(peer, 'badRequests', 1, 200_001);
-    assert.match(peer.read().at(-1) ?? '', /ENHANCE_YOUR_CALM too much that is not read$/);
+    assert.match(
+      peer.read().at(-1) ?? '',
+      /ENHANCE_YOUR_CALM too many control frames are queued for a client that does not read$/,
+    );
   });
 
   it('RECENT_RESETS_MAX -> older ones are forgotten', () => {

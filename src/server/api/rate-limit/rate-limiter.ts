@@ -139,7 +139,7 @@ export class RateLimiter {
     limit.refusals++;
     if (member.clock.monotonicMs() >= limit.loggedMs + REMINDER_MS) {
       limit.loggedMs = member.clock.monotonicMs();
-      logger.warn('refusing calls that are over a limit', {
+      logger.warn('rejecting requests that exceed a rate limit', {
         reason,
         user: call.user,
         remote: call.peer,

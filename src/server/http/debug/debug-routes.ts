@@ -39,7 +39,7 @@ function answerRequests({ response }: Exchange, { table, counters }: CallsSource
     ({ path, underWay, started, failed }) =>
       [underWay, started, failed].map((count) => String(count).padStart(10)).join('') + `  ${path}`,
   );
-  sendText(response, 200, ` under way   started    failed  method\n${lines.join('\n')}\n`);
+  sendText(response, 200, ` in flight   started    failed  method\n${lines.join('\n')}\n`);
 }
 
 function countsOf(

@@ -22,8 +22,8 @@ const INDEX = `<!DOCTYPE html>
 <p>Profiles of the main thread, in the formats of V8: Chrome's DevTools, VS Code and speedscope open
 them, <code>go tool pprof</code> does not.</p>
 <ul>
-<li><a href="profile?seconds=30">profile</a>: where CPU time goes in so many seconds, as .cpuprofile</li>
-<li><a href="heap">heap</a>: who allocated what is in the heap now, sampled, as .heapprofile</li>
+<li><a href="profile?seconds=30">profile</a>: CPU profile over the given number of seconds, as .cpuprofile</li>
+<li><a href="heap">heap</a>: sampled allocations that are still in the heap, as .heapprofile</li>
 <li><a href="cmdline">cmdline</a>: the command line</li>
 </ul>
 </body>
@@ -88,6 +88,6 @@ function answerProfile(
         response.end(text);
       }
     },
-    (error: unknown) => sendText(response, 500, `Could not make the profile: ${String(error)}\n`),
+    (error: unknown) => sendText(response, 500, `Could not create the profile: ${String(error)}\n`),
   );
 }

@@ -70,7 +70,7 @@ export class KeysHandler {
     const depth = path.split('/').length;
     const depthMax = Math.min(DEPTH_MAX, Math.floor(PATH_BYTES_MAX / path.length));
     if (depth > depthMax) {
-      const text = `a key of this length may lie in ${depthMax} directories at most`;
+      const text = `a key of this length can be at most ${depthMax} directories deep`;
       return answerError(response, keysError(209, text));
     }
     const wanted = parseKeysRequest({

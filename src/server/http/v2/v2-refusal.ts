@@ -16,6 +16,9 @@ export class V2Refusal {
     sendText(response, 404, '404 page not found\n');
     if (this.#isTold) return;
     this.#isTold = true;
-    this.#logger.warn("a client asked for etcd's v2 API: --enable-v2 serves it", { method, url });
+    this.#logger.warn('rejected a v2 API request; start with --enable-v2 to serve that API', {
+      method,
+      url,
+    });
   }
 }

@@ -101,4 +101,4 @@ function credentialsOf(
   );
 }
 
-const EACH = 'there is a content for each path';
+const EACH = 'each configured TLS file has been read';

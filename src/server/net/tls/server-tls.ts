@@ -9,7 +9,7 @@ import { revokedSerials } from './revocation-list.ts';
 import { selfSigned } from './self-signed.ts';
 import { systemAuthorities } from './system-authorities.ts';
 
-const EACH = 'there is a content for each path';
+const EACH = 'each configured TLS file has been read';
 const NOTHING: ReadonlySet<string> = new Set();
 
 export class ServerTls {

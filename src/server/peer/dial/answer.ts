@@ -13,7 +13,7 @@ export function answerText(answer: IncomingMessage): Promise<string> {
     answer.on('data', (chunk: Buffer) => {
       length += chunk.length;
       if (length > ANSWER_BYTES_MAX) {
-        answer.destroy(new PeerError('PEER_TOO_LARGE', 'the answer of a peer is too long'));
+        answer.destroy(new PeerError('PEER_TOO_LARGE', "the peer's response is too large"));
       } else {
         chunks.push(chunk);
       }

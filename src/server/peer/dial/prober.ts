@@ -141,7 +141,7 @@ function timeOf(text: string): number {
     const nowMs = typeof health.Now === 'string' ? Date.parse(health.Now) : Number.NaN;
     if (health.OK === true && !Number.isNaN(nowMs)) return nowMs;
   }
-  throw new PeerError('PEER_MALFORMED', 'the answer to a probe is none');
+  throw new PeerError('PEER_MALFORMED', 'invalid probe response');
 }
 
 function parsed(text: string): unknown {

@@ -39,7 +39,7 @@ export class SnapshotSender {
 
   send(message: Message): void {
     if (this.#sending.size >= SNAPSHOTS_SENDING_MAX) {
-      this.#failed(message, new PeerError('PEER_REFUSED', 'too many snapshots are under way'));
+      this.#failed(message, new PeerError('PEER_REFUSED', 'too many snapshots are being sent'));
       return;
     }
     const stop = new AbortController();

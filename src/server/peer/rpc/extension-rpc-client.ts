@@ -50,7 +50,7 @@ export class ExtensionRpcClient {
       if (typeof response === 'string') reason = response;
       else if (response.status === 200) return new Uint8Array(response.body);
       else if (response.status === 404)
-        throw new RpcError('Unimplemented', `${who} does not offer this to other members`);
+        throw new RpcError('Unimplemented', `${who} does not support this peer request`);
       else reason = response.body.toString('utf8', 0, 200).trim();
     }
     throw new RpcError('Unavailable', `${who}: ${reason}`);

@@ -56,7 +56,7 @@ export class HttpLeaderRequests implements LeaderRequests {
     const response = await this.#post(peerURLs, '/leases/internal', body);
     if (response.status === 404) return undefined;
     const found = LeaseInternalResponse.decode(bodyOf(response)).leaseTimeToLiveResponse;
-    if (found === undefined) throw leaderError('names no lease');
+    if (found === undefined) throw leaderError('sent a response without the lease');
     return { remainingTtlS: found.TTL, grantedTtlS: found.grantedTTL, keys: found.keys };
   }
 
@@ -84,7 +84,7 @@ export class HttpLeaderRequests implements LeaderRequests {
     path: string,
     body: Uint8Array | undefined,
   ): Promise<PeerResponse> {
-    if (peerURLs.length === 0) throw leaderError('has no URL');
+    if (peerURLs.length === 0) throw leaderError('has no peer URL');
     let failure: unknown;
     for (const peerURL of peerURLs) {
       const request = { peerURL, path, method: 'POST', timeoutMs: this.#timeoutMs } as const;
@@ -102,7 +102,7 @@ export class HttpLeaderRequests implements LeaderRequests {
 }
 
 function bodyOf({ status, body }: PeerResponse): Buffer {
-  if (status !== 200) throw leaderError(`answered with status ${status}: ${body.toString()}`);
+  if (status !== 200) throw leaderError(`responded with HTTP status ${status}: ${body.toString()}`);
   return body;
 }
 

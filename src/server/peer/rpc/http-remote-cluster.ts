@@ -29,7 +29,7 @@ export class HttpRemoteCluster implements RemoteCluster {
     const members = parseMembers(body).sort((a, b) => (a.id < b.id ? -1 : 1));
     const id = headers['x-etcd-cluster-id'];
     if (members.length === 0 || typeof id !== 'string' || !/^[0-9a-f]{1,16}$/i.test(id)) {
-      throw unusable(`${peerURL} names no cluster`);
+      throw unusable(`the response of ${peerURL}/members has no members or no valid cluster ID`);
     }
     return { id: BigInt(`0x${id}`), members };
   }
@@ -41,7 +41,7 @@ export class HttpRemoteCluster implements RemoteCluster {
       unknown
     >;
     if (typeof server !== 'string' || typeof cluster !== 'string') {
-      throw unusable(`${peerURL} tells no versions`);
+      throw unusable(`the response of ${peerURL}/version has no server or cluster version`);
     }
     return { server, cluster };
   }
@@ -49,7 +49,7 @@ export class HttpRemoteCluster implements RemoteCluster {
   async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
     const request = { peerURL, path, method: 'GET', timeoutMs } as const;
     const { status, headers, body } = await requestPeer(request, this.#agents);
-    if (status !== 200) throw unusable(`answered with status ${status}`);
+    if (status !== 200) throw unusable(`the peer responded with HTTP status ${status}`);
     return { body: body.toString(), headers };
   }
 }

@@ -64,7 +64,7 @@ function parsePeerHash(json: string): PeerHash {
     // Go omits fields that are zero.
     const value = of[name] ?? 0;
     if (Number.isSafeInteger(value)) return value as number;
-    throw noHash(`${name} is no integer`);
+    throw noHash(`${name} in the hash response is not an integer`);
   };
   return {
     currentRevision: number(fieldsOf(response['header'] ?? {}), 'revision'),
@@ -78,13 +78,13 @@ function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw noHash('no JSON');
+    throw noHash('the hash response is not valid JSON');
   }
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw noHash('no object');
+    throw noHash('expected a JSON object in the hash response');
   }
   return value as Readonly<Record<string, unknown>>;
 }

@@ -54,7 +54,7 @@ async function answer(call: PeerCall): Promise<void> {
     response.destroy();
     if (isBrokenOff(request, error)) {
       const fields = { path, error: reasonOf(error) };
-      transport.quietLog.warn('failed to read a request of a peer', fields);
+      transport.quietLog.warn('failed to read a peer request', fields);
     } else {
       onHandlerError(error, path);
     }

@@ -131,7 +131,7 @@ export class AppendDecoder implements StreamDecoder {
     if (count > FRAME_ENTRIES_MAX) {
       throw new PeerError(
         'PEER_TOO_LARGE',
-        `${count} entries in a frame, ${FRAME_ENTRIES_MAX} allowed`,
+        `a frame has ${count} entries; the limit is ${FRAME_ENTRIES_MAX}`,
       );
     }
     this.#queue.skip(1 + U64_BYTES);

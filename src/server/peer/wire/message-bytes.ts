@@ -11,7 +11,10 @@ export const FRAME_BYTES_MAX: number = 512 * 1024 * 1024;
 /** Throws PEER_TOO_LARGE for a length above `bytesMax`. */
 export function checkLength(length: number, bytesMax: number = FRAME_BYTES_MAX): void {
   if (length > bytesMax) {
-    throw new PeerError('PEER_TOO_LARGE', `${length} bytes are announced, ${bytesMax} allowed`);
+    throw new PeerError(
+      'PEER_TOO_LARGE',
+      `a message of ${length} bytes exceeds the limit of ${bytesMax}`,
+    );
   }
 }
 

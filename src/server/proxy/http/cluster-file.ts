@@ -26,8 +26,11 @@ export class ClusterFile {
     if (this.#files.stat(this.path) === undefined) return undefined;
     const urls = peerUrlsIn(utf8Text(this.#files.readFile(this.path)) ?? '');
     if (urls !== undefined) return urls;
-    const advice = 'remove it to have the members looked for again';
-    throw new V2ProxyError('V2_PROXY_FILE', `${this.path} names no members: ${advice}`);
+    const advice = 'remove it, so that the proxy discovers the members again';
+    throw new V2ProxyError(
+      'V2_PROXY_FILE',
+      `${this.path} has no valid list of peer URLs: ${advice}`,
+    );
   }
 
   /** Replaces the file as a whole. Throws FileError. */

@@ -116,7 +116,7 @@ export class Forwarder {
     });
     const { readTimeoutMs } = this.#limits;
     if (readTimeoutMs > 0) {
-      upstream.setTimeout(readTimeoutMs, () => upstream.destroy(late('send anything')));
+      upstream.setTimeout(readTimeoutMs, () => upstream.destroy(late('send data')));
     }
     const sending = new Sending(request, upstream, this.#limits, this.#ports.scheduler);
     upstream.once('socket', (socket) => {
@@ -182,7 +182,7 @@ class Sending {
   readonly #pass = (chunk: Buffer): void => {
     if (this.#upstream.write(chunk)) return;
     this.#request.pause();
-    this.#within(this.#limits.writeTimeoutMs, 'take the request');
+    this.#within(this.#limits.writeTimeoutMs, 'read the request');
   };
 
   #within(limitMs: number, what: string): void {

@@ -34,6 +34,6 @@ export function formerRole(
     );
   }
   // A member of etcd makes its database before it hears that its cluster is full.
-  logger.warn('the folder of a member without a log is left over - ignoring', { folder: member });
+  logger.warn('ignoring a leftover member directory that has no WAL', { folder: member });
   return 'proxy';
 }

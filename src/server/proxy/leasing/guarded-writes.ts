@@ -51,7 +51,10 @@ export class GuardedWrites {
       if (unasked.length === 0) pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
       await new Promise<void>((resume) => scheduler.after(pauseMs, resume));
     }
-    throw new RpcError('DeadlineExceeded', 'the owner of a leased key has not given it up');
+    throw new RpcError(
+      'DeadlineExceeded',
+      'timed out waiting for the owner of a leased key to release it',
+    );
   }
 
   #claimsOn({ key, end }: CachedKeys): ProxyKeyRange {

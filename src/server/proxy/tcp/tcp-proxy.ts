@@ -150,7 +150,7 @@ export class TcpProxy {
 function dialled(socket: Socket): Promise<Socket> {
   return new Promise((resolve, reject) => {
     socket.setTimeout(DIAL_TIMEOUT_MS, () => {
-      const text = `no answer within ${DIAL_TIMEOUT_MS} ms`;
+      const text = `no response within ${DIAL_TIMEOUT_MS} ms`;
       socket.destroy(new TcpProxyError('TCP_PROXY_UNREACHABLE', text));
     });
     socket.once('error', reject);

@@ -129,7 +129,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
   API_REPAIRING: ['Unavailable', 'etcdserver: this member is repairing its state'],
   API_RESERVED_KEYS: [
     'FailedPrecondition',
-    'etcdserver: keys that begin with _etcd-ts/v2/ are those of the v2 API',
+    'etcdserver: keys with the prefix _etcd-ts/v2/ are reserved for the v2 API',
   ],
   // No call can end with these two, and etcd has no such errors.
   SERVER_START_REFUSED: ['Internal', 'etcdserver: the member could not start'],

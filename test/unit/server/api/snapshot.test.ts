@@ -179,7 +179,7 @@ describe('maintenance: snapshot', () => {
 
   it('the state is put away meanwhile -> Unavailable, and the member goes on', async () => {
     const sim = await started();
-    const closed = new BackendError('BACKEND_CLOSED', 'the backend was closed meanwhile');
+    const closed = new BackendError('BACKEND_CLOSED', 'the backend was closed during the read');
     const member = {
       meters: sim.member.meters,
       stateSnapshot: () => Promise.reject(closed),

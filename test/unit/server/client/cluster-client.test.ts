@@ -365,7 +365,7 @@ describe('no server', () => {
     const endpoints = ['127.0.0.1:1', `127.0.0.1:${port}`];
     const client = clientOf({ endpoints, dialTimeoutMs: 500 });
     try {
-      const message = /dialing: connect ECONNREFUSED 127\.0\.0\.1:1; no answer within 500 ms/;
+      const message = /dialing: connect ECONNREFUSED 127\.0\.0\.1:1; no response within 500 ms/;
       await assert.rejects(who(client), { code: 'Unavailable', message });
       const told = new Told();
       client.open('/t.T/Echo', {}, told);

@@ -24,7 +24,7 @@ describe('parseEndpoint', () => {
     assert.equal(parseEndpoint(fits).isSecure, false);
     assert.throws(() => parseEndpoint(`${fits}x`), {
       code: 'CLIENT_ENDPOINT',
-      message: /may have/,
+      message: /is limited to/,
     });
   });
 

@@ -302,7 +302,7 @@ describe('ClientListener: ports', () => {
     const url = `unix:///tmp/${'x'.repeat(SOCKET_PATH_BYTES_MAX - 4)}`;
     await assert.rejects(open([url]), {
       code: 'LISTEN_FAILED',
-      message: `${url}: the path of a unix socket may have ${SOCKET_PATH_BYTES_MAX} bytes, this has ${SOCKET_PATH_BYTES_MAX + 1}`,
+      message: `${url}: a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes, but this one has ${SOCKET_PATH_BYTES_MAX + 1}`,
     });
   });
 

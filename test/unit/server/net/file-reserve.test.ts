@@ -42,7 +42,7 @@ describe('FileReserve', () => {
     const logger = new RecordingLogger();
     const reserve = new FileReserve(10, 'client', { logger, clock });
     for (clock.nowMs = 0; clock.nowMs < 2500; clock.nowMs++) reserve.admits(socketOf(9));
-    const error = 'too many open files: the process may have 10';
+    const error = 'too many open files: the limit of this process is 10 (ulimit -n)';
     assert.deepEqual(
       logger.lines.map(({ fields }) => fields),
       [{ error }, { error, 'not-logged-before': 999 }, { error, 'not-logged-before': 999 }],

@@ -290,7 +290,7 @@ describe('http peer transport', () => {
       a.logger.lines.some(
         ({ message: text, fields }) =>
           text === 'lost TCP streaming connection with remote peer' &&
-          /announced|failed to parse type 255/.test(String(fields['error'])),
+          /exceeds the limit|failed to parse type 255/.test(String(fields['error'])),
       );
     await until(lost, 'the line in the log');
   });

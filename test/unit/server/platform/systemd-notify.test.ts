@@ -40,7 +40,7 @@ describe('notifySystemd', () => {
     const senders = [script('setInterval(() => {}, 1000)'), script('')];
     const notified = await notifySystemd({ ...notification, timeoutMs: 300 }, senders);
     assert.ok('failures' in notified);
-    assert.match(notified.failures.join(), /^[^,]*not done in \d+ ms$/);
+    assert.match(notified.failures.join(), /^[^,]*timed out after \d+ ms$/);
   });
 
   it('senders get the socket, and nothing else of our environment but the PATH', async () => {

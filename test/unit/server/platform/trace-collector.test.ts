@@ -28,7 +28,10 @@ describe('sendTraces', () => {
       await sendTraces(address, REQUEST);
       assert.equal(collector.received[0]?.spans[0]?.name, 'b');
       collector.isFull = true;
-      const expected = { code: 'TRACE_EXPORT', message: 'the collector answered 8 full' };
+      const expected = {
+        code: 'TRACE_EXPORT',
+        message: 'the collector responded with gRPC status 8 full',
+      };
       await assert.rejects(sendTraces(address, REQUEST), expected);
     } finally {
       collector.close();

@@ -79,7 +79,7 @@ describe('ClusterFile', () => {
       assert.throws(() => new ClusterFile(files, '/data/proxy').read(), {
         code: 'V2_PROXY_FILE',
         message:
-          '/data/proxy/cluster names no members: remove it to have the members looked for again',
+          '/data/proxy/cluster has no valid list of peer URLs: remove it, so that the proxy discovers the members again',
       });
     });
   }
