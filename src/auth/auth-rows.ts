@@ -40,7 +40,7 @@ export function storedAuth({ auth, users, roles }: AuthBuckets): StoredAuth {
 
 function storedRevision(value: Uint8Array): number {
   if (value.length !== 8)
-    throw new WireError('WIRE_TRUNCATED', 'the auth revision has not 8 bytes');
+    throw new WireError('WIRE_TRUNCATED', 'invalid auth revision: expected 8 bytes');
   return readU64Be(value, 0);
 }
 
@@ -51,7 +51,8 @@ function byName<Row>(
   const found = new Map<string, Row>();
   for (const { key, value } of rows) {
     const name = utf8Text(key);
-    if (name === undefined) throw new WireError('WIRE_UTF8', 'a name is not UTF-8');
+    if (name === undefined)
+      throw new WireError('WIRE_UTF8', 'a stored user or role name is not valid UTF-8');
     found.set(name, codec.decode(Uint8Array.from(value)));
   }
   return found;

@@ -58,12 +58,15 @@ export class BboltCheck {
     if (row === undefined) this.#open.pop();
     else if (row.isBucket) this.#enter(BboltBucket.ofValue(this.#pages, row.value));
     else if (this.#open.length > 1) this.#rows++;
-    else throw new BboltError('BBOLT_BUCKET', 'a top-level row that is no bucket');
+    else throw new BboltError('BBOLT_BUCKET', 'the root bucket has an entry that is not a bucket');
   }
 
   #enter(bucket: BboltBucket): void {
     if (this.#open.length >= BUCKET_DEPTH_MAX) {
-      throw new BboltError('BBOLT_DEPTH', `more than ${BUCKET_DEPTH_MAX} buckets in one another`);
+      throw new BboltError(
+        'BBOLT_DEPTH',
+        `buckets are nested more than ${BUCKET_DEPTH_MAX} levels deep`,
+      );
     }
     this.#open.push(bucket.rows());
     this.#buckets++;
@@ -90,7 +93,7 @@ class PagesOnce extends PageReader {
     const bit = 1 << (page & 7);
     const byte = this.#seen[page >>> 3] as number;
     if ((byte & bit) !== 0) {
-      throw new BboltError('BBOLT_PAGE_SHARED', `page ${page} is in use twice`);
+      throw new BboltError('BBOLT_PAGE_SHARED', `page ${page} is referenced twice`);
     }
     this.#seen[page >>> 3] = byte | bit;
     this.inUse++;
@@ -103,6 +106,6 @@ class PagesOnce extends PageReader {
  */
 function checkFreelist({ header }: PageRun): void {
   if (header.flags !== PageFlag.freelist) {
-    throw new BboltError('BBOLT_PAGE_HEADER', `page ${header.id}: not a list of free pages`);
+    throw new BboltError('BBOLT_PAGE_HEADER', `page ${header.id}: expected a freelist page`);
   }
 }

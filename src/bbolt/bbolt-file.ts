@@ -29,7 +29,7 @@ export class BboltFile {
     const meta = chooseMeta(source);
     const bytes = meta.pages * meta.pageBytes;
     if (bytes > source.sizeBytes()) {
-      const message = `${source.sizeBytes()} bytes where the meta page counts ${bytes}`;
+      const message = `the file is truncated: it has ${source.sizeBytes()} bytes, but its meta page requires ${bytes}`;
       throw new BboltError('BBOLT_TRUNCATED', message);
     }
     return new BboltFile(source, meta);
@@ -53,11 +53,11 @@ export class BboltFile {
     const cursor = this.root.rows();
     for (let rows = cursor.next(100); rows.length > 0; rows = cursor.next(100)) {
       if (!rows.every((row) => row.isBucket)) {
-        throw new BboltError('BBOLT_BUCKET', 'a top-level row that is no bucket');
+        throw new BboltError('BBOLT_BUCKET', 'the root bucket has an entry that is not a bucket');
       }
       names.push(...rows.map((row) => row.key));
       if (names.length > BUCKETS_MAX) {
-        throw new BboltError('BBOLT_BUCKET', `more than ${BUCKETS_MAX} buckets`);
+        throw new BboltError('BBOLT_BUCKET', `the file has more than ${BUCKETS_MAX} buckets`);
       }
     }
     return names;

@@ -116,7 +116,10 @@ export class BboltWriter {
     assert(!this.#mustTake, 'pages are taken as they are made');
     checkKeySize(key);
     if (value.length > VALUE_BYTES_MAX) {
-      throw new BboltError('BBOLT_ROW_SIZE', `a value of ${value.length} bytes`);
+      throw new BboltError(
+        'BBOLT_ROW_SIZE',
+        `a value of ${value.length} bytes is too large for bbolt`,
+      );
     }
     assert(compareBytes(bucket.newestKey, key) < 0, 'keys of a bucket ascend');
     bucket.newestKey = key;
@@ -180,6 +183,6 @@ function rootedBucket(rootPage: number): Uint8Array {
 
 function checkKeySize(key: Uint8Array): void {
   if (key.length === 0 || key.length > KEY_BYTES_MAX) {
-    throw new BboltError('BBOLT_ROW_SIZE', `a key of ${key.length} bytes`);
+    throw new BboltError('BBOLT_ROW_SIZE', `invalid key size for bbolt: ${key.length} bytes`);
   }
 }

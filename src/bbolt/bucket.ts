@@ -41,7 +41,7 @@ export class BboltBucket {
   /** The bucket that a row's value describes. Throws BBOLT_BUCKET. */
   static ofValue(pages: PageReader, value: Uint8Array): BboltBucket {
     if (value.length < BUCKET_HEADER_BYTES) {
-      throw new BboltError('BBOLT_BUCKET', `a bucket header of ${value.length} bytes`);
+      throw new BboltError('BBOLT_BUCKET', `a bucket header is truncated to ${value.length} bytes`);
     }
     const root = readU64Le(value, 0);
     const sequence = readU64Le(value, 8);

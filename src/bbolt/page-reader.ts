@@ -49,7 +49,10 @@ export class PageReader {
     const length = (header.overflow + 1) * pageBytes;
     const elementsEnd = PAGE_HEADER_BYTES + ELEMENT_BYTES * header.count;
     if (elementsEnd > length) {
-      throw new BboltError('BBOLT_PAGE_HEADER', `page ${id}: ${header.count} elements`);
+      throw new BboltError(
+        'BBOLT_PAGE_HEADER',
+        `page ${id}: its ${header.count} elements do not fit into the page`,
+      );
     }
     const headBytes = length <= NODE_HEAD_BYTES_MAX ? length : elementsEnd;
     return new TreeNode({
@@ -65,15 +68,24 @@ export class PageReader {
   run(id: number): PageRun {
     const { pageBytes, pages } = this.#options;
     if (id < META_PAGES || id >= pages) {
-      throw new BboltError('BBOLT_PAGE_ID', `page ${id} of ${pages}`);
+      throw new BboltError(
+        'BBOLT_PAGE_ID',
+        `page ${id} is out of range: the file has ${pages} pages`,
+      );
     }
     const page = this.#reads.read(id * pageBytes, pageBytes);
     const header = readPageHeader(page);
     if (header.id !== id) {
-      throw new BboltError('BBOLT_PAGE_HEADER', `page ${id} says it is page ${header.id}`);
+      throw new BboltError(
+        'BBOLT_PAGE_HEADER',
+        `page ${id} has the wrong page ID ${header.id} in its header`,
+      );
     }
     if (id + header.overflow >= pages) {
-      throw new BboltError('BBOLT_PAGE_HEADER', `page ${id}: ${header.overflow} overflow pages`);
+      throw new BboltError(
+        'BBOLT_PAGE_HEADER',
+        `page ${id}: its ${header.overflow} overflow pages extend past the last page`,
+      );
     }
     return { header, page };
   }
@@ -82,10 +94,14 @@ export class PageReader {
 /** The node that an inline bucket has in its value, instead of pages. */
 export function inlineNode(image: Uint8Array): TreeNode {
   const name = 'inline bucket';
-  if (image.length < PAGE_HEADER_BYTES) throw new BboltError('BBOLT_BUCKET', `${name}: cut off`);
+  if (image.length < PAGE_HEADER_BYTES)
+    throw new BboltError('BBOLT_BUCKET', `${name}: the page header is truncated`);
   const header = readPageHeader(image);
   if (PAGE_HEADER_BYTES + ELEMENT_BYTES * header.count > image.length) {
-    throw new BboltError('BBOLT_PAGE_HEADER', `${name}: ${header.count} elements`);
+    throw new BboltError(
+      'BBOLT_PAGE_HEADER',
+      `${name}: its ${header.count} elements do not fit into the page`,
+    );
   }
   const node = new TreeNode({
     name,
@@ -94,9 +110,10 @@ export function inlineNode(image: Uint8Array): TreeNode {
     head: image,
     read: (offset, bytes) => image.subarray(offset, offset + bytes),
   });
-  if (!node.isLeaf) throw new BboltError('BBOLT_BUCKET', `${name}: not a leaf`);
+  if (!node.isLeaf) throw new BboltError('BBOLT_BUCKET', `${name}: not a leaf page`);
   for (let index = 0; index < node.count; index++) {
-    if (node.isBucket(index)) throw new BboltError('BBOLT_BUCKET', `${name}: a bucket inside`);
+    if (node.isBucket(index))
+      throw new BboltError('BBOLT_BUCKET', `${name}: unexpected nested bucket`);
   }
   return node;
 }

@@ -31,7 +31,11 @@ export function readExactly(source: PageSource, position: number, length: number
   const bytes = new Uint8Array(length);
   for (let filled = 0; filled < length; ) {
     const read = source.read(bytes.subarray(filled), position + filled);
-    if (read <= 0) throw new BboltError('BBOLT_TRUNCATED', `the file ends at ${position + filled}`);
+    if (read <= 0)
+      throw new BboltError(
+        'BBOLT_TRUNCATED',
+        `unexpected end of file at offset ${position + filled}`,
+      );
     filled += read;
   }
   return bytes;

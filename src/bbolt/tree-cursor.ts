@@ -108,14 +108,17 @@ export class TreeCursor {
     const path = this.#path.splice(0);
     for (let step = path.at(-1); step !== undefined && !step.node.isLeaf; ) {
       if (path.length >= TREE_DEPTH_MAX) {
-        throw new BboltError('BBOLT_DEPTH', `a path of more than ${TREE_DEPTH_MAX} pages`);
+        throw new BboltError('BBOLT_DEPTH', `the B+tree is more than ${TREE_DEPTH_MAX} pages deep`);
       }
       step = this.#childOf(step, choose);
       path.push(step);
     }
     if (this.#depth === 0) this.#depth = path.length;
     if (path.length !== this.#depth) {
-      throw new BboltError('BBOLT_DEPTH', `a leaf ${path.length} deep, another ${this.#depth}`);
+      throw new BboltError(
+        'BBOLT_DEPTH',
+        `the B+tree is unbalanced: it has leaves at depths ${path.length} and ${this.#depth}`,
+      );
     }
     this.#path.push(...path);
   }
@@ -124,7 +127,8 @@ export class TreeCursor {
     const { node: parent, index } = step;
     const upper = index + 1 < parent.count ? parent.key(index + 1) : step.upper;
     const node = this.#tree.node(parent.child(index));
-    if (node.count === 0) throw new BboltError('BBOLT_PAGE_HEADER', 'an empty leaf in a tree');
+    if (node.count === 0)
+      throw new BboltError('BBOLT_PAGE_HEADER', 'a branch page points to an empty leaf page');
     node.checkRange(parent.key(index), upper);
     return { node, index: choose(node), upper };
   }

@@ -40,9 +40,13 @@ export class TreeNode {
     this.isLeaf = flags === PageFlag.leaf;
     this.count = count;
     if (!this.isLeaf && flags !== PageFlag.branch) {
-      throw this.#error('BBOLT_PAGE_HEADER', `flags ${flags} are those of no tree page`);
+      throw this.#error(
+        'BBOLT_PAGE_HEADER',
+        `expected a branch or leaf page, found flags ${flags}`,
+      );
     }
-    if (!this.isLeaf && count === 0) throw this.#error('BBOLT_PAGE_HEADER', 'branch without child');
+    if (!this.isLeaf && count === 0)
+      throw this.#error('BBOLT_PAGE_HEADER', 'branch page has no children');
     this.#checkElements();
     this.#checkOrder();
   }
@@ -82,10 +86,16 @@ export class TreeNode {
   checkRange(lower: Uint8Array | undefined, upper: Uint8Array | undefined): void {
     if (this.count === 0) return;
     if (lower !== undefined && compareBytes(this.key(0), lower) < 0) {
-      throw this.#error('BBOLT_KEY_ORDER', 'first key less than the key of the branch');
+      throw this.#error(
+        'BBOLT_KEY_ORDER',
+        'the first key is below the key range that the parent page gives',
+      );
     }
     if (upper !== undefined && compareBytes(this.key(this.count - 1), upper) >= 0) {
-      throw this.#error('BBOLT_KEY_ORDER', 'last key not less than the next key of the branch');
+      throw this.#error(
+        'BBOLT_KEY_ORDER',
+        'the last key is above the key range that the parent page gives',
+      );
     }
   }
 
@@ -96,15 +106,20 @@ export class TreeNode {
   #checkElements(): void {
     let end = PAGE_HEADER_BYTES + ELEMENT_BYTES * this.count;
     for (let index = 0; index < this.count; index++) {
-      if (this.#start(index) !== end) throw this.#error('BBOLT_ELEMENT', `${index}: misplaced`);
+      if (this.#start(index) !== end)
+        throw this.#error('BBOLT_ELEMENT', `element ${index}: unexpected offset`);
       const keyBytes = this.#keyBytes(index);
       if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX) {
-        throw this.#error('BBOLT_ELEMENT', `${index}: key of ${keyBytes} bytes`);
+        throw this.#error(
+          'BBOLT_ELEMENT',
+          `element ${index}: invalid key size of ${keyBytes} bytes`,
+        );
       }
       end += keyBytes;
       if (this.isLeaf) end += this.#leafValueBytes(index);
     }
-    if (end > this.#image.length) throw this.#error('BBOLT_ELEMENT', 'rows beyond the page');
+    if (end > this.#image.length)
+      throw this.#error('BBOLT_ELEMENT', 'elements extend past the end of the page');
     if (this.count === 0) this.#checkEmpty();
   }
 
@@ -115,13 +130,13 @@ export class TreeNode {
   #checkEmpty(): void {
     const element = this.#image.head.subarray(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + ELEMENT_BYTES);
     if (element.some((byte) => byte !== 0))
-      throw this.#error('BBOLT_ELEMENT', 'rows, but no count');
+      throw this.#error('BBOLT_ELEMENT', 'the element count is 0, but the page has elements');
   }
 
   #leafValueBytes(index: number): number {
     const flags = readU32Le(this.#image.head, element(index));
     if (flags !== 0 && flags !== BUCKET_ELEMENT) {
-      throw this.#error('BBOLT_ELEMENT', `${index}: flags ${flags}`);
+      throw this.#error('BBOLT_ELEMENT', `element ${index}: invalid flags ${flags}`);
     }
     return this.#valueBytes(index);
   }
@@ -131,7 +146,7 @@ export class TreeNode {
     for (let index = 0; index < this.count; index++) {
       const key = this.key(index);
       if (compareBytes(before, key) >= 0) {
-        throw this.#error('BBOLT_KEY_ORDER', `${index}: key not greater than the one before`);
+        throw this.#error('BBOLT_KEY_ORDER', `element ${index}: keys are out of order`);
       }
       before = key;
     }
@@ -154,7 +169,7 @@ export class TreeNode {
     const { head } = this.#image;
     if (offset + length <= head.length) return head.subarray(offset, offset + length);
     if (length > VALUE_BYTES_MAX) {
-      throw this.#error('BBOLT_ROW_SIZE', `value of ${length} bytes`);
+      throw this.#error('BBOLT_ROW_SIZE', `a value of ${length} bytes is too large`);
     }
     return this.#image.read(offset, length);
   }

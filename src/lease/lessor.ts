@@ -332,7 +332,7 @@ export class Lessor {
 
   #primaryExpiries(): ExpiryHeap<Lease> {
     if (this.#expiries === undefined) {
-      throw new LeaseError('LEASE_NOT_PRIMARY', 'this member does not lead');
+      throw new LeaseError('LEASE_NOT_PRIMARY', 'this member is not the leader');
     }
     return this.#expiries;
   }

@@ -44,10 +44,10 @@ export function checkRangeStreamRequest(request: RangeRequest): MvccError | unde
   const { sortOrder, sortTarget } = request;
   const isByKey = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   if (sortOrder !== SortOrder.NONE && !isByKey) {
-    return new MvccError('MVCC_STREAM_SORTED', 'a stream in an order of its own');
+    return new MvccError('MVCC_STREAM_SORTED', 'RangeStream does not support custom sort orders');
   }
   if (hasRevisionFilter(request)) {
-    return new MvccError('MVCC_STREAM_FILTERED', 'a stream with bounds on revisions');
+    return new MvccError('MVCC_STREAM_FILTERED', 'RangeStream does not support revision filters');
   }
   return undefined;
 }
@@ -85,7 +85,10 @@ function checkTxnShape(request: TxnRequest, opsMax: number): MvccError | undefin
   const { compare, success, failure } = request;
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > opsMax) {
-    return new MvccError('MVCC_TOO_MANY_OPS', `${longest} operations, ${opsMax} allowed`);
+    return new MvccError(
+      'MVCC_TOO_MANY_OPS',
+      `too many operations in a txn: ${longest}, the limit is ${opsMax}`,
+    );
   }
   for (const { key } of compare) if (key.length === 0) return emptyKey();
   for (const op of success) {
@@ -104,7 +107,7 @@ function checkOp(op: RequestOp, opsMax: number): MvccError | undefined {
   if (op.requestPut !== undefined) return checkPutRequest(op.requestPut);
   if (op.requestDeleteRange !== undefined) return checkDeleteRangeRequest(op.requestDeleteRange);
   if (op.requestTxn !== undefined) return checkTxnShape(op.requestTxn, opsMax);
-  return new MvccError('MVCC_KEY_NOT_FOUND', 'an operation that is none');
+  return new MvccError('MVCC_KEY_NOT_FOUND', 'a txn operation has no request');
 }
 
 function isEnumValue(value: number, count: number): boolean {

@@ -87,7 +87,7 @@ class RowRestorer {
   add(row: KeyRow): void {
     const at = readRevisionKey(row.key);
     if (at.sub >= SUBS_MAX) {
-      const message = `revision ${at.main}/${at.sub}: no transaction has so many changes`;
+      const message = `invalid revision ${at.main}/${at.sub} in the backend: the sub-revision is too large`;
       throw new BackendError('BACKEND_CORRUPT', message);
     }
     this.#gaps.accept(at.main);
@@ -123,8 +123,8 @@ function checkCounters({ createRevision, modRevision, version }: KeyValue, at: R
   const isOwn = modRevision === at.main;
   const isCreated = createRevision >= 1 && createRevision <= at.main && version >= 1;
   if (isOwn && isCreated) return;
-  const found = `create ${createRevision}, mod ${modRevision}, version ${version}`;
-  const message = `the row of revision ${at.main}/${at.sub} is another one's: ${found}`;
+  const found = `create_revision ${createRevision}, mod_revision ${modRevision}, version ${version}`;
+  const message = `the KeyValue stored at revision ${at.main}/${at.sub} does not match that revision: ${found}`;
   throw new BackendError('BACKEND_CORRUPT', message);
 }
 
@@ -133,7 +133,7 @@ function decodeRow({ value }: BackendRow, at: RevisionKey): KeyValue {
     return KeyValue.decode(value);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const message = `the row of revision ${at.main}/${at.sub} is no KeyValue`;
+    const message = `failed to decode the KeyValue stored at revision ${at.main}/${at.sub}`;
     throw new BackendError('BACKEND_CORRUPT', message, error);
   }
 }

@@ -111,6 +111,6 @@ function missing(at: RevisionPair | undefined): never {
   const where = at === undefined ? 'unknown' : `${at.main}/${at.sub}`;
   throw new BackendError(
     'BACKEND_CORRUPT',
-    `the index knows revision ${where}, bucket key does not`,
+    `revision ${where} is in the key index, but missing from the backend`,
   );
 }

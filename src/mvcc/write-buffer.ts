@@ -302,7 +302,7 @@ export class WriteBuffer implements BucketWriter {
     while (this.#held !== undefined) await this.#held.released;
     this.#inFlight = this.#following;
     this.#following = undefined;
-    if (this.#isAbandoned) throw new BackendError('BACKEND_CLOSED', 'the write buffer is given up');
+    if (this.#isAbandoned) throw new BackendError('BACKEND_CLOSED', 'write buffer is closed');
     if (this.operations > 0 || this.#appliedIndex > this.#durableIndex) {
       const generation = this.#cut();
       await generation.batch.commit();

@@ -78,11 +78,11 @@ function sendSnapshot(state: RaftState, to: MemberId, progress: Progress): boole
   const { log, ports } = state;
   const metadata = ports.snapshots?.newest();
   if (metadata === undefined || !isOfUse(metadata, to, log.firstIndex)) {
-    ports.logger?.debug('there is no snapshot to send', { member: to, next: progress.next });
+    ports.logger?.debug('no snapshot is available to send', { member: to, next: progress.next });
     return false;
   }
   const { index, term } = metadata;
-  ports.logger?.info('sends a snapshot', { member: to, index, term });
+  ports.logger?.info('sending snapshot', { member: to, index, term });
   progress.snapshotSent(index);
   const snapshot = Snapshot.create({ data: undefined, metadata });
   state.send({ type: MessageType.MsgSnap, to, snapshot });

@@ -44,11 +44,12 @@ export function configurationOf(state: ConfState): Configuration {
     autoLeave: state.autoLeave,
   };
   for (const id of configuration.learners) {
-    if (isVoter(configuration, id)) throw unsupported(`${id} is voter and learner at once`);
+    if (isVoter(configuration, id)) throw unsupported(`member ${id} is both a voter and a learner`);
   }
   for (const id of configuration.learnersNext) {
     const isOutgoing = configuration.votersOutgoing.has(id) && !configuration.voters.has(id);
-    if (!isOutgoing) throw unsupported(`${id} becomes a learner but is no outgoing voter`);
+    if (!isOutgoing)
+      throw unsupported(`member ${id} is to become a learner, but is not an outgoing voter`);
   }
   return configuration;
 }
@@ -113,7 +114,8 @@ export function isLeaveJoint(change: ConfChange | ConfChangeV2): boolean {
 
 function withSingleChange(configuration: Configuration, change: ConfChangeSingle): Configuration {
   if (change.nodeId === 0n) return configuration;
-  if (isJoint(configuration)) throw unsupported('a joint configuration can only be left');
+  if (isJoint(configuration))
+    throw unsupported('cannot change membership while in a joint configuration');
   return changed(configuration, [change]);
 }
 
@@ -121,15 +123,16 @@ function enterJoint(
   configuration: Configuration,
   { transition, changes }: ConfChangeV2,
 ): Configuration {
-  if (isJoint(configuration)) throw unsupported('a joint configuration can only be left');
-  if (configuration.voters.size === 0) throw unsupported('nobody could leave the configuration');
+  if (isJoint(configuration)) throw unsupported('cannot enter a joint configuration while in one');
+  if (configuration.voters.size === 0)
+    throw unsupported('cannot enter a joint configuration without voters');
   const autoLeave = transition !== ConfChangeTransition.ConfChangeTransitionJointExplicit;
   const joint = { ...configuration, votersOutgoing: configuration.voters, autoLeave };
   return changed(joint, changes);
 }
 
 function leaveJoint(configuration: Configuration): Configuration {
-  if (!isJoint(configuration)) throw unsupported('only a joint configuration can be left');
+  if (!isJoint(configuration)) throw unsupported('cannot leave a configuration that is not joint');
   return {
     voters: configuration.voters,
     learners: new Set([...configuration.learners, ...configuration.learnersNext]),

@@ -61,7 +61,7 @@ function tickLeader(state: RaftState, leader: LeaderRole): void {
   if (state.electionElapsedTicks >= state.options.electionTicks) {
     state.electionElapsedTicks = 0;
     if (!mayLeadOn(state, leader)) {
-      const why = state.isVoter ? 'quorum is not active' : 'it has no vote any more';
+      const why = state.isVoter ? 'quorum is not active' : 'it is no longer a voting member';
       state.ports.logger?.warn(`${state.id.toString(16)} stepped down to follower since ${why}`);
       becomeFollower(state, state.term, NO_MEMBER);
       return;

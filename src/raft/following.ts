@@ -57,7 +57,7 @@ export function handleSnapshot(state: RaftState, message: Message): void {
     accept(state, to, index);
     return;
   }
-  ports.logger?.info('restores a snapshot', { member: state.id, index, term });
+  ports.logger?.info('restoring snapshot', { member: state.id, index, term });
   log.restore({ index, term });
   state.configuration = configuration;
   state.snapshot = snapshot;

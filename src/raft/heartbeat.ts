@@ -24,7 +24,7 @@ export function broadcastHeartbeat(state: RaftState, leader: LeaderRole): void {
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (message.commit > state.log.lastIndex) {
-    const detail = `entry ${message.commit} was acknowledged, the log ends at ${state.log.lastIndex}`;
+    const detail = `this member has lost raft log entries: it acknowledged entry ${message.commit}, but its log ends at ${state.log.lastIndex}`;
     throw new RaftError('RAFT_LOG_LOST', detail);
   }
   state.log.commitTo(message.commit);

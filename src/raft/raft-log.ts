@@ -144,7 +144,10 @@ export class RaftLog {
 
   #truncateFrom(index: LogIndex): void {
     if (index <= this.#commit) {
-      throw new RaftError('RAFT_DIVERGED', `entry ${index} is committed but a leader replaces it`);
+      throw new RaftError(
+        'RAFT_DIVERGED',
+        `the leader sent an entry that conflicts with committed entry ${index}`,
+      );
     }
     this.#unappliedBytes -= this.#buffer.truncateFrom(index);
     this.#handedOut = Math.min(this.#handedOut, index - 1);

@@ -137,7 +137,7 @@ function follow(state: RaftState, message: Message): void {
   if (state.leader !== NO_MEMBER && state.leader !== from) {
     throw new RaftError(
       'RAFT_DIVERGED',
-      `${from} and ${state.leader} both lead term ${state.term}`,
+      `members ${from} and ${state.leader} both claim to be the leader of term ${state.term}`,
     );
   }
   if (state.role.name === 'follower' && state.role.leader === from) state.electionElapsedTicks = 0;

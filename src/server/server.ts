@@ -110,7 +110,7 @@ export class Server {
         logger.error('failed to replace this member', { error: refusal });
       });
       if (plan === undefined) throw error;
-      logger.error('the data is damaged: put it aside, and joining anew', {
+      logger.error('data directory is corrupt; moved it aside and rejoining as a new member', {
         error,
         paths: new DataVolumes(config).quarantine(),
       });

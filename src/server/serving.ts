@@ -315,7 +315,7 @@ export class Serving implements Reloadable {
     const { member, transport } = this.#parts;
     const logger = this.#parts.logger.named('v2');
     if (this.#config.autoCompactionRetention === undefined) {
-      logger.warn('writes of the v2 API fill the quota with history unless it is compacted', {
+      logger.warn('v2 API writes add key history, which fills the quota unless it is compacted', {
         hint: 'set --auto-compaction-retention=1h',
       });
     }

@@ -103,7 +103,7 @@ export class LogContents {
   #addEntry(entry: Entry, record: LogRecord): void {
     const { index, term } = entry;
     if (!isCounter(index) || !isCounter(term) || !isEntryType(entry.type)) {
-      throw damage('WAL_CORRUPT', `wal: no entry can be [Index: ${index}, Term: ${term}]`, record);
+      throw damage('WAL_CORRUPT', `wal: invalid entry [Index: ${index}, Term: ${term}]`, record);
     }
     this.#lastIndex = index;
     if (index <= this.#start.index) {
@@ -122,11 +122,15 @@ export class LogContents {
     }
     const replaced = this.#entries[position];
     if (replaced !== undefined && index <= this.#hardState.commit && replaced.term !== term) {
-      throw damage('WAL_CORRUPT', `wal: committed entry ${index} replaced`, record);
+      throw damage(
+        'WAL_CORRUPT',
+        `wal: committed entry ${index} is overwritten by an entry of another term`,
+        record,
+      );
     }
     const before = this.#entries[position - 1];
     if (before !== undefined && before.term > term) {
-      throw damage('WAL_CORRUPT', `wal: term of entry ${index} goes back to ${term}`, record);
+      throw damage('WAL_CORRUPT', `wal: term decreases at entry ${index}, to ${term}`, record);
     }
     this.#entries.length = position;
     this.#entries.push(entry);
@@ -136,7 +140,7 @@ export class LogContents {
     const { term, commit } = this.#hardState;
     if (next.term < term || next.commit < commit || next.commit > this.#lastIndex) {
       const [from, to] = [`${term}/${commit}`, `${next.term}/${next.commit}`];
-      const text = `wal: hard state goes from term/commit ${from} to ${to} at entry ${this.#lastIndex}`;
+      const text = `wal: invalid hard state: term/commit changes from ${from} to ${to} at entry ${this.#lastIndex}`;
       throw damage('WAL_CORRUPT', text, record);
     }
     this.#hardState = next;

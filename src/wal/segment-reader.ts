@@ -69,7 +69,7 @@ export class SegmentReader {
     const recordBytes = this.#frameHeader();
     if (recordBytes === 0) {
       if (this.#records >= HEADER_RECORDS) return undefined;
-      throw this.#error('WAL_CORRUPT', 'wal: segment without its header');
+      throw this.#error('WAL_CORRUPT', 'wal: segment has no header');
     }
     const frameBytes = recordBytes + paddingFor(recordBytes);
     const start = this.#offset + FRAME_HEADER_BYTES;
@@ -92,7 +92,7 @@ export class SegmentReader {
     const header = this.#window.view(this.#offset, FRAME_HEADER_BYTES);
     if (header.length === 0) return 0;
     if (header.length < FRAME_HEADER_BYTES) {
-      const error = this.#error('WAL_CORRUPT', 'wal: cut length field');
+      const error = this.#error('WAL_CORRUPT', 'wal: truncated length field');
       throw this.#damage({ frame: header, record: 'cut' }, error);
     }
     const recordBytes = readFrameHeader(
@@ -111,7 +111,7 @@ export class SegmentReader {
   #requireZeroSector(): void {
     const rest = this.#window.view(this.#offset, SECTOR_BYTES - (this.#offset % SECTOR_BYTES));
     if (isZero(rest)) return;
-    throw this.#error('WAL_CORRUPT', 'wal: record without its length');
+    throw this.#error('WAL_CORRUPT', 'wal: record has data, but a length of 0');
   }
 
   /** The checksums do not cover types, so the places of the header's records are checked too. */
@@ -119,7 +119,10 @@ export class SegmentReader {
     const isCrc = record.type === RecordType.crc;
     const isMetadata = record.type === RecordType.metadata;
     if (isCrc === (this.#records === 0) && isMetadata === (this.#records === 1)) return;
-    throw this.#error('WAL_CORRUPT', `wal: record of type ${record.type} out of its place`);
+    throw this.#error(
+      'WAL_CORRUPT',
+      `wal: record of type ${record.type} at an unexpected position`,
+    );
   }
 
   #chain(record: ParsedRecord, frame: Uint8Array): void {

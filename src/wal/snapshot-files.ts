@@ -101,7 +101,7 @@ export class SnapshotFiles {
       if (!(error instanceof WalError)) throw error;
       this.#files.rename(path, `${path}.broken`);
       this.#files.syncDirectory(this.#directory);
-      this.#logger.warn('set a broken snap file aside', { path, error: error.message });
+      this.#logger.warn('renamed a corrupt snap file to *.broken', { path, error: error.message });
       return undefined;
     }
   }

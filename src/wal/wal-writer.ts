@@ -220,7 +220,8 @@ export class WalWriter {
 
   #run(operation: () => void): void {
     if (this.#state === 'closed') throw new WalError('WAL_CLOSED', 'wal: closed');
-    if (this.#state === 'failed') throw new WalError('WAL_FAILED', 'wal: failed before');
+    if (this.#state === 'failed')
+      throw new WalError('WAL_FAILED', 'wal: an earlier write has failed');
     this.#state = 'failed';
     try {
       operation();

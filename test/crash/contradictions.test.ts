@@ -29,7 +29,7 @@ describe('the backend behind the log', () => {
           await assertRecovers({ ...behind, knowledge: worn.knowledge }, ALL_LOST);
           found.recovered++;
         } else {
-          const text = /^the log begins behind entry \d+, but the backend ends at entry \d+$/;
+          const text = /^the WAL starts after entry \d+, but the backend ends at entry \d+$/;
           assertRefused(await opening(behind), 'SERVER_START_REFUSED', text);
           found.refused++;
         }
@@ -50,7 +50,7 @@ describe('the backend without some of its batches', () => {
             for (let i = 0; i < count; i++) backend.dropBatch(point);
           });
           const text = new RegExp(
-            `^the state is incomplete: .*, number ${point + 1} is missing\\. `,
+            `^the backend is incomplete: .*, number ${point + 1} is missing\\. `,
           );
           assertRefused(await opening(holed), 'BACKEND_CORRUPT', text);
         });

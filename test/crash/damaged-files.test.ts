@@ -24,7 +24,7 @@ import {
 
 const POINTER = `${STATE_DIR}/current`;
 const NO_POINTER =
-  /^\/data\/member\/kv(\/current holds no folder number| has no folder \d+, its current one)\. /;
+  /^\/data\/member\/kv(\/current is corrupt: expected the number of the current backend directory| is incomplete: its current backend directory, \d+, is missing)\. /;
 /** The varint of a 32-bit checksum has three more. */
 const UNUSED_BITS = 3;
 /** Checksum, tag and length: every bit of them is flipped. */
@@ -93,7 +93,7 @@ interface Row {
 
 const AHEAD = [
   'SERVER_START_REFUSED',
-  /^the backend holds entry \d+, but the log ends at entry \d+\. /,
+  /^the backend has applied entry \d+, but the WAL ends at entry \d+\. /,
 ] as const;
 const EMPTY = new Uint8Array(0);
 const segment = (files: MemoryFileSystem, at: number): string => segmentPaths(files).at(at) ?? '';
@@ -117,7 +117,7 @@ const ROWS: readonly Row[] = [
     does: (files) => files.removeTree(WAL_DIR),
     refused: [
       'SERVER_START_REFUSED',
-      /^\/data\/member\/kv has state, but there is no log in \/data\/member\/wal: /,
+      /^\/data\/member\/kv has data, but there is no WAL in \/data\/member\/wal: /,
     ],
   },
   {
@@ -140,12 +140,12 @@ const ROWS: readonly Row[] = [
   {
     damage: 'the last segment is empty',
     does: (files) => replaceFile(files, segment(files, -1), EMPTY),
-    refused: ['WAL_CORRUPT', /^wal: segment without its header: in file '.*' at position: 0$/],
+    refused: ['WAL_CORRUPT', /^wal: segment has no header: in file '.*' at position: 0$/],
   },
   {
     damage: 'a segment in the middle is empty',
     does: (files) => replaceFile(files, segment(files, 1), EMPTY),
-    refused: ['WAL_CORRUPT', /^wal: segment without its header: in file '.*' at position: 0$/],
+    refused: ['WAL_CORRUPT', /^wal: segment has no header: in file '.*' at position: 0$/],
   },
   {
     damage: 'a segment in the middle is cut',
@@ -165,7 +165,7 @@ const ROWS: readonly Row[] = [
     does: (files) => files.removeTree(STATE_DIR),
     refused: [
       'SERVER_START_REFUSED',
-      /^the log begins behind entry \d+, but the backend ends at entry 0$/,
+      /^the WAL starts after entry \d+, but the backend ends at entry 0$/,
     ],
   },
   {
@@ -183,7 +183,10 @@ const ROWS: readonly Row[] = [
       files.remove(POINTER);
       files.makeDirectory(`${STATE_DIR}/2`);
     },
-    refused: ['BACKEND_CORRUPT', /^\/data\/member\/kv has state, but no pointer to it\. /],
+    refused: [
+      'BACKEND_CORRUPT',
+      /^\/data\/member\/kv has backend directories, but the file that names the current one is missing\. /,
+    ],
   },
   {
     damage: 'remains of our own: temporary files, an unfinished state folder, a log being made',

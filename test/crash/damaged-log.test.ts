@@ -22,7 +22,7 @@ import {
 
 /** A record and its place, as a refusal names it. */
 const DAMAGED_RECORD = /: in file '[0-9a-f]{16}-[0-9a-f]{16}\.wal' at position: \d+$/;
-const BACKEND_AHEAD = /^the backend holds entry \d+, but the log ends at entry \d+\. /;
+const BACKEND_AHEAD = /^the backend has applied entry \d+, but the WAL ends at entry \d+\. /;
 /** Checksum and metadata: a segment has its name only when they are on disk. */
 const HEADER_RECORDS = 2;
 /** Records at the end of the log whose bits are flipped. */

@@ -47,7 +47,7 @@ export const OPERATIONS: readonly Operation[] = [
     name: 'start: everything is in the backend',
     before: started(writeSome),
     run: startAndWrite,
-    didHappen: ({ sim }) => logged(sim, 'raft role'),
+    didHappen: ({ sim }) => logged(sim, 'raft role changed'),
   },
   {
     name: 'start: entries behind consistent_index',

@@ -278,7 +278,7 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
       await member.stop();
       assert.match(
         member.log,
-        /snapshot on the main thread[^]*password thread failed[^]*wrote the database/,
+        /thread for the snapshot; using the main thread[^]*password hashing thread failed[^]*wrote the database/,
       );
       assert.equal(existsSync(marker), false);
     });

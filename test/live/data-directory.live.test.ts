@@ -147,7 +147,7 @@ describe('an earlier copy that is put back over the data directory', () => {
     await member.stop();
     copy(join(member.folder, 'copy/member/wal'), inMember(member, 'wal'));
     rmSync(inMember(member, 'snap/db'));
-    assert.match(await failedStart(member), /but the log ends at .*etcdutl-ts snapshot save/);
+    assert.match(await failedStart(member), /but the WAL ends at .*etcdutl-ts snapshot save/);
     assert.equal(existsSync(inMember(member, 'newer-than-wal')), false);
     const file = join(member.folder, 'state.db');
     const utl = (...words: string[]) => run(process.execPath, [ETCDUTL_TS, 'snapshot', ...words]);

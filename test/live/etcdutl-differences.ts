@@ -120,7 +120,7 @@ const OURS: readonly KnownDifference[] = [
     why: 'a file that is cut off is told; bbolt reads behind its end and dies',
     line: /^snapshot status cut/,
     etcd: /^2\n(unexpected fault address |panic: assertion failed: Page expected to be: )/,
-    ours: /^1\nError: invalid database: \d+ bytes where the meta page counts \d+\n$/,
+    ours: /^1\nError: invalid database: the file is truncated: it has \d+ bytes, but its meta page requires \d+\n$/,
   },
 ];
 

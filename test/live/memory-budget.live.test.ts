@@ -67,6 +67,6 @@ describe('memory budget', () => {
     assertWithinBudget('after reads');
 
     await member.kill();
-    await assert.rejects(member.restart(), /rows in 1\.rows, offset 0 are damaged/);
+    await assert.rejects(member.restart(), /rows in 1\.rows, offset 0 are corrupt/);
   });
 });

@@ -307,7 +307,10 @@ describe('process: damage', () => {
       await run('mv', [folder, `${folder}.new`]);
       await run('mv', [`${folder}.old`, folder]);
       const fatal = await refusalOf(member);
-      assert.match(JSON.stringify(fatal), /the backend holds entry \d+, but the log ends at entry/);
+      assert.match(
+        JSON.stringify(fatal),
+        /the backend has applied entry \d+, but the WAL ends at entry/,
+      );
     });
   });
 });

@@ -342,7 +342,7 @@ describe('a data directory of one of several of 3.4', {
     assert.equal(await ours.exited, 1);
     assert.match(
       ours.log,
-      /has 3 members and is at 3\.4\.0: upgrade all of them to etcd 3\.5 first/,
+      /has 3 members and is at version 3\.4\.0: upgrade all of them to etcd 3\.5 first/,
     );
   });
 });

@@ -70,7 +70,7 @@ export async function verifyBatches(backend: Backend): Promise<BatchNumber> {
   const missing = tokens[0] === 0 ? (tokens.find((token) => token > 0 && token <= last) ?? '?') : 1;
   throw new BackendError(
     'BACKEND_CORRUPT',
-    `the state is incomplete: of its ${last} batches, number ${missing} is missing`,
+    `the backend is incomplete: of its ${last} committed batches, number ${missing} is missing`,
   );
 }
 
@@ -103,7 +103,10 @@ async function readTokens(backend: Backend): Promise<number[]> {
 
 function batchNumber(bytes: Uint8Array): BatchNumber {
   if (bytes.length !== 8) {
-    throw new BackendError('BACKEND_CORRUPT', `a batch number has ${bytes.length} bytes, not 8`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `invalid batch number in the backend: ${bytes.length} bytes, expected 8`,
+    );
   }
   return readU64Be(bytes, 0);
 }

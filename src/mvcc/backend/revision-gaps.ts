@@ -22,7 +22,7 @@ export class RevisionGaps {
     if (main !== this.#last + 1) {
       throw new BackendError(
         'BACKEND_CORRUPT',
-        `the state is incomplete: no row of revision ${this.#last + 1}, but one of ${main}`,
+        `the backend is incomplete: revision ${this.#last + 1} is missing before revision ${main}`,
       );
     }
     this.#last = main;

@@ -51,7 +51,10 @@ export function readRevisionKey(key: Uint8Array): RevisionKey {
     Number.isSafeInteger(main) &&
     sub < SUBS_MAX;
   if (!isWellFormed) {
-    throw new BackendError('BACKEND_CORRUPT', `not a revision key: ${key.length} bytes`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `invalid revision key of ${key.length} bytes in the backend`,
+    );
   }
   return { main, sub, tombstone };
 }

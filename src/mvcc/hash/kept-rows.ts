@@ -46,6 +46,9 @@ function keyOf({ main, sub, value }: KeyRow): Uint8Array {
     return storedKey(value);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    throw new BackendError('BACKEND_CORRUPT', `the row of revision ${main}/${sub} is no KeyValue`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `failed to decode the KeyValue stored at revision ${main}/${sub}`,
+    );
   }
 }

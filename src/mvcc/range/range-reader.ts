@@ -55,7 +55,10 @@ export class RangeReader {
     if (scan.isDone) return runSteps(scan.respond());
     const ticket = this.#budget.enter();
     if (ticket === undefined) {
-      return new MvccError('MVCC_TOO_MANY_READS', 'too many ranges wait for the disk');
+      return new MvccError(
+        'MVCC_TOO_MANY_READS',
+        'too many range requests are waiting for the disk',
+      );
     }
     if (query.request.rangeEnd.length === 0 && this.#pointReads < POINT_READS_AHEAD) {
       this.#pointReads++;

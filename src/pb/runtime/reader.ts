@@ -167,7 +167,7 @@ export class Reader {
         this.#skipGroup(tag >>> 3);
         return;
       case WireType.groupEnd:
-        throw new WireError('WIRE_GROUP', `group ${tag >>> 3} ends without having begun`);
+        throw new WireError('WIRE_GROUP', `end of group ${tag >>> 3} without a start`);
       case WireType.fixed32:
         this.#advance(4);
         return;

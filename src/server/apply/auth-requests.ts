@@ -123,7 +123,7 @@ function checkRoot(auth: AuthStore, identity: Identity): void {
  */
 function checkHashed({ password, hashedPassword }: Passwords): void {
   if (password !== '' && hashedPassword === '') {
-    throw new UnsupportedEntryError('a password in clear, as etcd up to 3.4 writes it');
+    throw new UnsupportedEntryError('a plaintext password, as written by etcd 3.4 and earlier');
   }
 }
 

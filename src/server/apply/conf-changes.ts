@@ -90,7 +90,7 @@ function checkConfChange(change: ConfChange, cluster: Cluster): void {
       cluster.checkUpdate(change.nodeId, contextOf(change).peerURLs);
       return;
     default:
-      throw new UnsupportedEntryError(`membership change ${String(change.type)}`);
+      throw new UnsupportedEntryError(`a membership change of type ${String(change.type)}`);
   }
 }
 
@@ -119,7 +119,10 @@ function changeMembers(change: ConfChange, cluster: Cluster): void {
 function contextOf(change: ConfChange): ConfChangeContext {
   const json = change.context === undefined ? undefined : utf8Text(change.context);
   if (json === undefined) {
-    throw new MembershipError('MEMBERSHIP_BAD_JSON', 'a conf change carries no member JSON');
+    throw new MembershipError(
+      'MEMBERSHIP_BAD_JSON',
+      'a membership change has no valid member JSON in its context',
+    );
   }
   return parseMember(json);
 }

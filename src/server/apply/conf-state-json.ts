@@ -47,5 +47,9 @@ function isId(id: unknown): id is string {
 }
 
 function bad(text: string, cause?: unknown): MembershipError {
-  return new MembershipError('MEMBERSHIP_BAD_JSON', `bad confState row: ${text}`, cause);
+  return new MembershipError(
+    'MEMBERSHIP_BAD_JSON',
+    `invalid confState in the backend: ${text}`,
+    cause,
+  );
 }

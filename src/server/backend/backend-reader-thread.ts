@@ -113,7 +113,9 @@ export class BackendReaderThread<Message> implements Borrower {
     }
     const message = this.#messages.shift();
     if (message !== undefined) return message;
-    throw this.#failure ?? new BackendError('BACKEND_CLOSED', 'the backend was closed meanwhile');
+    throw (
+      this.#failure ?? new BackendError('BACKEND_CLOSED', 'the backend was closed during the read')
+    );
   }
 
   /** Acknowledges a message, so that the worker may send another. Transfers `buffer` for reuse. */

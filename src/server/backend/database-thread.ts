@@ -33,7 +33,9 @@ export function writeStateInThread(logger: Logger, { unsafeNoFsync = false } = {
       await runThread(backend, { path, niceness, unsafeNoFsync }, stop);
     } catch (error) {
       if (!(error instanceof ThreadStartError) || stop.aborted) throw error;
-      logger.warn('writing the database on the main thread', { error });
+      logger.warn('failed to start a thread for writing the database file; using the main thread', {
+        error,
+      });
       await rm(path, { force: true });
       await writeBackend(backend, { path, unsafeNoFsync }, stop);
     }

@@ -257,7 +257,8 @@ async function layGround(db: Db): Promise<void> {
 function checkFormat(db: Db): void {
   const format = db.getSync(FIRST_KEY);
   if (format !== undefined && equalBytes(format, ROW_FORMAT)) return;
-  const message = 'it is damaged, or of an earlier version, which can make a snapshot of it';
+  const message =
+    'the backend is corrupt, or in the format of an earlier etcd-ts version; in that case, save a snapshot with that version and restore it';
   throw new BackendError('BACKEND_CORRUPT', message);
 }
 

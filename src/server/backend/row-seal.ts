@@ -33,7 +33,10 @@ export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   const end = sealed.length - SEAL_BYTES;
   if (end < 0 || crc32c(sealed, crc32c(key), 0, end) !== sealAt(sealed, end)) {
     const name = Buffer.from(key.subarray(1)).toString('hex');
-    throw new BackendError('BACKEND_CORRUPT', `row ${name} of bucket ${key[0]} is damaged`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `row ${name} of bucket ${key[0]} is corrupt: checksum mismatch`,
+    );
   }
   return new Uint8Array(sealed.buffer, sealed.byteOffset, end);
 }

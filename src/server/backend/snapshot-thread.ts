@@ -30,7 +30,7 @@ export function takeSnapshotInThread(logger: Logger): TakeSnapshot {
   return (backend, format) =>
     ThreadSnapshot.open(backend, format).catch((error: unknown) => {
       if (!(error instanceof ThreadStartError)) throw error;
-      logger.warn('making a snapshot on the main thread', { error });
+      logger.warn('failed to start a thread for the snapshot; using the main thread', { error });
       return BackendSnapshot.open({ backend, yieldTurn: () => setImmediate() }, format);
     });
 }

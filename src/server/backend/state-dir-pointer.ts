@@ -16,7 +16,10 @@ export function readPointer(files: FileSystem, folder: string): number | undefin
   if (files.stat(path) === undefined) return undefined;
   const text = latin1(files.readFile(path));
   if (!/^[1-9][0-9]{0,8}\n$/.test(text)) {
-    throw new BackendError('BACKEND_CORRUPT', `${path} holds no folder number`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `${path} is corrupt: expected the number of the current backend directory`,
+    );
   }
   return Number(text);
 }

@@ -197,11 +197,17 @@ function isFolder(files: FileSystem, path: string): boolean {
  */
 function checkFolders(path: string, pointed: number | undefined, numbers: number[]): void {
   if (pointed !== undefined && !numbers.includes(pointed)) {
-    throw new BackendError('BACKEND_CORRUPT', `${path} has no folder ${pointed}, its current one`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `${path} is incomplete: its current backend directory, ${pointed}, is missing`,
+    );
   }
   // A first start may have ended before it wrote the pointer: then there is folder 1, still empty.
   if (pointed === undefined && numbers.some((number) => number !== FIRST_NUMBER)) {
-    throw new BackendError('BACKEND_CORRUPT', `${path} has state, but no pointer to it`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `${path} has backend directories, but the file that names the current one is missing`,
+    );
   }
 }
 

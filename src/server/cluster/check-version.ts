@@ -20,7 +20,7 @@ export function checkServerVersion(clusterVersion: string | undefined, isAlone =
   }
   if (isTooOld(clusterVersion, isAlone)) {
     const versions = `cluster version ${clusterVersion} is lower than ${versionMin(isAlone)}`;
-    throw refused(`${versions}: some member is too old for this server`);
+    throw refused(`${versions}: upgrade the older members first`);
   }
 }
 

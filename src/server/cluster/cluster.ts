@@ -117,7 +117,7 @@ export class Cluster {
   /** Throws MembershipError unless `id` is a learner. */
   checkPromote(id: MemberId): void {
     if (!this.#existing(id).isLearner) {
-      throw new MembershipError('MEMBERSHIP_NOT_LEARNER', `member ${hexId(id)} is no learner`);
+      throw new MembershipError('MEMBERSHIP_NOT_LEARNER', `member ${hexId(id)} is not a learner`);
     }
   }
 
@@ -228,7 +228,7 @@ export class Cluster {
   #checkLearners(more: number): void {
     const learners = [...this.#members.values()].filter(({ isLearner }) => isLearner);
     if (learners.length + more > this.#maxLearners) {
-      const text = `there may be ${this.#maxLearners} learners at most`;
+      const text = `the cluster already has the ${this.#maxLearners} learners that --max-learners allows`;
       throw new MembershipError('MEMBERSHIP_TOO_MANY_LEARNERS', text);
     }
   }

@@ -32,5 +32,5 @@ export function parseDowngrade(json: string): string | undefined {
 }
 
 function badRow(json: string, cause?: unknown): MembershipError {
-  return new MembershipError('MEMBERSHIP_BAD_JSON', `not a downgrade: ${json}`, cause);
+  return new MembershipError('MEMBERSHIP_BAD_JSON', `invalid downgrade record: ${json}`, cause);
 }

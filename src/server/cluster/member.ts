@@ -124,7 +124,7 @@ function stringList(value: unknown, json: string): string[] {
 }
 
 function badMember(json: string): MembershipError {
-  return new MembershipError('MEMBERSHIP_BAD_JSON', `not a member: ${json}`);
+  return new MembershipError('MEMBERSHIP_BAD_JSON', `invalid member JSON: ${json}`);
 }
 
 /** The name of a member, or its ID if it has not started yet. */

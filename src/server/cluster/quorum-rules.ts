@@ -91,10 +91,10 @@ function majority(count: number): number {
 
 function checkStarted(started: number, count: number): void {
   if (started >= majority(count)) return;
-  const text = 'started members would be fewer than a majority';
+  const text = 'fewer than a quorum of members would be started';
   throw new ServerError('SERVER_NOT_ENOUGH_STARTED', text);
 }
 
 function unhealthy(): ServerError {
-  return new ServerError('SERVER_UNHEALTHY', 'connected members would be fewer than a majority');
+  return new ServerError('SERVER_UNHEALTHY', 'fewer than a quorum of members would be connected');
 }

@@ -82,14 +82,14 @@ export function isMembershipRow(bucket: Bucket, key: Uint8Array): boolean {
 function idOf(key: Uint8Array): MemberId {
   const text = rowText(key);
   if (/^[0-9a-f]{1,16}$/.test(text)) return BigInt(`0x${text}`);
-  throw new MembershipError('MEMBERSHIP_BAD_JSON', `not the id of a member: ${text}`);
+  throw new MembershipError('MEMBERSHIP_BAD_JSON', `invalid member ID in the backend: ${text}`);
 }
 
 function memberOf({ key, value }: BackendRow): ClusterMember {
   const member = plain(parseMember(rowText(value)));
   const id = idOf(key);
   if (id === member.id) return member;
-  const text = `the row of member ${hexId(id)} holds member ${hexId(member.id)}`;
+  const text = `the backend's record for member ${hexId(id)} has the ID ${hexId(member.id)}`;
   throw new MembershipError('MEMBERSHIP_BAD_JSON', text);
 }
 

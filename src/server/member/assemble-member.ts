@@ -279,7 +279,7 @@ function roleChanged(member: Member, { role, leader }: SoftState, logger: Logger
   if (role !== 'leader') member.lessor.demote();
   member.shared.changed();
   member.peers.leaderIs(leader);
-  logger.info('raft role', {
+  logger.info('raft role changed', {
     'local-member-id': hexId(member.raft.id),
     role,
     leader: hexId(leader),

@@ -61,7 +61,7 @@ export function startTimers(
     }),
   );
   every(PURGE_MS, 'purge files', () => state.machine.purge());
-  every(MEASURE_MS, 'measure the backend', () => state.machine.measure());
+  every(MEASURE_MS, 'measure the database size', () => state.machine.measure());
 
   if (!options.initialElectionTickAdvance) return undefined;
   const tick = (): void => raft.tick();

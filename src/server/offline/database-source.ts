@@ -23,7 +23,7 @@ async function* fileRows(
   if (cursor === undefined) return;
   for (let rows = cursor.next(SLICE_ROWS); rows.length > 0; rows = cursor.next(SLICE_ROWS)) {
     if (rows.some(({ isBucket }) => isBucket)) {
-      throw new OfflineError('OFFLINE_NESTED_BUCKET', `a bucket inside bucket ${name}`);
+      throw new OfflineError('OFFLINE_NESTED_BUCKET', `unexpected nested bucket in bucket ${name}`);
     }
     yield rows;
   }

@@ -80,7 +80,7 @@ function checkDigest(file: FileHandle): void {
   const buffer = new Uint8Array(READ_BYTES);
   for (let at = 0; at < end; ) {
     const read = file.read(buffer.subarray(0, Math.min(READ_BYTES, end - at)), at);
-    if (read === 0) throw refused(`${file.path} became shorter while it was read`);
+    if (read === 0) throw refused(`${file.path} was truncated while it was being read`);
     hash.update(buffer.subarray(0, read));
     at += read;
   }
@@ -146,7 +146,7 @@ function editsOf({ file, members, place, bumpsRevision }: Restored, logger: Logg
   const latest: Revision = last === undefined ? 0 : readRevisionKey(last.key).main;
   const bumped = latest + bumpsRevision;
   if (!Number.isSafeInteger(bumped)) {
-    throw refused(`revision ${latest} cannot be higher by ${bumpsRevision}`);
+    throw refused(`cannot bump revision ${latest} by ${bumpsRevision}: the result is too large`);
   }
   logger.info('bumping latest revision', {
     'latest-revision': latest,

@@ -96,7 +96,7 @@ function keyOf(rowKey: Uint8Array, value: Uint8Array): Uint8Array {
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { main, sub } = readRevisionKey(rowKey);
-    const message = `the row of revision ${main}/${sub} is no KeyValue: ${error.message}`;
+    const message = `failed to decode the KeyValue stored at revision ${main}/${sub}: ${error.message}`;
     throw new BackendError('BACKEND_CORRUPT', message, error);
   }
 }

@@ -196,13 +196,13 @@ function discard(
     if (!wasThere && files.list(dataDir).length === 0) files.removeTree(dataDir);
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
-    logger.warn('failed to remove what is unfinished', { path: error.path, error });
+    logger.warn('failed to remove the incomplete data directory', { path: error.path, error });
   }
 }
 
 function interrupted(path: string): OfflineError {
   return refused(
-    `${path} is what an interrupted run has left: remove it, and all in the data directory, then run this again`,
+    `${path} is left over from an interrupted run: remove it and the contents of the data directory, then run this command again`,
   );
 }
 

@@ -49,7 +49,11 @@ export async function importSnapshot(
   for (const [name, bucket] of NAMED_BUCKETS) {
     for (const rows of slices(file.bucket(utf8Bytes(name)))) {
       for (const { key, value, isBucket } of rows) {
-        if (isBucket) throw new SnapshotError('SNAPSHOT_BAD_ROW', 'a bucket inside one of etcd');
+        if (isBucket)
+          throw new SnapshotError(
+            'SNAPSHOT_BAD_ROW',
+            'the snapshot has an unexpected nested bucket',
+          );
         const isReplaced = membership !== undefined && isMembershipRow(bucket, key);
         if (!isReplaced) importer.put(bucket, key, value);
       }

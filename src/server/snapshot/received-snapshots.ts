@@ -43,10 +43,7 @@ export class ReceivedSnapshots {
     const snapshot = openSnapshot(this.#files, path);
     if (snapshot.facts.index > 0) return snapshot;
     snapshot.close();
-    throw new SnapshotError(
-      'SNAPSHOT_NO_INDEX',
-      'the snapshot does not say which entry it ends with',
-    );
+    throw new SnapshotError('SNAPSHOT_NO_INDEX', 'the snapshot has no consistent index');
   }
 
   /** A path of its own for a snapshot that is about to be received. */

@@ -132,7 +132,7 @@ export class RowStreamDecoder {
       case 'checksum':
         return this.#expect('nothing', 1);
       case 'nothing':
-        throw badStream('bytes follow its end');
+        throw badStream('unexpected data after its end');
     }
   }
 
@@ -141,10 +141,11 @@ export class RowStreamDecoder {
     const keyBytes = readU32Le(head, 1);
     const rowBytes = keyBytes + readU32Le(head, 5);
     if (bucket === END && rowBytes === 0) return this.#expect('checksum', CHECKSUM_BYTES);
-    if (!BUCKETS.has(bucket) || bucket < this.#bucket) throw badStream(`bucket ${bucket}`);
+    if (!BUCKETS.has(bucket) || bucket < this.#bucket)
+      throw badStream(`unknown or out-of-order bucket ${bucket}`);
     const isKey = bucket === Bucket.key ? REVISION_KEY_LENGTHS.includes(keyBytes) : keyBytes > 0;
-    if (!isKey) throw badStream(`a key of ${keyBytes} bytes`);
-    if (rowBytes > STREAM_ROW_BYTES_MAX) throw badStream(`a row of ${rowBytes} bytes`);
+    if (!isKey) throw badStream(`invalid key size of ${keyBytes} bytes`);
+    if (rowBytes > STREAM_ROW_BYTES_MAX) throw badStream(`a row of ${rowBytes} bytes is too large`);
     this.#bucket = bucket;
     this.#keyBytes = keyBytes;
     this.#expect('row', rowBytes);
@@ -157,5 +158,5 @@ export class RowStreamDecoder {
 }
 
 function badStream(reason: string): SnapshotError {
-  return new SnapshotError('SNAPSHOT_BAD_STREAM', `invalid row stream: ${reason}`);
+  return new SnapshotError('SNAPSHOT_BAD_STREAM', `invalid snapshot stream: ${reason}`);
 }

@@ -30,10 +30,7 @@ export const FACT_KEYS: readonly Uint8Array[] = [
 export function readFacts(rows: readonly (Uint8Array | undefined)[]): SnapshotFacts {
   const facts = readAnyFacts(rows);
   if (facts.index > 0) return facts;
-  throw new SnapshotError(
-    'SNAPSHOT_NO_INDEX',
-    'the snapshot does not say which entry it ends with',
-  );
+  throw new SnapshotError('SNAPSHOT_NO_INDEX', 'the snapshot has no consistent index');
 }
 
 /** As {@link readFacts}, with index 0 for a snapshot that does not say which entry it ends with. */
@@ -52,7 +49,7 @@ export function placeOf({ index, term, confState }: SnapshotFacts): SnapshotMeta
   if (term === undefined || confState === undefined) {
     throw new SnapshotError(
       'SNAPSHOT_NO_CONF_STATE',
-      `no term, or nobody who votes, at entry ${index}`,
+      `the snapshot at index ${index} has no term, or no voting members`,
     );
   }
   return { index, term, confState };
@@ -68,7 +65,7 @@ export function placeOf({ index, term, confState }: SnapshotFacts): SnapshotMeta
 export function placeOfReceived(facts: SnapshotFacts, claimed: SnapshotMetadata): SnapshotMetadata {
   const { index, term = claimed.term } = facts;
   if (index === claimed.index) return { index, term, confState: claimed.confState };
-  const message = `the database ends with entry ${index}, its snapshot with entry ${claimed.index}`;
+  const message = `the received database has consistent index ${index}, but its raft snapshot has index ${claimed.index}`;
   throw new SnapshotError('SNAPSHOT_OTHER_INDEX', message);
 }
 
@@ -86,5 +83,5 @@ function text(row: Uint8Array): string {
 }
 
 function bad(): SnapshotError {
-  return new SnapshotError('SNAPSHOT_BAD_ROW', 'a row of bucket meta cannot be decoded');
+  return new SnapshotError('SNAPSHOT_BAD_ROW', "failed to decode the snapshot's meta bucket");
 }

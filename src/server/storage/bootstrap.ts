@@ -20,7 +20,7 @@ export function bootstrap(
 ): Promise<OpenedStorage> {
   const { member, cluster } = storage;
   if (plan.member !== member || plan.cluster !== cluster) {
-    const text = `the log belongs to member ${hexId(member)} of cluster ${hexId(cluster)}, which the initial cluster does not hold`;
+    const text = `the WAL belongs to member ${hexId(member)} of cluster ${hexId(cluster)}, which does not match the --initial-cluster flags`;
     return Promise.reject(new ServerError('SERVER_START_REFUSED', text));
   }
   const { entries, hardState } = plan.founders === undefined ? JOINING : founding(plan.founders);

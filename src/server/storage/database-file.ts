@@ -61,11 +61,11 @@ export class DatabaseFile {
       path: `${this.#directory}/${DATABASE}`,
       'consistent-index': buffer.durableIndex,
     };
-    logger.info('writing the database', fields);
+    logger.info('writing the database file', fields);
     try {
       await this.#ports.writeState(backend, { ...how, path });
       await this.#putInPlace(path, state, former);
-      logger.info('wrote the database', fields);
+      logger.info('wrote the database file', fields);
     } catch (error) {
       removeIfThere(path, files);
       throw error;

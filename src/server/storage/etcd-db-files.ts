@@ -113,7 +113,7 @@ export class EtcdDbFiles {
       });
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.#logger.error('could not remove the database of etcd', { error });
+      this.#logger.error("failed to remove etcd's database file after importing it", { error });
     }
   }
 }

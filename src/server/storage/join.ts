@@ -84,12 +84,14 @@ export async function checkVersions(
   const versions = answers.flatMap((answer) => versionTold(answer) ?? []);
   const refuse = (reason: string): ServerError =>
     refused(`incompatible with current running cluster: ${reason}`);
-  if (versions.length === 0) throw refuse('no member tells its version');
+  if (versions.length === 0) throw refuse('no member reported its version');
   const other = versions.find(
     (version) => isLower(version, CLUSTER_VERSION_MIN) || isLower(CLUSTER_VERSION, version),
   );
   if (other !== undefined) {
-    throw refuse(`it is at ${other}, not from ${CLUSTER_VERSION_MIN} to ${CLUSTER_VERSION}`);
+    throw refuse(
+      `its version is ${other}, and this server supports ${CLUSTER_VERSION_MIN} to ${CLUSTER_VERSION}`,
+    );
   }
 }
 

@@ -17,7 +17,7 @@ export function logIdentity(metadata: Uint8Array): WalMetadata {
     return WalMetadata.decode(metadata);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const message = `the log does not say whose it is: ${error.message}`;
+    const message = `failed to decode the member and cluster ID in the WAL: ${error.message}`;
     throw new ServerError('SERVER_START_REFUSED', message, error);
   }
 }
@@ -31,12 +31,12 @@ export function checkTogether(
   log: { readonly begins: LogIndex; readonly last: LogIndex },
 ): void {
   if (applied > log.last) {
-    const text = `the backend holds entry ${applied}, but the log ends at entry ${log.last}`;
+    const text = `the backend has applied entry ${applied}, but the WAL ends at entry ${log.last}`;
     throw new StateAheadError('SERVER_START_REFUSED', text);
   }
   if (applied < log.begins) {
     throw refused(
-      `the log begins behind entry ${log.begins}, but the backend ends at entry ${applied}`,
+      `the WAL starts after entry ${log.begins}, but the backend ends at entry ${applied}`,
     );
   }
 }
@@ -51,7 +51,7 @@ export function checkHistory(
 ): void {
   const entry = entries.find(({ index }) => index === consistentIndex);
   if (entry === undefined || term === 0 || entry.term === term) return;
-  const ofLog = `that entry of the log is of term ${entry.term}`;
+  const ofLog = `that entry has term ${entry.term} in the WAL`;
   throw refused(`the backend ends with entry ${consistentIndex} of term ${term}, but ${ofLog}`);
 }
 

@@ -32,10 +32,13 @@ export function setAsideNewerFiles(
     files.syncDirectory(aside);
     files.syncDirectory(dirname(path));
   }
-  logger.warn('an earlier copy was put back over the data directory; starting from that copy', {
-    'newer-files': paths,
-    'moved-to': aside,
-    'newer-index': index,
-    'wal-last-index': walEnd,
-  });
+  logger.warn(
+    'the data directory was overwritten with an earlier copy; moved the newer files aside and starting from that copy',
+    {
+      'newer-files': paths,
+      'moved-to': aside,
+      'newer-index': index,
+      'wal-last-index': walEnd,
+    },
+  );
 }

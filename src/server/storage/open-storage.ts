@@ -212,7 +212,7 @@ async function withdraw(backend: Backend, folder: string, ports: StoragePorts): 
     }
     files.removeTree(aside);
   } catch (error) {
-    logger.warn('could not remove the state of a start that has failed', { folder, error });
+    logger.warn('failed to clean up after an aborted start', { folder, error });
   }
 }
 
@@ -250,7 +250,7 @@ async function settledState(
   if (choice?.kind === 'known') {
     const beside = { database: former.database, 'its-index': choice.index };
     const index = current.meta.consistentIndex;
-    ports.logger.info('going on from our own state', { index, ...beside });
+    ports.logger.info('using member/kv; ignoring member/snap/db', { index, ...beside });
   }
   return recoverState(current, options.snapshot, ports);
 }
@@ -293,7 +293,7 @@ function walEnd(directory: string, snapshot: Snapshot | undefined, files: FileSy
 /** Refuses the database of an etcd that runs. The caller locks the WAL (`platform/wal-lock.ts`). */
 function refuseRunning({ database }: EtcdDbFiles, { locks }: StoragePorts): void {
   if (locks.lockedByOthers([database]).length === 0) return;
-  throw refused(`${database} is in use by another process: does etcd run?`);
+  throw refused(`${database} is in use by another process: is etcd running on this directory?`);
 }
 
 /** Refuses state whose log is elsewhere, or lost: a new log would begin before it. */
@@ -305,8 +305,8 @@ function refuseWithoutLog(
   const isOurs = state.meta.consistentIndex > 0;
   if (!isOurs && (former === undefined || former.print.index === 0)) return;
   const holder = isOurs ? state.folder : former?.database;
-  const advice = '--wal-dir names its folder if it lies elsewhere';
-  throw refused(`${holder} has state, but there is no log in ${walDirectory}: ${advice}`);
+  const advice = 'if the WAL is stored elsewhere, set --wal-dir';
+  throw refused(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
 }
 
 function metadataOf({ member, cluster }: StorageIdentity): Uint8Array {

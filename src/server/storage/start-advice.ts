@@ -13,7 +13,7 @@ export function advised(error: unknown, folders: { member: string; wal: string }
   const { member, wal } = folders;
   const state = `${member}/kv`;
   const advice =
-    `If ${member}/snap and ${wal} come from a restored snapshot or a backup, ${state} is the state ` +
+    `If ${member}/snap and ${wal} come from a restored snapshot or a backup, ${state} is left over ` +
     `from before. Move it away, and start again: ${moveCommand(state, 'before')}`;
   return new ServerError(error.code, `${error.message}. ${advice}`, error);
 }
@@ -52,7 +52,7 @@ export function adviseOnMixedFiles(
   if (!(error instanceof StateAheadError)) return;
   const walFlag = walDir === undefined ? '' : ` --wal-dir ${shellWord(walDir)}`;
   const save = `etcdutl-ts snapshot save --data-dir ${shellWord(dataDir)}${walFlag} state.db`;
-  error.message += `; ${save} writes one of this state`;
+  error.message += `; to save this member's backend as a snapshot, run ${save}`;
 }
 
 /** A leftover segment does not continue the copy's last one, or those in between were purged. */

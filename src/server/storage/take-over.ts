@@ -78,7 +78,7 @@ export async function takeOver(
     const { index } = state.facts;
     const replay = replayedTo(index, state, options, ports);
     if (index === 0) return current;
-    logger.info('taking over the data directory of etcd', {
+    logger.info('migrating an etcd data directory in place', {
       database: path,
       'consistent-index': index,
       members: replay.membership.members.map(({ id }) => hexId(id)),
@@ -108,7 +108,7 @@ function newestSnapshot(
   state?.close();
   const path = former.snapshotAt(snapshotIndex);
   if (path !== undefined) return openedWithSnapshot(path, snapshotIndex, files);
-  const text = `${database} ends with entry ${index}, and the log begins behind entry ${snapshotIndex}`;
+  const text = `${database} ends with entry ${index}, but the WAL starts after entry ${snapshotIndex}`;
   const missing = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
   throw refused(`${text}: ${missing}`);
 }
@@ -215,7 +215,7 @@ function checkCluster({ cluster }: MembershipReplay): void {
     checkServerVersion(version, isAlone);
     return;
   }
-  const found = `the cluster has ${members.length} members and is at ${version}`;
+  const found = `the cluster has ${members.length} members and is at version ${version}`;
   throw refused(`${found}: upgrade all of them to etcd 3.5 first`);
 }
 
@@ -271,11 +271,11 @@ class Reporter {
     const { rows, bytes } = this.#reported;
     if (progress.rows - rows < ROWS_PER_REPORT && progress.bytes - bytes < BYTES_PER_REPORT) return;
     this.#reported = progress;
-    this.#logger.info('importing the database of etcd', { ...progress });
+    this.#logger.info("importing etcd's database", { ...progress });
   }
 
   end(): void {
-    this.#logger.info('imported the database of etcd', { ...this.#last });
+    this.#logger.info("imported etcd's database", { ...this.#last });
   }
 }
 

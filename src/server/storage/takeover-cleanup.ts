@@ -36,7 +36,11 @@ export class TakeoverCleanup {
     checkpointed().then(
       () => scheduler.defer(() => this.#end(former)),
       // A disk that fails ends the member elsewhere.
-      (error: unknown) => logger.warn('the database of etcd stays until the next start', { error }),
+      (error: unknown) =>
+        logger.warn(
+          "failed to remove etcd's database file after importing it; the next start removes it",
+          { error },
+        ),
     );
   }
 
@@ -51,7 +55,10 @@ export class TakeoverCleanup {
       former.remove();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      return this.#ports.logger.warn('the database of etcd stays until the next start', { error });
+      return this.#ports.logger.warn(
+        "failed to remove etcd's database file after importing it; the next start removes it",
+        { error },
+      );
     }
     this.#ports.onTakenOver();
   }

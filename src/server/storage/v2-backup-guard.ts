@@ -35,7 +35,10 @@ export function setV2BackupGuard(directory: string, isSet: boolean, ports: V2Gua
     }
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
-    logger.warn('failed to update the guard against etcdctl backup', { path, error });
+    logger.warn(
+      'failed to update the file that stops etcdctl backup from writing an empty v2 backup',
+      { path, error },
+    );
   }
 }
 

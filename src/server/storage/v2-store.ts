@@ -116,6 +116,6 @@ function parsed(json: string): unknown {
 }
 
 function bad(cause?: unknown): ServerError {
-  const text = 'the newest .snap file does not say who the members are';
+  const text = 'failed to read the cluster membership from the newest .snap file';
   return new ServerError('SERVER_START_REFUSED', text, cause);
 }

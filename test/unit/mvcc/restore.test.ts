@@ -201,7 +201,7 @@ describe('restore: rows of other revisions', () => {
   }
 
   it('a change beyond what a transaction can have -> BACKEND_CORRUPT', async () => {
-    const expected = { code: 'BACKEND_CORRUPT', message: /^not a revision key/ };
+    const expected = { code: 'BACKEND_CORRUPT', message: /^invalid revision key/ };
     await assert.rejects(restored([{ main: 2, sub: 2 ** 31, key: 'a' }]), expected);
   });
 });

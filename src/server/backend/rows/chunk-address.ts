@@ -25,7 +25,10 @@ export function addressBytes({ file, offset, length, crc }: ChunkAddress): Uint8
 
 export function readAddress(bytes: Uint8Array): ChunkAddress {
   if (bytes.length !== ADDRESS_BYTES) {
-    throw new BackendError('BACKEND_CORRUPT', `the address of a chunk has ${bytes.length} bytes`);
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      `invalid row file address in the backend: unexpected length of ${bytes.length} bytes`,
+    );
   }
   return {
     file: readU32Le(bytes, 0),

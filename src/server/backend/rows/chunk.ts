@@ -100,6 +100,9 @@ function valueLength(chunk: Uint8Array, at: number): number {
 
 function bytesAt(chunk: Uint8Array, at: number, length: number): Uint8Array {
   if (at + length > chunk.length)
-    throw new BackendError('BACKEND_CORRUPT', 'a row beyond its chunk');
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      'a row file is corrupt: a row extends past the end of its chunk',
+    );
   return new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
 }

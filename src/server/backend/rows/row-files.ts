@@ -310,12 +310,12 @@ export class RowFiles {
     this.#corrupt.add(address.file);
     this.#options.onUnusable?.(address.file);
     const place = `${address.file}.rows, offset ${address.offset}`;
-    throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are damaged`);
+    throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are corrupt: checksum mismatch`);
   }
 
   #missing(number: number): BackendError {
     const path = join(this.#folder, `${number}.rows`);
-    return new BackendError('BACKEND_CORRUPT', `${path} is missing, or cut short`);
+    return new BackendError('BACKEND_CORRUPT', `${path} is missing or truncated`);
   }
 }
 

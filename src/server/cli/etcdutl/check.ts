@@ -42,10 +42,11 @@ async function run({ flags, ports, logger, print }: CommandCall): Promise<void> 
   const onProgress = (rows: number): void => {
     if (rows - reported < ROWS_PER_REPORT) return;
     reported = rows;
-    logger.info('checking the history of the keys', { rows });
+    logger.info('checking the key history', { rows });
   };
   const paths = pathsOf(flags);
   const report = await checkDataDir(paths, { ...ports, onProgress });
   print(format(report));
-  if (report.findings.count > 0) throw new CommandError(`${paths.dataDir} is not sound`);
+  if (report.findings.count > 0)
+    throw new CommandError(`${paths.dataDir} failed the integrity check`);
 }

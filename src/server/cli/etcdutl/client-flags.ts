@@ -47,7 +47,7 @@ export async function withSession(
     flags.text(name);
   const [trustedCaFile, certFile, keyFile] = [text('cacert'), text('cert'), text('key')];
   if ((certFile === '') !== (keyFile === ''))
-    throw new CommandError('--cert and --key go together', ExitCode.badArguments);
+    throw new CommandError('--cert and --key must be given together', ExitCode.badArguments);
   const shown = certFile === '' ? undefined : { certFile, keyFile };
   const tls = { shown, trustedCaFile, serverName: '', verifiesServer: true };
   const session = new Session({

@@ -19,7 +19,7 @@ async function run({ args, flags, ports, logger, print }: CommandCall): Promise<
   const options = { paths: pathsOf(flags), file: resolve(path) };
   const { index, unsure, sizeBytes } = await saveSnapshot(options, { ...ports, logger });
   if (unsure > 0) {
-    logger.warn('the log has entries that may not be committed; they are not in the snapshot', {
+    logger.warn('the WAL has entries that may not be committed; they are not in the snapshot', {
       'last-index': index,
       entries: unsure,
     });

@@ -111,5 +111,8 @@ export class ConfChangeProposals {
 }
 
 function noVoterLeft(): ServerError {
-  return new ServerError('SERVER_NOT_ENOUGH_STARTED', 'a cluster has to have a voter');
+  return new ServerError(
+    'SERVER_NOT_ENOUGH_STARTED',
+    'the cluster must keep at least one voting member',
+  );
 }

@@ -251,7 +251,10 @@ export class AppliedReads {
       if (waiting.deadlineMs > nowMs) return;
       this.#waiting.delete(waiting);
       waiting.read.fail(
-        new ServerError('SERVER_TIMEOUT_WAIT_APPLIED', 'the applied index lags behind'),
+        new ServerError(
+          'SERVER_TIMEOUT_WAIT_APPLIED',
+          'timed out waiting for the applied index to catch up',
+        ),
       );
     }
   }

@@ -26,7 +26,7 @@ export interface TimeoutView {
  * applied. Clients see DeadlineExceeded, as from etcd.
  */
 export function neverTaken(): ServerError {
-  return new ServerError('SERVER_NEVER_TAKEN', 'raft took no requests');
+  return new ServerError('SERVER_NEVER_TAKEN', 'request timed out before raft accepted it');
 }
 
 /**
@@ -42,7 +42,10 @@ export function neverTaken(): ServerError {
 export function timeoutError(startMs: number, view: TimeoutView): ServerError {
   const { leader, leaderSinceMs, electionTimeoutMs, cluster } = view;
   if (startMs > leaderSinceMs - 2 * electionTimeoutMs && startMs < leaderSinceMs) {
-    return new ServerError('SERVER_TIMEOUT_LEADER_FAILED', 'a leader has failed meanwhile');
+    return new ServerError(
+      'SERVER_TIMEOUT_LEADER_FAILED',
+      'request timed out, possibly because the leader failed',
+    );
   }
   const isConnected =
     leader === cluster.localId
@@ -50,7 +53,10 @@ export function timeoutError(startMs: number, view: TimeoutView): ServerError {
       : leader === 0n || isConnectedSince(startMs, leader, view);
   return isConnected
     ? new ServerError('SERVER_TIMEOUT', 'request timed out')
-    : new ServerError('SERVER_TIMEOUT_CONNECTION_LOST', 'connections were lost meanwhile');
+    : new ServerError(
+        'SERVER_TIMEOUT_CONNECTION_LOST',
+        'request timed out, possibly because peer connections were lost',
+      );
 }
 
 /** Number of members that have been connected since `startMs`, this one included. */

@@ -160,7 +160,10 @@ export class Reconfiguration {
       'learner-ready-percent': match / all,
       'ready-percent-threshold': READY_PART_MIN,
     });
-    return new ServerError('SERVER_LEARNER_NOT_READY', 'the learner lacks entries');
+    return new ServerError(
+      'SERVER_LEARNER_NOT_READY',
+      'the learner has not caught up with the leader',
+    );
   }
 
   #refusal(

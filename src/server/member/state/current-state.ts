@@ -194,5 +194,7 @@ function stateTransfer(
 const NO_SNAPSHOTS: SnapshotExchange<Message> = { open: refuse, save: refuse };
 
 function refuse(): Promise<never> {
-  return Promise.reject(new ServerError('SERVER_UNHEALTHY', 'this member exchanges no snapshots'));
+  return Promise.reject(
+    new ServerError('SERVER_UNHEALTHY', 'this member cannot send or receive snapshots'),
+  );
 }

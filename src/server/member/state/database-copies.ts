@@ -66,9 +66,9 @@ export class DatabaseCopies {
     try {
       await databaseFile.write(state(), { isUrgent: true, stop: stop.signal });
     } catch (error) {
-      const advice = 'no etcd can start on this data directory before `etcdutl-ts migrate` has run';
+      const advice = 'run `etcdutl-ts migrate` before you start etcd on this data directory';
       if (stop.signal.aborted) {
-        logger.warn(`no time to write member/snap/db: ${advice}`, {
+        logger.warn(`timed out writing member/snap/db: ${advice}`, {
           size: humanBytes(inUseBytes),
           'timeout-ms': Math.round(msMax),
           hint: 'etcd-ts does not need this file; raise --write-db-at-stop-timeout to get it, or set it to 0s to skip the attempt',

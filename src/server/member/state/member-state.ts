@@ -186,7 +186,10 @@ function checkLeases(lessor: Lessor, rows: readonly BackendRow[]): void {
     return lessor.exists(new DataView(key.buffer, key.byteOffset).getBigInt64(0));
   };
   if (lessor.size === rows.length && rows.every(isFiled) && !lessor.exists(NO_LEASE)) return;
-  throw new BackendError('BACKEND_CORRUPT', 'a row of bucket lease is that of another lease');
+  throw new BackendError(
+    'BACKEND_CORRUPT',
+    'the lease bucket is corrupt: a lease is stored under the wrong ID',
+  );
 }
 
 /** Throws SERVER_START_REFUSED when the cluster has more learners than `--max-learners` allows. */

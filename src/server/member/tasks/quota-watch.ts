@@ -103,7 +103,7 @@ function hint(
 ): string {
   const freeBytes = totalBytes - inUseBytes;
   if (freeBytes > FREE_SHARE * totalBytes) {
-    return `defragment this member: some ${humanBytes(freeBytes)} belong to removed rows`;
+    return `defragment this member: that frees about ${humanBytes(freeBytes)}`;
   }
   const historyBytes = rowBytes - liveBytes;
   if (historyBytes > HISTORY_SHARE * rowBytes) {

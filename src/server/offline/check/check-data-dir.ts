@@ -111,7 +111,7 @@ function floorOf(
   findings: Findings,
 ): number | undefined {
   if (finished !== undefined && (scheduled === undefined || scheduled < finished)) {
-    const text = `a compaction at ${finished} has ended, but none was begun after ${scheduled ?? 'none'}`;
+    const text = `the finished compaction (revision ${finished}) is ahead of the scheduled one (${scheduled ?? 'none'})`;
     findings.add('meta/finishedCompactRev', text);
   }
   if (scheduled === undefined || finished === undefined) return scheduled ?? finished;
@@ -124,8 +124,16 @@ function checkMembers({ voters, members, consistentIndex }: SmallFacts, findings
   const full = [...members.values()].filter(({ isLearner }) => !isLearner).map(({ id }) => id);
   const missing = voters.filter((id) => !full.includes(id));
   const surplus = full.filter((id) => !voters.includes(id));
-  for (const id of missing) findings.note('members', `${hexId(id)} votes, but is no member`);
-  for (const id of surplus) findings.note('members', `${hexId(id)} is a member, but does not vote`);
+  for (const id of missing)
+    findings.note(
+      'members',
+      `${hexId(id)} is a voter in the raft configuration, but not a voting member in the member list`,
+    );
+  for (const id of surplus)
+    findings.note(
+      'members',
+      `${hexId(id)} is a voting member in the member list, but not a voter in the raft configuration`,
+    );
 }
 
 /**
@@ -150,11 +158,15 @@ async function checkFit(
   }
   const logTerm = log.termAt(index);
   if (term !== 0 && logTerm !== undefined && logTerm !== term) {
-    const text = `entry ${index} is of term ${logTerm} in the log, of term ${term} in the state`;
+    const text = `entry ${index} has term ${logTerm} in the WAL, but term ${term} in the backend`;
     findings.add('meta/term', text);
   }
   const isLeftOut = members.size > 0 && !members.has(log.member);
-  if (isLeftOut) findings.note('members', `${hexId(log.member)}, whose log this is, is none`);
+  if (isLeftOut)
+    findings.note(
+      'members',
+      `${hexId(log.member)}, the member that this WAL belongs to, is not in the member list`,
+    );
 }
 
 /**
@@ -180,11 +192,14 @@ async function checkReceived(
     const opened = received.open(index);
     try {
       if (opened.facts.index !== index)
-        findings.add(where, `it is that of entry ${opened.facts.index}`);
+        findings.add(
+          where,
+          `its consistent index is ${opened.facts.index}, which does not match its name`,
+        );
       await checkPages(opened.file, ports.yieldTurn);
     } finally {
       opened.close();
     }
   });
-  findings.note(where, 'a start makes it the state');
+  findings.note(where, 'received from the leader; the next start installs it');
 }

@@ -72,7 +72,7 @@ class HistoryCheck {
     try {
       at = readRevisionKey(key);
     } catch {
-      this.#findings.add(`key/${hex(key)}`, `not a revision: ${key.length} bytes`);
+      this.#findings.add(`key/${hex(key)}`, `invalid revision key of ${key.length} bytes`);
       return;
     }
     this.#follow(at.main);
@@ -85,7 +85,7 @@ class HistoryCheck {
       this.#index.checkInvariants();
     } catch (error) {
       if (!(error instanceof InvariantError)) throw error;
-      this.#findings.add('key', `the index of the keys contradicts itself: ${error.message}`);
+      this.#findings.add('key', `the key index is inconsistent: ${error.message}`);
     }
   }
 
@@ -105,7 +105,7 @@ class HistoryCheck {
       return KeyValue.decode(value);
     } catch (error) {
       const because = error instanceof Error ? error.message : String(error);
-      this.#findings.add(nameOf(at), `not a key and its value: ${because}`);
+      this.#findings.add(nameOf(at), `failed to decode the KeyValue: ${because}`);
       return undefined;
     }
   }
@@ -116,23 +116,24 @@ class HistoryCheck {
     // revision.
     if (kv.key.length === 0 && kv.modRevision === 0) return;
     const wrong = tombstone ? this.#wrongInTombstone(at, kv) : this.#wrongInPut(at, kv);
-    if (wrong !== undefined) this.#findings.add(nameOf(at), `${wrong}, of key ${shown(kv.key)}`);
+    if (wrong !== undefined) this.#findings.add(nameOf(at), `${wrong} (key ${shown(kv.key)})`);
     const { createRevision: createMain, version } = kv;
     this.#index.restore(kv.key, { main, sub: at.sub, tombstone, createMain, version });
   }
 
   #wrongInTombstone({ main }: RevisionKey, kv: KeyValue): string | undefined {
     if (kv.modRevision !== 0 || kv.createRevision !== 0 || kv.version !== 0 || kv.value.length > 0)
-      return 'a deletion that is more than that';
+      return 'the tombstone has a value, version or revision';
     if (main <= this.#floor || this.#isLive(kv.key)) return undefined;
-    return 'the deletion of a key that is not there';
+    return 'tombstone for a key that does not exist';
   }
 
   #wrongInPut({ main }: RevisionKey, kv: KeyValue): string | undefined {
     const { modRevision, createRevision, version } = kv;
-    if (modRevision !== main) return `a value of revision ${modRevision}`;
+    if (modRevision !== main)
+      return `mod_revision ${modRevision} does not match the revision at which it is stored`;
     if (createRevision < 1 || createRevision > main || version < 1)
-      return `version ${version}, created at ${createRevision}`;
+      return `invalid version ${version} or create_revision ${createRevision}`;
     if (main <= this.#floor) return undefined;
     const slot = this.#index.find(kv.key);
     const isNew = slot === NO_SLOT || !this.#index.isLive(slot);
@@ -141,8 +142,8 @@ class HistoryCheck {
       : { createRevision: this.#index.createMain(slot), version: this.#index.version(slot) + 1 };
     if (createRevision === expected.createRevision && version === expected.version)
       return undefined;
-    const what = `version ${version}, created at ${createRevision}`;
-    return `${what}, where version ${expected.version}, created at ${expected.createRevision}, comes next`;
+    const what = `version ${version}, create_revision ${createRevision}`;
+    return `found ${what}; expected version ${expected.version}, create_revision ${expected.createRevision}`;
   }
 
   #isLive(key: Uint8Array): boolean {

@@ -79,7 +79,8 @@ async function soundSnapshots(
   const names = files.stat(snapshots) === undefined ? [] : files.list(snapshots);
   for (const name of names) {
     const path = `${snapshots}/${name}`;
-    if (name.endsWith('.broken')) findings.note(path, 'set aside as damaged by an earlier start');
+    if (name.endsWith('.broken'))
+      findings.note(path, 'an earlier start found this file corrupt and renamed it');
     const [, term = '', index = ''] = SNAPSHOT_NAME.exec(name) ?? [];
     if (index === '') continue;
     const snapshot = await findings.of(path, () => decodeSnapshotFile(files.readFile(path)));
@@ -93,7 +94,7 @@ async function soundSnapshots(
     else
       findings.add(
         path,
-        `it holds the snapshot at entry ${metadata.index}, not what its name says`,
+        `it holds the snapshot at entry ${metadata.index}, which does not match its file name`,
       );
   }
   return sound;
@@ -104,7 +105,7 @@ function noteTail({ torn }: WalReading, findings: Findings, wal: string): void {
   const { file, offset } = torn.place;
   findings.note(
     `${wal}/${file}`,
-    `the last write, at ${offset}, was interrupted; a start cuts it off`,
+    `the last write, at offset ${offset}, was interrupted; the next start truncates it`,
   );
 }
 

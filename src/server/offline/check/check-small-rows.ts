@@ -91,12 +91,13 @@ const CHECKS: Readonly<Record<string, CheckRow>> = {
   alarm: ({ key }, facts) => {
     const { alarm } = AlarmMember.decode(key);
     if (alarm !== AlarmType.NOSPACE && alarm !== AlarmType.CORRUPT)
-      throw new BadRow(`no alarm of type ${alarm} is known`);
+      throw new BadRow(`unknown alarm type ${alarm}`);
     facts.alarms++;
   },
   auth: ({ key, value }) => {
     const name = utf8Text(key);
-    if (name === 'authEnabled' && value.length !== 1) throw new BadRow('not a byte');
+    if (name === 'authEnabled' && value.length !== 1)
+      throw new BadRow('expected a value of 1 byte');
     if (name === 'authRevision') counter(value);
   },
   authRoles: ({ key, value }, facts) => {
@@ -114,17 +115,19 @@ const CHECKS: Readonly<Record<string, CheckRow>> = {
   },
   lease: ({ key, value }, facts) => {
     const { ID, TTL } = Lease.decode(value);
-    if (hex(key) !== hexId(ID).padStart(16, '0')) throw new BadRow(`it is lease ${hexId(ID)}`);
-    if (TTL < 1) throw new BadRow(`a TTL of ${TTL} s`);
+    if (hex(key) !== hexId(ID).padStart(16, '0'))
+      throw new BadRow(`the record has a different lease ID, ${hexId(ID)}`);
+    if (TTL < 1) throw new BadRow(`invalid TTL of ${TTL} s`);
     facts.leases++;
   },
   members: ({ key, value }, facts) => {
     const member = parseMember(text(value));
-    if (hexId(member.id) !== utf8Text(key)) throw new BadRow(`it is member ${hexId(member.id)}`);
+    if (hexId(member.id) !== utf8Text(key))
+      throw new BadRow(`the record has a different member ID, ${hexId(member.id)}`);
     facts.members.set(member.id, member);
   },
   members_removed: ({ key }) => {
-    if (!/^[0-9a-f]{1,16}$/.test(text(key))) throw new BadRow('not the id of a member');
+    if (!/^[0-9a-f]{1,16}$/.test(text(key))) throw new BadRow('invalid member ID');
   },
   meta: ({ key, value }, facts) => {
     META_CHECKS[utf8Text(key) ?? '']?.(value, facts);
@@ -154,23 +157,23 @@ const META_CHECKS: Readonly<Record<string, (value: Uint8Array, facts: SmallFacts
 
 function counter(value: Uint8Array): number {
   const number = value.length === 8 ? readU64Be(value, 0) : Number.NaN;
-  if (!Number.isSafeInteger(number)) throw new BadRow(`not a counter: ${hex(value)}`);
+  if (!Number.isSafeInteger(number)) throw new BadRow(`invalid 64-bit counter: ${hex(value)}`);
   return number;
 }
 
 function text(value: Uint8Array): string {
   const decoded = utf8Text(value);
-  if (decoded === undefined) throw new BadRow('not a text');
+  if (decoded === undefined) throw new BadRow('not valid UTF-8');
   return decoded;
 }
 
 function version(value: Uint8Array): string {
   const found = text(value);
   if (parseVersion(found) === undefined)
-    throw new BadRow(`not a version: ${JSON.stringify(found)}`);
+    throw new BadRow(`invalid version: ${JSON.stringify(found)}`);
   return found;
 }
 
 function named(key: Uint8Array, name: Uint8Array): void {
-  if (hex(key) !== hex(name)) throw new BadRow(`it is ${shown(name)}`);
+  if (hex(key) !== hex(name)) throw new BadRow(`the record has a different name, ${shown(name)}`);
 }

@@ -11,9 +11,9 @@ export function reportText({ paths, findings, state, log }: CheckReport): string
     ...(log === undefined ? [] : [logText(log)]),
     ...(state === undefined ? [] : [stateText(state)]),
     ...notes.map((note) => `note: ${findingText(note)}`),
-    ...wrong.map((finding) => `WRONG: ${findingText(finding)}`),
+    ...wrong.map((finding) => `ERROR: ${findingText(finding)}`),
     ...(leftOut === 0 ? [] : [`and ${leftOut} more`]),
-    count === 0 ? 'ok' : `${count} ${count === 1 ? 'thing is' : 'things are'} wrong`,
+    count === 0 ? 'ok' : `${count} ${count === 1 ? 'problem' : 'problems'} found`,
   ];
   return `${lines.join('\n')}\n`;
 }

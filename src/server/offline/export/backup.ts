@@ -44,7 +44,7 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
     const stranger = strangerOf(options.wallMs);
     if (!withV3) {
       ports.logger.warn(
-        'keys that etcd-ts has served at /v2/ lie among the v3 data, and are left out',
+        'v2 keys written through etcd-ts are stored in the v3 keyspace, and are not copied without --with-v3',
       );
     }
     const source = withV3 ? state.source : NO_ROWS;

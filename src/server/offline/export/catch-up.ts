@@ -26,7 +26,7 @@ export interface CaughtUp {
  * OFFLINE_REFUSED for a member that has no state yet, and with what a start rejects with.
  */
 export async function catchUp(storage: OpenedStorage, ports: OfflineStatePorts): Promise<CaughtUp> {
-  if (storage.isNew) throw new OfflineError('OFFLINE_REFUSED', 'the member has no state yet');
+  if (storage.isNew) throw new OfflineError('OFFLINE_REFUSED', 'the member has no data yet');
   const { hardState, entries, meta, confState } = storage;
   const last = storage.snapshot.index + entries.length;
   const committed = isAlone(storage) ? last : Math.max(hardState.commit, meta.consistentIndex);
@@ -46,7 +46,7 @@ async function applied(
   ports: OfflineStatePorts,
 ): Promise<ConfState> {
   const [first, last] = [pending[0]?.index, pending.at(-1)?.index];
-  ports.logger.info('applying entries that the state does not hold', { first, last });
+  ports.logger.info('applying WAL entries that are not in the backend yet', { first, last });
   const offline = await OfflineState.open(storage, ports);
   await offline.apply(pending);
   await offline.close();

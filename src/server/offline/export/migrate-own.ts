@@ -76,7 +76,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
     const { membership, edits } = adapted(found, caughtUp, target);
     if (!force) checkEntries(caughtUp.unsure, target, 'set');
     beginLogBehind(storage, { caughtUp, membership }, options, ports);
-    logger.info('writing the database', {
+    logger.info('writing the database file', {
       path: paths.database,
       'consistent-index': caughtUp.place.index,
     });
@@ -101,7 +101,7 @@ export function openOwn(
   const { files } = ports;
   const segments = segmentBytes === undefined ? {} : { segmentBytes };
   const noLog = (): Promise<never> =>
-    Promise.reject(new OfflineError('OFFLINE_REFUSED', `there is no log in ${paths.wal}`));
+    Promise.reject(new OfflineError('OFFLINE_REFUSED', `no WAL found in ${paths.wal}`));
   return openStorage(
     { ...segments, dataDir: paths.dataDir, walDir: paths.wal, identity: noLog },
     {
@@ -135,10 +135,10 @@ function adapted(found: Membership, { isAlone }: CaughtUp, target: Version): Ada
 
 /** Why one of several members cannot go below the version of their cluster. */
 export function standsAbove(version: string | undefined, target: Version): OfflineError {
-  const stands = `the cluster is at version ${version}, at which no server of ${versionText(target)} starts`;
+  const stands = `the cluster is at version ${version}, at which etcd ${versionText(target)} cannot start`;
   const steps = minorsTo(parseVersion(version ?? '') ?? target, target);
   const advice = steps.map((step) => `etcdctl downgrade enable ${shortText(step)}`).join(', then ');
-  return new OfflineError('OFFLINE_REFUSED', `${stands}: bring it down first (${advice})`);
+  return new OfflineError('OFFLINE_REFUSED', `${stands}: downgrade the cluster first (${advice})`);
 }
 
 /**

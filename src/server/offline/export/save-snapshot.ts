@@ -41,7 +41,7 @@ export async function saveSnapshot(
 ): Promise<SavedSnapshot> {
   const { paths, file } = options;
   if ((await layoutOf(paths, ports)) === 'etcd') {
-    const text = `${paths.database} is the database already: a copy of it restores with --skip-hash-check`;
+    const text = `this is an etcd data directory: copy ${paths.database} instead, and restore the copy with --skip-hash-check`;
     throw new OfflineError('OFFLINE_REFUSED', text);
   }
   const storage = await openOwn(options, ports).catch((error: unknown) => {
@@ -62,7 +62,9 @@ async function saveStateAlone(
   { paths, file }: SaveSnapshotOptions,
   ports: MigratePorts,
 ): Promise<SavedSnapshot> {
-  ports.logger.warn('the WAL ends before the state; saving the state alone');
+  ports.logger.warn(
+    "the WAL ends before the backend's consistent index; saving the backend without the WAL",
+  );
   const { backend } = await openOwnState(paths, ports);
   try {
     const { consistentIndex: index } = await loadMeta(backend);

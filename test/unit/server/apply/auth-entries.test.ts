@@ -152,7 +152,7 @@ describe('auth entries', () => {
     const { sim, apply } = await setUp();
     await apply({ authUserAdd: AuthUserAddRequest.create({ name: 'a', password: 'secret' }) });
     const [error] = sim.fatals;
-    assert.match(String(error), /a password in clear, as etcd up to 3\.4 writes it/);
+    assert.match(String(error), /a plaintext password, as written by etcd 3\.4 and earlier/);
     assert.doesNotMatch(String(error), /secret/);
   });
 });

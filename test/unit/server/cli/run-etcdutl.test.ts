@@ -215,7 +215,8 @@ describe('run etcdutl: commands', () => {
     files.open('/db', 'create').write(writtenInPlace({ key: {} }).subarray(0, 9000), 0);
     for (const command of ['snapshot status', 'hashkv']) {
       const { code, err } = await run(`${command} /db`, { files });
-      const text = 'invalid database: 9000 bytes where the meta page counts 12288';
+      const text =
+        'invalid database: the file is truncated: it has 9000 bytes, but its meta page requires 12288';
       assert.deepEqual([code, err], [1, `Error: ${text}\n`]);
     }
   });

@@ -134,7 +134,7 @@ describe('migrate a real directory', () => {
     await assert.rejects(migrate(disks, '3.6.0'), {
       code: 'OFFLINE_REFUSED',
       message:
-        'the cluster is at version 3.7.0, at which no server of 3.6.0 starts: bring it down first (etcdctl downgrade enable 3.6)',
+        'the cluster is at version 3.7.0, at which etcd 3.6.0 cannot start: downgrade the cluster first (etcdctl downgrade enable 3.6)',
     });
     assert.deepEqual(await versionsIn(disks), ['3.7.0', '3.7.0']);
     await migrate(disks, '3.6.0', true);

@@ -151,7 +151,7 @@ describe('restore snapshot', () => {
 
   it('a revision beyond what a number holds -> refused', async () => {
     const bumpsRevision = Number.MAX_SAFE_INTEGER;
-    const text = 'revision 758 cannot be higher by 9007199254740991';
+    const text = 'cannot bump revision 758 by 9007199254740991: the result is too large';
     await refused(concatBytes([DB, DIGEST]), text, { bumpsRevision });
   });
 

@@ -48,7 +48,7 @@ describe('snapshot status', () => {
     const file = open(writtenInPlace({ key: { [rowKey(3)]: '\xff' } }));
     await assert.rejects(snapshotStatus(file), {
       code: 'BACKEND_CORRUPT',
-      message: /^the row of revision 3\/0 is no KeyValue: /,
+      message: /^failed to decode the KeyValue stored at revision 3\/0: /,
     });
   });
 

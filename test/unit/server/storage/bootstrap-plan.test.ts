@@ -181,11 +181,11 @@ describe('bootstrap plan: an existing cluster', () => {
   for (const [cluster, reason] of [
     ['3.5.0', undefined],
     ['3.6.0', undefined],
-    ['3.4.0', 'it is at 3.4.0, not from 3.5.0 to 3.7.0'],
+    ['3.4.0', 'its version is 3.4.0, and this server supports 3.5.0 to 3.7.0'],
     ['3.7.0', undefined],
-    ['3.8.0', 'it is at 3.8.0, not from 3.5.0 to 3.7.0'],
-    ['4.0.0', 'it is at 4.0.0, not from 3.5.0 to 3.7.0'],
-    ['not_decided', 'no member tells its version'],
+    ['3.8.0', 'its version is 3.8.0, and this server supports 3.5.0 to 3.7.0'],
+    ['4.0.0', 'its version is 4.0.0, and this server supports 3.5.0 to 3.7.0'],
+    ['not_decided', 'no member reported its version'],
   ] as const) {
     it(`MEMBERSHIP-I10: cluster version ${cluster} -> ${reason ?? 'joins'}`, async () => {
       const planned = plan(remoteOf(versions(cluster)), ...JOIN);
@@ -208,7 +208,7 @@ describe('bootstrap plan: an existing cluster', () => {
       const planned = plan(remoteOf(answers), ...JOIN);
       if (fits) await planned;
       else {
-        const message = `incompatible with current running cluster: it is at ${server}, not from 3.5.0 to 3.7.0`;
+        const message = `incompatible with current running cluster: its version is ${server}, and this server supports 3.5.0 to 3.7.0`;
         await assert.rejects(planned, { code: 'SERVER_START_REFUSED', message });
       }
     });

@@ -19,7 +19,7 @@ describe('log-checks: the last entry of the state in the log', () => {
   it('of another term -> refused: they are not of one history', () => {
     assert.throws(() => checkHistory({ consistentIndex: 5, term: 3 }, entries), {
       code: 'SERVER_START_REFUSED',
-      message: 'the backend ends with entry 5 of term 3, but that entry of the log is of term 2',
+      message: 'the backend ends with entry 5 of term 3, but that entry has term 2 in the WAL',
     });
   });
 });

@@ -124,7 +124,8 @@ describe('open storage', () => {
     for (let i = 0; i < 2; i++) {
       await assert.rejects(machine.open(), {
         code: 'SERVER_START_REFUSED',
-        message: /^the backend holds entry 3, but the log ends at entry 0\. If an earlier copy/,
+        message:
+          /^the backend has applied entry 3, but the WAL ends at entry 0\. If an earlier copy/,
       });
     }
   });
@@ -144,7 +145,7 @@ describe('open storage', () => {
       assert.equal(error.code, 'SERVER_START_REFUSED');
       assert.match(
         error.message ?? '',
-        /^the backend holds entry \d+, but the log ends at entry \d+\. /,
+        /^the backend has applied entry \d+, but the WAL ends at entry \d+\. /,
       );
       return true;
     });
@@ -170,7 +171,7 @@ describe('open storage', () => {
       assert.equal(error.code, 'SERVER_START_REFUSED');
       assert.match(
         error.message ?? '',
-        /^the log begins behind entry \d+, but the backend ends at entry 0$/,
+        /^the WAL starts after entry \d+, but the backend ends at entry 0$/,
       );
       return true;
     });
@@ -197,7 +198,7 @@ describe('open storage', () => {
     });
     await assert.rejects(machine.open(), {
       code: 'SERVER_START_REFUSED',
-      message: /^the log does not say whose it is: /,
+      message: /^failed to decode the member and cluster ID in the WAL: /,
     });
     assert.equal(machine.disk.lockedBy, undefined);
   });

@@ -170,7 +170,7 @@ describe("take over: a real etcd's data directory", () => {
     left.disks.files.removeTree(WAL);
     await assert.rejects(
       new SimMember(2, {}, left.disks).start(),
-      refusal(/snap\/db has state, but there is no log in/),
+      refusal(/snap\/db has data, but there is no WAL in/),
     );
   });
 
@@ -181,7 +181,7 @@ describe("take over: a real etcd's data directory", () => {
         meta: { ...content['meta'], consistent_index: '\0\0\0\0\0\0\xff\xff' },
       }),
     });
-    await assertRefused(left, /holds entry 65535, but the log ends at entry \d+/);
+    await assertRefused(left, /has applied entry 65535, but the WAL ends at entry \d+/);
   });
 
   it('STORAGE-I3: our state is from before a restore -> refused with the way out', async () => {
@@ -269,7 +269,7 @@ describe("take over: a real etcd's data directory", () => {
       });
       if (version === '3.4.0') {
         const text =
-          /^the cluster has 2 members and is at 3\.4\.0: upgrade all of them to etcd 3\.5 first$/;
+          /^the cluster has 2 members and is at version 3\.4\.0: upgrade all of them to etcd 3\.5 first$/;
         await assertRefused(left, text);
       } else await (await new SimMember(2, {}, left.disks).open()).backend.close();
     }
@@ -308,7 +308,7 @@ describe("take over: a real etcd's data directory", () => {
           },
         },
       ),
-      refusal(/\/db is in use by another process: does etcd run\?$/),
+      refusal(/\/db is in use by another process: is etcd running on this directory\?$/),
     );
     assert.equal(asked[0], DATABASE);
     assert.deepEqual(files.list('/data/member'), before);

@@ -98,8 +98,8 @@ describe('etcdutl-ts check', () => {
     disks.files.removeTree(PATHS.wal);
     const ran = await run('check --data-dir /data', portsOf(disks));
     assert.equal(ran.code, 1);
-    assert.match(ran.out, /WRONG: \/data\/member\/wal: wal: file not found\n1 thing is wrong\n$/);
-    assert.equal(ran.err, 'Error: /data is not sound\n');
+    assert.match(ran.out, /ERROR: \/data\/member\/wal: wal: file not found\n1 problem found\n$/);
+    assert.equal(ran.err, 'Error: /data failed the integrity check\n');
   });
 
   it('in use -> refused', async () => {

@@ -22,7 +22,10 @@ describe('member state: lease rows that are not those of their key', () => {
       batch.put(Bucket.lease, key, Lease.encode(Lease.create({ ID, TTL: 60 })));
       await batch.commit();
       await backend.close();
-      await assert.rejects(sim.start(), { code: 'BACKEND_CORRUPT', message: /bucket lease/ });
+      await assert.rejects(sim.start(), {
+        code: 'BACKEND_CORRUPT',
+        message: /lease bucket is corrupt/,
+      });
     });
   }
 });

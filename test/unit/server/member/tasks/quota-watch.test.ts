@@ -195,7 +195,7 @@ describe('quota-watch: what', () => {
   it('much of the files is of removed rows -> defragment', async () => {
     assert.equal(
       await hintOf({ ...large, inUseBytes: 300_000 }),
-      'defragment this member: some 550 kB belong to removed rows',
+      'defragment this member: that frees about 550 kB',
     );
   });
 

@@ -57,54 +57,59 @@ const ROWS: readonly (PlantedRow & { readonly finds: RegExp })[] = [
     value: undefined,
     finds: /key: revision 50 is missing before revision 51/,
   },
-  { bucket: Bucket.key, key: LAST, value: Uint8Array.of(0xff), finds: /key\/53_0: not a key and/ },
+  {
+    bucket: Bucket.key,
+    key: LAST,
+    value: Uint8Array.of(0xff),
+    finds: /key\/53_0: failed to decode the KeyValue/,
+  },
   {
     bucket: Bucket.key,
     key: LAST,
     value: kv({ modRevision: 52, version: 1 }),
-    finds: /key\/53_0: a value of revision 52, of key "late-9"/,
+    finds: /key\/53_0: mod_revision 52 does not match .* \(key "late-9"\)/,
   },
   {
     bucket: Bucket.key,
     key: LAST,
     value: kv({ modRevision: 53, createRevision: 53, version: 2 }),
-    finds: /version 2, created at 53, where version 1, created at 53, comes next/,
+    finds: /found version 2, create_revision 53; expected version 1, create_revision 53/,
   },
   {
     bucket: Bucket.key,
     key: revisionKey(53, 1, true),
     value: KeyValue.encode(KeyValue.create({ key: utf8Bytes('nobody') })),
-    finds: /key\/53_1: the deletion of a key that is not there, of key "nobody"/,
+    finds: /key\/53_1: tombstone for a key that does not exist \(key "nobody"\)/,
   },
   {
     bucket: Bucket.key,
     key: utf8Bytes('no revision'),
     value: kv({}),
-    finds: /key\/6e6f20[0-9a-f]+: not a revision: 11 bytes/,
+    finds: /key\/6e6f20[0-9a-f]+: invalid revision key of 11 bytes/,
   },
   {
     bucket: Bucket.lease,
     key: Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 9),
     value: Lease.encode(Lease.create({ ID: 8n, TTL: 60 })),
-    finds: /lease\/0000000000000009: it is lease 8/,
+    finds: /lease\/0000000000000009: the record has a different lease ID, 8/,
   },
   {
     bucket: Bucket.alarm,
     key: Uint8Array.of(0x10, 9),
     value: new Uint8Array(0),
-    finds: /alarm\/1009: no alarm of type 9/,
+    finds: /alarm\/1009: unknown alarm type 9/,
   },
   {
     bucket: Bucket.members,
     key: utf8Bytes('abc'),
     value: utf8Bytes('{"id":1}'),
-    finds: /members\/abc: it is member 1/,
+    finds: /members\/abc: the record has a different member ID, 1/,
   },
   {
     bucket: Bucket.cluster,
     key: utf8Bytes('clusterVersion'),
     value: utf8Bytes('3.x'),
-    finds: /cluster\/clusterVersion: not a version: "3.x"/,
+    finds: /cluster\/clusterVersion: invalid version: "3.x"/,
   },
   {
     bucket: Bucket.cluster,
@@ -116,26 +121,26 @@ const ROWS: readonly (PlantedRow & { readonly finds: RegExp })[] = [
     bucket: Bucket.meta,
     key: utf8Bytes('consistent_index'),
     value: Uint8Array.of(0, 0, 0, 0, 0, 0, 1, 0),
-    finds: /meta\/consistent_index: the backend holds entry 256, but the log ends at entry/,
+    finds: /meta\/consistent_index: the backend has applied entry 256, but the WAL ends at entry/,
   },
   {
     bucket: Bucket.meta,
     key: utf8Bytes('consistent_index'),
     value: Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1),
-    finds:
-      /meta\/consistent_index: the log begins behind entry 31, but the backend ends at entry 1/,
+    finds: /meta\/consistent_index: the WAL starts after entry 31, but the backend ends at entry 1/,
   },
   {
     bucket: Bucket.meta,
     key: utf8Bytes('term'),
     value: Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 7),
-    finds: /meta\/term: entry 58 is of term 2 in the log, of term 7 in the state/,
+    finds: /meta\/term: entry 58 has term 2 in the WAL, but term 7 in the backend/,
   },
   {
     bucket: Bucket.own,
     key: fromLatin1('batch-token/\0\0\0\0\0\0\0\0'),
     value: undefined,
-    finds: /member\/kv: the state is incomplete: of its \d+ batches, number 1 is missing/,
+    finds:
+      /member\/kv: the backend is incomplete: of its \d+ committed batches, number 1 is missing/,
   },
 ];
 
@@ -189,11 +194,14 @@ describe('check of a data directory', () => {
       file.close();
       const text = reportText(await check(sim.disks));
       if (holds)
-        assert.match(text, /note: .*\.wal: the last write, at \d+, was interrupted;.*\nok\n$/s);
+        assert.match(
+          text,
+          /note: .*\.wal: the last write, at offset \d+, was interrupted;.*\nok\n$/s,
+        );
       else
         assert.match(
           text,
-          /WRONG: meta\/consistent_index: the backend holds entry \d+, but the log/,
+          /ERROR: meta\/consistent_index: the backend has applied entry \d+, but the WAL/,
         );
     }
   });

@@ -127,7 +127,7 @@ describe('migrate one of ours', () => {
     ] as const) {
       await assert.rejects(migrate(sim.disks, target, true), {
         code: 'OFFLINE_REFUSED',
-        message: `the cluster is at version 3.7.0, at which no server of ${version} starts: bring it down first (${advice})`,
+        message: `the cluster is at version 3.7.0, at which etcd ${version} cannot start: downgrade the cluster first (${advice})`,
       });
     }
     assert.equal(await layoutOf(PATHS, stoppedPorts(sim.disks)), 'etcd-ts');
@@ -205,7 +205,7 @@ describe('migrate one of ours', () => {
     await opened.backend.close();
     await assert.rejects(migrate(sim.disks, V37), {
       code: 'OFFLINE_REFUSED',
-      message: 'the member has no state yet',
+      message: 'the member has no data yet',
     });
   });
 });
