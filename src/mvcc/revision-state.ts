@@ -24,10 +24,16 @@ export interface RevisionState {
 export function unreadable(revision: Revision, state: RevisionState): MvccError | undefined {
   const { current, compact } = state;
   if (revision > current) {
-    return new MvccError('MVCC_FUTURE_REVISION', `revision ${revision} > current ${current}`);
+    return new MvccError(
+      'MVCC_FUTURE_REVISION',
+      `revision ${revision} is newer than the current revision ${current}`,
+    );
   }
   if (revision < compact) {
-    return new MvccError('MVCC_COMPACTED', `revision ${revision} < compacted ${compact}`);
+    return new MvccError(
+      'MVCC_COMPACTED',
+      `revision ${revision} is older than the compact revision ${compact}`,
+    );
   }
   return undefined;
 }
