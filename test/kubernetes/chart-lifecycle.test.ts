@@ -19,7 +19,9 @@ import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.
 import { until } from '../support/until.ts';
 
 const skip =
-  kubernetesSkipReason() || networkSkipReason() || s3SkipReason() || liveSkipReason('etcdctl');
+  [kubernetesSkipReason(), networkSkipReason(), s3SkipReason(), liveSkipReason('etcdctl')].find(
+    Boolean,
+  ) ?? false;
 const PASSWORD = 'correct horse';
 
 interface ListedMember {

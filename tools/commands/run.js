@@ -11,7 +11,7 @@ function fail(message) {
  */
 export async function run(command) {
   if (Number.parseInt(process.versions.node, 10) < 20) {
-    fail(`${command} needs Node.js 20.19 or newer, and this is ${process.version}`);
+    fail(`${command} needs Node.js 20.19, or 22.12 and later, and this is ${process.version}`);
     return;
   }
   const built = new URL(`../../dist/bin/${command}.js`, import.meta.url);

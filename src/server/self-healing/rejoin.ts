@@ -212,6 +212,11 @@ export class Rejoin {
       return autoJoins ? this.#join(initial, survey) : this.#tryUnlisted(initial, survey);
     }
     if (!isUnstarted(found, survey)) return this.#replace(found, survey);
+    return this.#keepId(found, autoJoins);
+  }
+
+  /** For a member that the cluster lists, and that has never run. */
+  async #keepId(found: Found, autoJoins: boolean): Promise<Step> {
     // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
     if ((this.#isNew || autoJoins) && found.own.name === '')
       return joiningPlan(found.own.id, found);

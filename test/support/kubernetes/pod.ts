@@ -164,9 +164,10 @@ export class Pod {
     const script = `set -e
       ${this.#mounts(container, root).join('\n')}
       exec chroot --userspec=${runAsUser}:${runAsGroup} --groups=${fsGroup} ${root} "$@"`;
+    const inRoot = ['unshare', '--mount', 'sh', '-c', script, 'sh', '/usr/bin/env', '-i'] as const;
     return [
       ...place.command,
-      ...['unshare', '--mount', 'sh', '-c', script, 'sh', '/usr/bin/env', '-i'],
+      ...inRoot,
       ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
       ...command.map(expand),
     ];
