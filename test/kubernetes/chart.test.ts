@@ -222,15 +222,26 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       assert.equal(await deploy('etcd-b'), '');
     });
 
-    it('to another restore target -> rejected once the restore has completed', async () => {
+    it('that would skip a restore or ignore its target -> rejected', async () => {
       const restore = (revision: number) =>
         deploy('etcd-c', 'replicas=1', 'restore.url=s3://b', `restore.toRevision=${revision}`);
       assert.equal(await restore(1), '');
       await addClaim('etcd-c-0');
       assert.equal(await restore(2), '');
+      assert.match(await deploy('etcd-c'), /would start an empty cluster/);
       await addReadyPod('etcd-c-0');
       assert.match(await restore(3), /the restore has completed/);
       assert.equal(await restore(2), '');
+      assert.equal(await deploy('etcd-c'), '');
+    });
+
+    it('to larger volumes -> rejected, with a step that works', async () => {
+      assert.equal(await deploy('etcd-e'), '');
+      assert.match(await deploy('etcd-e', 'persistence.size=99Gi'), /delete statefulset etcd-e/);
+      const path = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/etcd-e`;
+      assert.equal((await api.request('DELETE', path)).status, 200);
+      assert.equal(await deploy('etcd-e', 'persistence.size=99Gi'), '');
+      assert.match((await api.request('GET', path)).body, /"storage": ?"99Gi"/);
     });
 
     it('to another client name -> replaces only that certificate', async () => {

@@ -64,7 +64,7 @@ backup:
   # give the service account a role.
   credentialsSecret: ""
 
-# Creates the cluster from a backup. See "Restore" in README.md.
+# Creates the cluster from a backup. See recovery.md.
 restore:
   url: ""
   # Chooses among the backups of several clusters at that URL. A failed restore lists their names.

@@ -32,8 +32,13 @@
   {{- fail (printf "the peer URLs of an existing cluster cannot be changed (to %s); keep TLS on or off, and keep clusterDomain, or restore a backup into a new release" $url) }}
 {{- end }}
 
+{{- $persistence := toJson .Values.persistence }}
+{{- if ne $persistence (dig "metadata" "annotations" "etcd-ts/persistence" $persistence $running) }}
+  {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. To change persistence, run `kubectl --namespace %s delete statefulset %s --cascade=orphan`, which leaves the pods running, and repeat this upgrade. Existing claims stay as they are; see \"Volumes\" in the chart's README" $namespace $name) }}
+{{- end }}
+
+{{- $restoring := dig "metadata" "annotations" "etcd-ts/restore" "" $running }}
 {{- if .Values.restore.url }}
-  {{- $restoring := dig "metadata" "annotations" "etcd-ts/restore" "" $running }}
   {{- if and $claims (not $restoring) }}
     {{- fail (printf "restore.url needs new volumes, but the claim data-%s exists; install under another release name" (keys $claims | sortAlpha | first)) }}
   {{- end }}
@@ -41,6 +46,8 @@
   {{- if and $ready (ne $restoring (include "etcd-ts.restoreTarget" .)) }}
     {{- fail (printf "the restore has completed, so a new target would be ignored; to restore again, uninstall the release and delete the claim data-%s-0" $name) }}
   {{- end }}
+{{- else if and $restoring (not $ready) (not $isConfirmed) }}
+  {{- fail (printf "%s-0 is not ready, and without restore.url it would start an empty cluster if its restore has not completed; wait for it, or read its log. If the restore has completed, add --set confirmRevision=%d" $name .Release.Revision) }}
 {{- end }}
 
 {{- if not $running }}
@@ -61,6 +68,7 @@
       (printf "  1. Check that all members are healthy: %s endpoint health --cluster" $etcdctl)
       (printf "  2. Find the IDs of %s: %s member list" (join ", " $leaving) $etcdctl)
       (printf "  3. Remove them, one at a time: %s member remove <ID>" $etcdctl)
+      "     If the error is \"unhealthy cluster\", repeat the command after a few seconds."
       (printf "  4. Repeat this upgrade with --set confirmRevision=%d" .Release.Revision)
       (printf "  5. Delete their volumes: kubectl --namespace %s delete pvc data-%s" $namespace (join " data-" $leaving))
     )) }}
@@ -74,7 +82,7 @@
   {{- /* Kubernetes replaces the last pod first, even while another is down. */ -}}
   {{- $last := print $name "-" (sub $before 1) }}
   {{- if and (gt $before 1) (hasKey $ready $last) (le (len $ready) (div $before 2 | add1)) }}
-    {{- fail (printf "only %d of %d members are ready, so restarting %s would lose the quorum; wait for the others, or accept an outage with --set confirmRevision=%d" (len $ready) $before $last .Release.Revision) }}
+    {{- fail (printf "only %d of %d members are ready, so restarting %s would lose the quorum; wait for the others. If this upgrade restarts no pod, or to accept an outage, add --set confirmRevision=%d" (len $ready) $before $last .Release.Revision) }}
   {{- end }}
   {{- /* If all running pods got new volumes while others were scaled away, they have bootstrapped again. */ -}}
   {{- $oldest := list }}

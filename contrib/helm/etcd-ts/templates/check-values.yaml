@@ -22,7 +22,7 @@
 {{- end }}
 
 {{- if regexMatch "(?i)force.new.cluster" (toJson (list .Values.extraArgs .Values.extraEnv)) }}
-  {{- fail "--force-new-cluster would make each pod a cluster of its own; restore a backup instead" }}
+  {{- fail "--force-new-cluster would make each pod a cluster of its own; see the chart's recovery.md" }}
 {{- end }}
 
 {{- if .Values.restore.url }}

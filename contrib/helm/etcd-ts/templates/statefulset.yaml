@@ -37,10 +37,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "etcd-ts.metadata" (list . "") | nindent 2 }}
-  {{- if .Values.restore.url }}
+  # The next upgrade compares its values with these.
   annotations:
+    etcd-ts/persistence: {{ toJson .Values.persistence | quote }}
+    {{- if .Values.restore.url }}
     etcd-ts/restore: {{ include "etcd-ts.restoreTarget" . | quote }}
-  {{- end }}
+    {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless
