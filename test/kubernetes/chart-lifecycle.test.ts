@@ -265,7 +265,8 @@ describe('a cluster of the Helm chart', { skip }, () => {
     await set.pod(0).stop('SIGKILL');
     await set.recreate(0);
     assert.match(set.pod(0).log, /nothing was restored/);
-    await deploy('etcd-new', 'restore.url=');
+    // Without a kubelet, no Pod object tells the chart that the restore has completed.
+    await deploy('etcd-new', 'restore.url=', 'confirmRevision=2');
     assert.equal((await members()).filter(({ isLearner }) => !isLearner).length, 3);
     for (const client of clients) await writers.checkNoneLost(await connected(client));
     assert.equal(await asRoot('get', 'greeting', '--print-value-only'), 'again\n');
