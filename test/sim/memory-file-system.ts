@@ -326,6 +326,10 @@ class MemoryFileHandle implements FileHandle {
     this.#file.sync();
   }
 
+  async dataSyncAsync(): Promise<void> {
+    this.dataSync();
+  }
+
   close(): void {
     // Nothing is held open.
   }

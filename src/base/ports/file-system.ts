@@ -41,6 +41,8 @@ export interface FileHandle {
   preallocate(sizeBytes: number): void;
   /** fdatasync: content and length are on disk when it returns. */
   dataSync(): void;
+  /** Syncs what was written before the call, while writes go on. Do not close the file meanwhile. */
+  dataSyncAsync(): Promise<void>;
   close(): void;
 }
 

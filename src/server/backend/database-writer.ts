@@ -25,7 +25,7 @@ export async function writeBackend(
   };
   try {
     const view = backend.view();
-    const target = { write, dataSync: () => file.dataSync() };
+    const target = { write, dataSyncAsync: () => file.dataSyncAsync() };
     try {
       await writeDatabase(backendSource(backend, { view }), new Map(), target);
     } finally {

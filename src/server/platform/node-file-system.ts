@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
-import { getSystemErrorMap } from 'node:util';
+import { getSystemErrorMap, promisify } from 'node:util';
 import {
   FileError,
   type FileErrorCode,
@@ -184,6 +184,13 @@ class NodeFileHandle implements FileHandle {
     if (!this.#syncs) return;
     attempt('sync', this.path, () => {
       fs.fdatasyncSync(this.#descriptor);
+    });
+  }
+
+  async dataSyncAsync(): Promise<void> {
+    if (!this.#syncs) return;
+    await promisify(fs.fdatasync)(this.#descriptor).catch((cause: unknown) => {
+      throw asFileError('sync', this.path, cause);
     });
   }
 

@@ -11,10 +11,10 @@ const PAGE_BYTES = 4096;
 /** Bytes of pages that are written at once. */
 const PIECE_BYTES: number = 1 << 20;
 /**
- * The file is synced after this many bytes. One large sync at the end would delay the fsyncs of a
- * running member, and a caller that aborts the write.
+ * A sync starts after this many bytes, and runs while the next ones are encoded. One large sync at
+ * the end would delay the fsyncs of a running member, and a caller that aborts the write.
  */
-const UNSYNCED_BYTES_MAX: number = 32 << 20;
+const SYNC_INTERVAL_BYTES: number = 32 << 20;
 
 /** Changes to the rows of one bucket. */
 export interface BucketEdit {
@@ -35,35 +35,46 @@ export type DatabaseEdits = ReadonlyMap<string, BucketEdit>;
 export async function writeDatabase(
   source: DatabaseSource,
   edits: DatabaseEdits,
-  file: Pick<FileHandle, 'write' | 'dataSync'>,
+  file: Pick<FileHandle, 'write' | 'dataSyncAsync'>,
 ): Promise<BboltPlan> {
   const writer = BboltWriter.forFile(PAGE_BYTES);
   // The two meta pages are written last: they refer to all others.
   let offset = 2 * PAGE_BYTES;
-  let synced = offset;
-  const writePages = (): void => {
+  let syncedOffset = offset;
+  let syncing = Promise.resolve();
+  const writePages = async (): Promise<void> => {
     for (const pages of writer.take()) {
       file.write(pages, offset);
       offset += pages.length;
     }
-    if (offset - synced < UNSYNCED_BYTES_MAX) return;
-    file.dataSync();
-    synced = offset;
+    if (offset - syncedOffset < SYNC_INTERVAL_BYTES) return;
+    await syncing;
+    syncedOffset = offset;
+    syncing = file.dataSyncAsync();
+    // The next await reports a failure.
+    syncing.catch(() => undefined);
   };
-  for (const bucket of bucketsOf(source, edits)) {
-    writer.beginBucket(fromLatin1(bucket));
-    for await (const rows of edited(source.rows(bucket), edits.get(bucket))) {
-      for (const { key, value } of rows) {
-        writer.put(key, value);
-        if (writer.pendingBytes >= PIECE_BYTES) writePages();
+  try {
+    for (const bucket of bucketsOf(source, edits)) {
+      writer.beginBucket(fromLatin1(bucket));
+      for await (const rows of edited(source.rows(bucket), edits.get(bucket))) {
+        for (const { key, value } of rows) {
+          writer.put(key, value);
+          if (writer.pendingBytes >= PIECE_BYTES) await writePages();
+        }
       }
     }
+    const plan = writer.end();
+    await writePages();
+    // Linux reports a write error to one sync only, so the last sync does not cover this one.
+    await syncing;
+    file.write(encodeMetaPages(plan), 0);
+    await file.dataSyncAsync();
+    return plan;
+  } finally {
+    // The caller closes the file next.
+    await Promise.allSettled([syncing]);
   }
-  const plan = writer.end();
-  writePages();
-  file.write(encodeMetaPages(plan), 0);
-  file.dataSync();
-  return plan;
 }
 
 function bucketsOf(source: DatabaseSource, edits: DatabaseEdits): string[] {

@@ -67,6 +67,7 @@ export class ProgressLine {
       truncate: (sizeBytes) => file.truncate(sizeBytes),
       preallocate: (sizeBytes) => file.preallocate(sizeBytes),
       dataSync: () => file.dataSync(),
+      dataSyncAsync: () => file.dataSyncAsync(),
       close: () => file.close(),
     };
   }

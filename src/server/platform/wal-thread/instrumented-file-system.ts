@@ -91,6 +91,7 @@ function delegateTo(file: FileHandle): FileHandle {
     truncate: (sizeBytes) => file.truncate(sizeBytes),
     preallocate: (sizeBytes) => file.preallocate(sizeBytes),
     dataSync: () => file.dataSync(),
+    dataSyncAsync: () => file.dataSyncAsync(),
     close: () => file.close(),
   };
 }

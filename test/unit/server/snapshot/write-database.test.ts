@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { Bucket, NAMED_BUCKETS } from '../../../../src/base/ports/backend.ts';
 import { BboltFile } from '../../../../src/bbolt/index.ts';
@@ -101,6 +102,29 @@ describe('write database', () => {
     const put = rows({ a: '1' });
     const found = await written({ key: {}, meta: {} }, { lease: { put }, alarm: {} });
     assert.deepEqual(found, { alarm: {}, key: {}, lease: { a: '1' }, meta: {} });
+  });
+
+  it('the first sync fails while rows are being written -> rejected, after all syncs have ended', async () => {
+    const value = new Uint8Array(1 << 20);
+    const put = Array.from({ length: 40 }, (_, at) => ({ key: Uint8Array.of(at), value }));
+    const failure = new Error('EIO');
+    const seen = { syncs: 0, running: 0, writesDuringSync: 0 };
+    const file = {
+      write: () => {
+        seen.writesDuringSync += seen.running;
+      },
+      dataSyncAsync: async () => {
+        const isFirst = ++seen.syncs === 1;
+        seen.running++;
+        await setImmediate();
+        seen.running--;
+        if (isFirst) throw failure;
+      },
+    };
+    const source = fileSource(open(writtenInPlace({})));
+    await assert.rejects(writeDatabase(source, new Map([['key', { put }]]), file), failure);
+    assert.ok(seen.writesDuringSync > 0);
+    assert.equal(seen.running, 0);
   });
 
   it('a bucket inside one of etcd -> refused', async () => {
