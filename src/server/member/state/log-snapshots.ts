@@ -14,8 +14,14 @@ import type { LogWriter, WalError } from '../../../wal/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 
-/** Of `logBytesMax`, what every member keeps in memory: it may become leader of a slow follower. */
+/** Of `logBytesMax`, the most that every member keeps: it may become leader of a slow follower. */
 const KEPT_SHARE = 1 / 4;
+/**
+ * Of the database's size, what is worth keeping. Kept entries save a snapshot, and that of a small
+ * database is cheap. They cost twice their size, since V8 frees them only in a full collection.
+ */
+const KEPT_DATABASE_SHARE = 1 / 32;
+const KEPT_BYTES_MIN: number = 4 << 20;
 /** Times `logBytesMax`, what a leader keeps for a follower that lags or is being sent a snapshot. */
 const LAGGING_FACTOR = 4;
 /** Of `logBytesMax`, the growth of the log in memory between two attempts to trim it. */
@@ -42,6 +48,7 @@ export interface LogSnapshotPorts {
   readonly log: LogWriter;
   readonly buffer: WriteBuffer;
   readonly cluster: Cluster;
+  readonly size: { readonly inUseBytes: number };
   readonly logger: Logger;
   readonly fatal: (error: unknown) => void;
 }
@@ -160,9 +167,11 @@ export class LogSnapshots {
 
   /** The index up to which the limits in bytes drop the log from memory. */
   #baseByBytes(): LogIndex {
-    const { raft } = this.#ports;
+    const { raft, size } = this.#ports;
     const { logBytesMax } = this.#options;
-    const wanted = Math.min(raft.tailBase(KEPT_SHARE * logBytesMax), raft.replicatedIndex);
+    const worthBytes = Math.max(KEPT_BYTES_MIN, KEPT_DATABASE_SHARE * size.inUseBytes);
+    const keptBytes = Math.min(KEPT_SHARE * logBytesMax, worthBytes);
+    const wanted = Math.min(raft.tailBase(keptBytes), raft.replicatedIndex);
     return Math.max(wanted, raft.tailBase(LAGGING_FACTOR * logBytesMax));
   }
 }

@@ -62,7 +62,7 @@ export class StateMachine implements EntrySink {
   #prefetchedIndex: LogIndex = 0;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
-    const { buffer, cluster } = ports.state;
+    const { buffer, cluster, size } = ports.state;
     const fatal = (error: unknown): void => this.#failed(error);
     this.state = ports.state;
     this.#ports = ports;
@@ -72,6 +72,7 @@ export class StateMachine implements EntrySink {
       ...ports,
       buffer,
       cluster,
+      size,
       fatal,
     });
     // A downgrade is under way: the snapshot that it forces may not have been made before the last

@@ -16,14 +16,14 @@ const OPTIONS = {
 };
 
 /** Log snapshots after every 100 entries, with the indexes to which the log was cut. */
-function setUp() {
+function setUp(options = OPTIONS) {
   const compacted: number[] = [];
   const raft = {
     logBytes: 0,
     firstIndex: 1,
     awaitedAfter: Infinity,
     replicatedIndex: Infinity,
-    tailBase: () => 0,
+    tailBase: (_bytes: number) => 0,
     compact: (index: number) => compacted.push(index),
   };
   const ports = {
@@ -31,18 +31,33 @@ function setUp() {
     log: { saveSnapshot: (_: unknown, done: () => void) => done() },
     buffer: { flush: () => Promise.resolve() },
     cluster: { members: [], removed: [], version: '3.5.0' },
+    size: { inUseBytes: 0 },
     logger: new RecordingLogger(),
     fatal: (error: unknown) => assert.fail(String(error)),
   };
-  const snapshots = new LogSnapshots(OPTIONS, 100, ports as unknown as LogSnapshotPorts);
+  const snapshots = new LogSnapshots(options, 100, ports as unknown as LogSnapshotPorts);
   const make = async (index: number): Promise<void> => {
     snapshots.make({ index, term: 2, confState: ConfState.create({}) });
     await new Promise((resolve) => setImmediate(resolve));
   };
-  return { snapshots, compacted, make };
+  return { snapshots, compacted, make, raft, size: ports.size };
 }
 
 describe('snapshots', () => {
+  it('the entries that stay in memory -> grow with the database, between 4 MiB and a quarter of the limit', () => {
+    const MIB = 1 << 20;
+    const keptMib = (databaseMib: number): number => {
+      const { snapshots, compacted, raft, size } = setUp({ ...OPTIONS, logBytesMax: 64 * MIB });
+      // The log has 1,000 entries of 1 MiB.
+      raft.logBytes = 1000 * MIB;
+      raft.tailBase = (bytes) => 1000 - bytes / MIB;
+      size.inUseBytes = databaseMib * MIB;
+      snapshots.trim(1000);
+      return 1000 - (compacted[0] ?? 0);
+    };
+    assert.deepEqual([0, 100, 256, 8000].map(keptMib), [4, 4, 8, 16]);
+  });
+
   it('due by entries -> some are kept for who lags', async () => {
     const { snapshots, compacted, make } = setUp();
     assert.deepEqual([snapshots.isDue(200), snapshots.isDue(201)], [false, true]);
