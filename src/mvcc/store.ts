@@ -19,9 +19,7 @@ import {
   type PutRequest,
   type PutResponse,
   type RangeRequest,
-  type RangeResponse,
   ResponseHeader,
-  ResponseOp,
   type TxnRequest,
   TxnResponse,
 } from '../pb/index.ts';
@@ -57,6 +55,7 @@ import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { NeededValues } from './txn/needed-values.ts';
+import { ReadTxns } from './txn/read-txn.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn, txnKeysMax } from './txn/txn-request.ts';
@@ -77,6 +76,7 @@ export class Store implements History {
   readonly #values: StoredValues;
   readonly #ranges: RangeReader;
   readonly #executor: TxnExecutor;
+  readonly #readTxns: ReadTxns;
   readonly #history: HistoryReader;
   readonly #hashes: Hashes;
   readonly #compactor: Compactor;
@@ -113,6 +113,7 @@ export class Store implements History {
       revisions,
       counters: this.counters,
     });
+    this.#readTxns = new ReadTxns(this.#executor, options.sliceKeysMax);
     this.#history = new HistoryReader(ports, this.#values, revisions);
     this.#hashes = new Hashes(ports, revisions);
     this.#defragmenter = new Defragmenter(ports, revisions);
@@ -187,7 +188,7 @@ export class Store implements History {
 
   /**
    * Serves a checked txn of ranges only (see `isReadTxn`), all of it from the state of this turn.
-   * Compares that look at a value or lease not in memory block. Waits for a suspended write.
+   * Waits for a suspended write.
    */
   readTxn(request: TxnRequest): OrMvccError<TxnResponse> | Promise<OrMvccError<TxnResponse>> {
     assert(isReadTxn(request), 'a txn that writes goes through apply');
@@ -196,23 +197,7 @@ export class Store implements History {
       // Without a hold, the write was abandoned.
       return this.#ports.buffer.released?.then(() => this.readTxn(request)) ?? closed();
     }
-    this.counters.begin();
-    const decided = this.#executor.decide(request);
-    const mistake = this.#executor.check(decided);
-    if (mistake === undefined) this.counters.ranges += decided.ops.length;
-    this.counters.end();
-    if (mistake !== undefined) return mistake;
-    const { current } = this.#revisions;
-    const parts = decided.ops.map(({ requestRange: request }) => {
-      assert(request !== undefined, 'a read txn holds ranges only');
-      const revision = request.revision > 0 ? request.revision : current;
-      return this.#ranges.read({ request, revision, current, part: undefined });
-    });
-    const respond = (ranges: readonly OrMvccError<RangeResponse>[]): OrMvccError<TxnResponse> =>
-      readTxnResponse(ranges, { succeeded: decided.succeeded, current });
-    return isSettled(parts)
-      ? respond(parts)
-      : Promise.all(parts.map(async (part) => part)).then(respond);
+    return this.#readTxns.serve(request);
   }
 
   /** Keeps `rows` true to this store from now on, for other threads to read. */
@@ -449,21 +434,4 @@ export class Store implements History {
 
 function closed(): MvccError {
   return new MvccError('MVCC_CLOSED', 'the store is closing');
-}
-
-function isSettled<T>(parts: readonly (T | Promise<T>)[]): parts is readonly T[] {
-  return !parts.some((part) => part instanceof Promise);
-}
-
-function readTxnResponse(
-  ranges: readonly OrMvccError<RangeResponse>[],
-  { succeeded, current }: { succeeded: boolean; current: Revision },
-): OrMvccError<TxnResponse> {
-  const responses: ResponseOp[] = [];
-  for (const range of ranges) {
-    if (range instanceof MvccError) return range;
-    responses.push(ResponseOp.create({ responseRange: range }));
-  }
-  const header = ResponseHeader.create({ revision: current });
-  return TxnResponse.create({ header, succeeded, responses });
 }

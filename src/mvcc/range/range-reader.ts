@@ -31,8 +31,8 @@ export class RangeReader {
   readonly #revisions: RevisionState;
   readonly #budget: RangeBudget;
   readonly #slices: SliceQueue;
-  /** Ranges that have yielded their turn and are not answered yet. */
-  readonly #open = new Set<RangeQuery>();
+  /** Reads that have yielded their turn and are not complete yet. */
+  readonly #open = new Set<Pick<RangeQuery, 'revision'>>();
   #pointReads = 0;
 
   constructor(
@@ -104,11 +104,28 @@ export class RangeReader {
     return answer;
   }
 
+  /**
+   * Runs `reads`, which may begin ranges at `revision` or above even after a compaction has passed
+   * it. They share the turns with other ranges by awaiting `nextSlice`.
+   */
+  async keepReadable<Result>(
+    revision: Revision,
+    reads: (nextSlice: () => Promise<void>) => Promise<Result>,
+  ): Promise<Result> {
+    const held = { revision };
+    this.#open.add(held);
+    try {
+      return await reads(this.#slices.join());
+    } finally {
+      this.#open.delete(held);
+    }
+  }
+
   get bytesHeld(): number {
     return this.#budget.bytes;
   }
 
-  /** Whether a range that reads below `floor` is still going on; no new one can begin. */
+  /** Whether a range that reads below `floor` is in progress. Once none is, none can begin. */
   hasReadBelow(floor: Revision): boolean {
     for (const { revision } of this.#open) if (revision < floor) return true;
     return false;

@@ -1,7 +1,8 @@
 /** Evaluates the compares of a txn against the newest state. */
+import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import { type Compare, CompareResult, CompareTarget, KeyValue } from '../../pb/index.ts';
 import { type KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
@@ -23,12 +24,16 @@ export class CompareEvaluator {
     this.#counters = counters;
   }
 
-  /** Whether all compares hold. Blocks where it needs a value that is not in memory. */
+  /** Whether all compares of single keys hold. Blocks where it needs a value that is not in memory. */
   holdAll(compares: readonly Compare[]): boolean {
-    return compares.every((compare) => this.#holds(compare));
+    return compares.every((compare) => {
+      assert(compare.rangeEnd.length === 0, 'compares of ranges run in slices');
+      this.#counters.ranges++;
+      return this.#holdsForKey(compare);
+    });
   }
 
-  /** As {@link holdAll}, for a write txn: the state must not change between the steps. */
+  /** As {@link holdAll}, and for ranges too, in a write txn: the state must not change between the steps. */
   *holdAllInSlices(compares: readonly Compare[], slice: TxnSlice): Steps<boolean> {
     for (const compare of compares) {
       if (slice.isFull) yield* slice.pause();
@@ -44,13 +49,6 @@ export class CompareEvaluator {
     return true;
   }
 
-  #holds(compare: Compare): boolean {
-    this.#counters.ranges++;
-    const range = keyOrSpan(compare.key, compare.rangeEnd);
-    if (range.kind === 'key') return this.#holdsForKey(compare);
-    return runSteps(this.#holdsInSpan(compare, range.span));
-  }
-
   #holdsForKey(compare: Compare): boolean {
     const slot = this.#index.find(compare.key);
     const isLive = slot !== NO_SLOT && this.#index.isLive(slot);
@@ -58,14 +56,14 @@ export class CompareEvaluator {
   }
 
   /** Whether the compare holds for all keys of a span. An empty span counts as one missing key. */
-  *#holdsInSpan(compare: Compare, { start, end }: KeySpan, slice?: TxnSlice): Steps<boolean> {
+  *#holdsInSpan(compare: Compare, { start, end }: KeySpan, slice: TxnSlice): Steps<boolean> {
     const readsRows = readsRow(compare);
     let slots = this.#index.liveSlots({ start, end }, COMPARE_SLICE_KEYS);
     if (slots.length === 0) return this.#holdsFor(NO_SLOT, compare);
     for (;;) {
       for (const slot of slots) {
-        if (slice?.isFull === true) yield* slice.pause();
-        slice?.add(1, readsRows ? this.#index.rowBytes(slot) : 0);
+        if (slice.isFull) yield* slice.pause();
+        slice.add(1, readsRows ? this.#index.rowBytes(slot) : 0);
         if (!this.#holdsFor(slot, compare)) return false;
       }
       const last = slots.at(-1);
@@ -75,37 +73,46 @@ export class CompareEvaluator {
     }
   }
 
-  /**
-   * Whether the compare holds for one key. NO_SLOT stands for a missing one: its value differs from
-   * any, the rest of it is zero.
-   */
+  /** Whether the compare holds for one key. NO_SLOT stands for a missing one. */
   #holdsFor(slot: Slot, compare: Compare): boolean {
-    if (slot === NO_SLOT && compare.target === CompareTarget.VALUE) return false;
-    return isResult(compare.result, this.#difference(slot, compare));
-  }
-
-  /** Sign of stored minus given; an unknown target counts as equal. */
-  #difference(slot: Slot, compare: Compare): number {
+    if (slot === NO_SLOT) return holdsForRow(compare, undefined);
+    if (readsRow(compare)) return holdsForRow(compare, KeyValue.decode(this.#values.newest(slot)));
     const index = this.#index;
-    const exists = slot !== NO_SLOT;
-    switch (compare.target) {
-      case CompareTarget.VERSION:
-        return (exists ? index.version(slot) : 0) - (compare.version ?? 0);
-      case CompareTarget.CREATE:
-        return (exists ? index.createMain(slot) : 0) - (compare.createRevision ?? 0);
-      case CompareTarget.MOD:
-        return (exists ? index.modMain(slot) : 0) - (compare.modRevision ?? 0);
-      case CompareTarget.VALUE:
-        return compareBytes(this.#stored(slot).value, compare.value ?? EMPTY_BYTES);
-      case CompareTarget.LEASE:
-        return compareLeases(exists ? this.#stored(slot).lease : 0n, compare.lease ?? 0n);
-      default:
-        return 0;
-    }
+    return holdsForRow(compare, {
+      version: index.version(slot),
+      createRevision: index.createMain(slot),
+      modRevision: index.modMain(slot),
+      value: EMPTY_BYTES,
+      lease: 0n,
+    });
   }
+}
 
-  #stored(slot: Slot): KeyValue {
-    return KeyValue.decode(this.#values.newest(slot));
+type ComparedRow = Omit<KeyValue, 'key'>;
+
+const MISSING_ROW: ComparedRow = KeyValue.create();
+
+/** Whether the compare holds for a row. A missing row has no value, and its other fields are zero. */
+export function holdsForRow(compare: Compare, row: ComparedRow | undefined): boolean {
+  if (row === undefined && compare.target === CompareTarget.VALUE) return false;
+  return isResult(compare.result, differenceOf(row ?? MISSING_ROW, compare));
+}
+
+/** Sign of stored minus given; an unknown target counts as equal. */
+function differenceOf(row: ComparedRow, compare: Compare): number {
+  switch (compare.target) {
+    case CompareTarget.VERSION:
+      return row.version - (compare.version ?? 0);
+    case CompareTarget.CREATE:
+      return row.createRevision - (compare.createRevision ?? 0);
+    case CompareTarget.MOD:
+      return row.modRevision - (compare.modRevision ?? 0);
+    case CompareTarget.VALUE:
+      return compareBytes(row.value, compare.value ?? EMPTY_BYTES);
+    case CompareTarget.LEASE:
+      return compareLeases(row.lease, compare.lease ?? 0n);
+    default:
+      return 0;
   }
 }
 

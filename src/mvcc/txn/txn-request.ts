@@ -17,6 +17,10 @@ export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
   );
 }
 
+export function comparesRange({ compare }: TxnRequest): boolean {
+  return compare.some(hasRangeEnd);
+}
+
 /** The most keys that a txn can read or write; infinite if it names a range. Allocates nothing. */
 export function txnKeysMax({ compare, success, failure }: TxnRequest): number {
   if (compare.some(hasRangeEnd)) return Infinity;

@@ -5,6 +5,7 @@ import { runSteps, type Steps } from '../../../src/base/steps.ts';
 import { encodeResponse, MvccError, responseBytes, type Store } from '../../../src/mvcc/index.ts';
 import { SharedRowsReader, SharedRowsWriter } from '../../../src/mvcc/shared-rows.ts';
 import {
+  CompactionRequest,
   Compare,
   CompareResult,
   CompareTarget,
@@ -275,6 +276,39 @@ describe('a response with many rows', () => {
     const encoded = encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true));
     const { header, deleted, prevKvs } = DeleteRangeResponse.decode(encoded);
     assert.deepEqual([header?.revision, deleted, keysOf(prevKvs)], [602, 600, MANY]);
+    await harness.close();
+  });
+});
+
+describe('a read-only txn that compares a range', () => {
+  it('writes and a compaction between its slices -> the state of its first turn', async () => {
+    const harness = await filled();
+    const { store } = harness;
+    const request = { compare: [noValueIs('new')], success: [range(), range({ revision: 3 })] };
+    const response = store.readTxn(TxnRequest.create(request));
+    assert.ok(response instanceof Promise);
+    for (const key of KEYS) harness.put(key, 'new');
+    harness.apply({ compact: CompactionRequest.create({ revision: store.currentRevision }) });
+    const [read] = await Promise.all([response, store.compactionsSettled()]);
+    assert.ok(!(read instanceof MvccError));
+    const ranges = read.responses.map(({ responseRange }) => [
+      responseRange?.header?.revision,
+      responseRange?.kvs.map((row) => latin1(KeyValue.decode(row).value)),
+    ]);
+    const values = KEYS.map((key) => key.repeat(50));
+    assert.deepEqual([read.succeeded, read.header?.revision], [true, 10]);
+    assert.deepEqual(ranges, [
+      [10, values],
+      [10, values.slice(0, 2)],
+    ]);
+    await harness.close();
+  });
+
+  it('only the last key fails the compare -> the other branch', async () => {
+    const harness = await filled();
+    const compare = [noValueIs('k8'.repeat(50))];
+    const read = await harness.store.readTxn(TxnRequest.create({ compare }));
+    assert.equal((read as TxnResponse).succeeded, false);
     await harness.close();
   });
 });
