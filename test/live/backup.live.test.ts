@@ -124,7 +124,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     // A part has 16 MiB.
     for (let at = 0; at < 20; at++)
       await KV.put(cluster.client(member), Buffer.from(`k${at}`), randomBytes(1e6));
-    await comes(/(?:-r21-[^\n]*size.*){3}removed files/s, () => member.log);
+    await comes(/(?:-r21-[^\n]*size.*){3}removed backup files/s, () => member.log);
     await ctl(member, 'put', 'just before', 'the stop');
     const [hash] = (await cluster.equalHash()).split(' ');
     await member.stop();

@@ -289,7 +289,7 @@ describe('process: damage', () => {
       const folder = join(member.dataDir, 'member', 'wal');
       await run('mv', [folder, `${folder}.elsewhere`]);
       const fatal = await refusalOf(member);
-      assert.match(JSON.stringify(fatal), /no log/);
+      assert.match(JSON.stringify(fatal), /there is no WAL/);
     });
   });
 
