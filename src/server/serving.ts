@@ -216,6 +216,7 @@ export class Serving implements Reloadable {
       callers: this.#callers,
       calls: this.#calls,
       peers: this.#parts.transport,
+      backups: this.selfHealing.backups,
       desk: this.#openStatusHandler(),
       connections: () => ports.connections + this.#threads.connections,
       collect: () => this.#threads.collect(),

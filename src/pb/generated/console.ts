@@ -47,7 +47,7 @@ export function writeNothing(_m: Nothing, _w: Writer): void {
 }
 
 /**
- * Keys from start on and below end; an empty end is none.
+ * The keys in [start, end). An empty end is unbounded.
  * etcdts.Stretch.
  */
 export interface Stretch {
@@ -115,16 +115,17 @@ export function writeStretch(m: Stretch, w: Writer): void {
 export interface SessionResponse {
   label: string;
   isReadOnly: boolean;
-  /** Auth is off, and nothing else vouches for the caller. */
+  /** Auth is disabled, and the caller is not trusted. */
   isClosed: boolean;
   isAuthEnabled: boolean;
-  /** All that follows is for callers who are let in. */
+  /** The remaining fields are set only if is_in is true. */
   isIn: boolean;
   user: string;
   roles: string[];
   isRoot: boolean;
   readable: Stretch[];
   writable: Stretch[];
+  /** These three are set before login, since logging in requires a leader. They identify no member. */
   hasLeader: boolean;
   member: bigint;
   revision: number;
@@ -133,6 +134,17 @@ export interface SessionResponse {
   retentionMs: number;
   txnOpsMax: number;
   requestBytesMax: number;
+  voters: number;
+  connectedVoters: number;
+  memberName: string;
+  cluster: bigint;
+  /** This member's advertised client URLs. */
+  clientUrls: string[];
+  isLearner: boolean;
+  hasNospaceAlarm: boolean;
+  maySnapshot: boolean;
+  /** The earliest time that RevisionAt can resolve; 0 for none. */
+  timesSinceMs: number;
 }
 
 export const SessionResponse: MessageCodec<SessionResponse> = {
@@ -156,8 +168,17 @@ export const SessionResponse: MessageCodec<SessionResponse> = {
     { protoName: 'retention_ms', name: 'retentionMs', number: 16, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'txn_ops_max', name: 'txnOpsMax', number: 17, kind: 'uint32', presence: 'implicit' },
     { protoName: 'request_bytes_max', name: 'requestBytesMax', number: 18, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'voters', name: 'voters', number: 19, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'connected_voters', name: 'connectedVoters', number: 20, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'member_name', name: 'memberName', number: 21, kind: 'string', presence: 'implicit' },
+    { protoName: 'cluster', name: 'cluster', number: 22, kind: 'uint64', presence: 'implicit' },
+    { protoName: 'client_urls', name: 'clientUrls', number: 23, kind: 'string', presence: 'repeated' },
+    { protoName: 'is_learner', name: 'isLearner', number: 24, kind: 'bool', presence: 'implicit' },
+    { protoName: 'has_nospace_alarm', name: 'hasNospaceAlarm', number: 25, kind: 'bool', presence: 'implicit' },
+    { protoName: 'may_snapshot', name: 'maySnapshot', number: 26, kind: 'bool', presence: 'implicit' },
+    { protoName: 'times_since_ms', name: 'timesSinceMs', number: 27, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ label: given.label ?? '', isReadOnly: given.isReadOnly ?? false, isClosed: given.isClosed ?? false, isAuthEnabled: given.isAuthEnabled ?? false, isIn: given.isIn ?? false, user: given.user ?? '', roles: given.roles ?? [], isRoot: given.isRoot ?? false, readable: given.readable ?? [], writable: given.writable ?? [], hasLeader: given.hasLeader ?? false, member: given.member ?? 0n, revision: given.revision ?? 0, compactRevision: given.compactRevision ?? 0, nowMs: given.nowMs ?? 0, retentionMs: given.retentionMs ?? 0, txnOpsMax: given.txnOpsMax ?? 0, requestBytesMax: given.requestBytesMax ?? 0 }),
+  create: (given = {}) => ({ label: given.label ?? '', isReadOnly: given.isReadOnly ?? false, isClosed: given.isClosed ?? false, isAuthEnabled: given.isAuthEnabled ?? false, isIn: given.isIn ?? false, user: given.user ?? '', roles: given.roles ?? [], isRoot: given.isRoot ?? false, readable: given.readable ?? [], writable: given.writable ?? [], hasLeader: given.hasLeader ?? false, member: given.member ?? 0n, revision: given.revision ?? 0, compactRevision: given.compactRevision ?? 0, nowMs: given.nowMs ?? 0, retentionMs: given.retentionMs ?? 0, txnOpsMax: given.txnOpsMax ?? 0, requestBytesMax: given.requestBytesMax ?? 0, voters: given.voters ?? 0, connectedVoters: given.connectedVoters ?? 0, memberName: given.memberName ?? '', cluster: given.cluster ?? 0n, clientUrls: given.clientUrls ?? [], isLearner: given.isLearner ?? false, hasNospaceAlarm: given.hasNospaceAlarm ?? false, maySnapshot: given.maySnapshot ?? false, timesSinceMs: given.timesSinceMs ?? 0 }),
   decode: (bytes) => SessionResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSessionResponse();
@@ -173,10 +194,10 @@ export const SessionResponse: MessageCodec<SessionResponse> = {
 };
 
 export function newSessionResponse(): SessionResponse {
-  return { label: '', isReadOnly: false, isClosed: false, isAuthEnabled: false, isIn: false, user: '', roles: [], isRoot: false, readable: [], writable: [], hasLeader: false, member: 0n, revision: 0, compactRevision: 0, nowMs: 0, retentionMs: 0, txnOpsMax: 0, requestBytesMax: 0 };
+  return { label: '', isReadOnly: false, isClosed: false, isAuthEnabled: false, isIn: false, user: '', roles: [], isRoot: false, readable: [], writable: [], hasLeader: false, member: 0n, revision: 0, compactRevision: 0, nowMs: 0, retentionMs: 0, txnOpsMax: 0, requestBytesMax: 0, voters: 0, connectedVoters: 0, memberName: '', cluster: 0n, clientUrls: [], isLearner: false, hasNospaceAlarm: false, maySnapshot: false, timesSinceMs: 0 };
 }
 
-const SessionResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18];
+const SessionResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27];
 
 export function mergeSessionResponse(m: SessionResponse, r: Reader): void {
   while (!r.done) {
@@ -262,6 +283,42 @@ export function mergeSessionResponse(m: SessionResponse, r: Reader): void {
         m.requestBytesMax = r.int64Counter();
         break;
       }
+      case 152: {
+        m.voters = r.uint32();
+        break;
+      }
+      case 160: {
+        m.connectedVoters = r.uint32();
+        break;
+      }
+      case 170: {
+        m.memberName = r.string();
+        break;
+      }
+      case 176: {
+        m.cluster = r.uint64();
+        break;
+      }
+      case 186: {
+        m.clientUrls.push(r.string());
+        break;
+      }
+      case 192: {
+        m.isLearner = r.bool();
+        break;
+      }
+      case 200: {
+        m.hasNospaceAlarm = r.bool();
+        break;
+      }
+      case 208: {
+        m.maySnapshot = r.bool();
+        break;
+      }
+      case 216: {
+        m.timesSinceMs = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, SessionResponse_NUMBERS);
     }
@@ -269,6 +326,42 @@ export function mergeSessionResponse(m: SessionResponse, r: Reader): void {
 }
 
 export function writeSessionResponse(m: SessionResponse, w: Writer): void {
+  if (m.timesSinceMs !== 0) {
+    w.int64Counter(m.timesSinceMs);
+    w.tag(216);
+  }
+  if (m.maySnapshot) {
+    w.bool(m.maySnapshot);
+    w.tag(208);
+  }
+  if (m.hasNospaceAlarm) {
+    w.bool(m.hasNospaceAlarm);
+    w.tag(200);
+  }
+  if (m.isLearner) {
+    w.bool(m.isLearner);
+    w.tag(192);
+  }
+  for (let i = m.clientUrls.length - 1; i >= 0; i--) {
+    w.string(m.clientUrls[i] as string);
+    w.tag(186);
+  }
+  if (m.cluster !== 0n) {
+    w.uint64(m.cluster);
+    w.tag(176);
+  }
+  if (m.memberName !== '') {
+    w.string(m.memberName);
+    w.tag(170);
+  }
+  if (m.connectedVoters !== 0) {
+    w.uint32(m.connectedVoters);
+    w.tag(160);
+  }
+  if (m.voters !== 0) {
+    w.uint32(m.voters);
+    w.tag(152);
+  }
   if (m.requestBytesMax !== 0) {
     w.int64Counter(m.requestBytesMax);
     w.tag(144);
@@ -484,7 +577,7 @@ export function writeFolder(m: Folder, w: Writer): void {
 /** etcdts.ChildrenResponse. */
 export interface ChildrenResponse {
   folders: Folder[];
-  /** The key from which to go on; empty at the end. */
+  /** The key to continue from; empty at the end. */
   next: Uint8Array;
 }
 
@@ -553,7 +646,7 @@ export function writeChildrenResponse(m: ChildrenResponse, w: Writer): void {
 /** etcdts.PageRequest. */
 export interface PageRequest {
   prefix: Uint8Array;
-  /** Counted from the place of `from`, if that is given; may be negative then. */
+  /** Relative to the position of `from`, if that is given; may be negative then. */
   position: number;
   from: Uint8Array;
 }
@@ -875,6 +968,9 @@ export interface Author {
   member: string;
   isLeaseEnd: boolean;
   address: string;
+  /** Why the lease ended. Both are false if this member cannot tell. */
+  isExpiry: boolean;
+  isRevocation: boolean;
 }
 
 export const Author: MessageCodec<Author> = {
@@ -885,8 +981,10 @@ export const Author: MessageCodec<Author> = {
     { protoName: 'member', name: 'member', number: 3, kind: 'string', presence: 'implicit' },
     { protoName: 'is_lease_end', name: 'isLeaseEnd', number: 4, kind: 'bool', presence: 'implicit' },
     { protoName: 'address', name: 'address', number: 5, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_expiry', name: 'isExpiry', number: 6, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_revocation', name: 'isRevocation', number: 7, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, user: given.user ?? '', member: given.member ?? '', isLeaseEnd: given.isLeaseEnd ?? false, address: given.address ?? '' }),
+  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, user: given.user ?? '', member: given.member ?? '', isLeaseEnd: given.isLeaseEnd ?? false, address: given.address ?? '', isExpiry: given.isExpiry ?? false, isRevocation: given.isRevocation ?? false }),
   decode: (bytes) => Author.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthor();
@@ -902,10 +1000,10 @@ export const Author: MessageCodec<Author> = {
 };
 
 export function newAuthor(): Author {
-  return { timeMs: 0, user: '', member: '', isLeaseEnd: false, address: '' };
+  return { timeMs: 0, user: '', member: '', isLeaseEnd: false, address: '', isExpiry: false, isRevocation: false };
 }
 
-const Author_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+const Author_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function mergeAuthor(m: Author, r: Reader): void {
   while (!r.done) {
@@ -931,6 +1029,14 @@ export function mergeAuthor(m: Author, r: Reader): void {
         m.address = r.string();
         break;
       }
+      case 48: {
+        m.isExpiry = r.bool();
+        break;
+      }
+      case 56: {
+        m.isRevocation = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, Author_NUMBERS);
     }
@@ -938,6 +1044,14 @@ export function mergeAuthor(m: Author, r: Reader): void {
 }
 
 export function writeAuthor(m: Author, w: Writer): void {
+  if (m.isRevocation) {
+    w.bool(m.isRevocation);
+    w.tag(56);
+  }
+  if (m.isExpiry) {
+    w.bool(m.isExpiry);
+    w.tag(48);
+  }
   if (m.address !== '') {
     w.string(m.address);
     w.tag(42);
@@ -1061,7 +1175,7 @@ export function writeKeyVersion(m: KeyVersion, w: Writer): void {
 export interface HistoryResponse {
   versions: KeyVersion[];
   more: boolean;
-  /** The revision of the version behind the first of these; 0 for none. */
+  /** The revision of the next newer version after these; 0 for none. */
   newer: number;
 }
 
@@ -1338,6 +1452,492 @@ export function writeSearchResponse(m: SearchResponse, w: Writer): void {
   }
 }
 
+/** etcdts.SummaryRequest. */
+export interface SummaryRequest {
+  prefix: Uint8Array;
+}
+
+export const SummaryRequest: MessageCodec<SummaryRequest> = {
+  typeName: 'etcdts.SummaryRequest',
+  fields: [
+    { protoName: 'prefix', name: 'prefix', number: 1, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ prefix: given.prefix ?? EMPTY_BYTES }),
+  decode: (bytes) => SummaryRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSummaryRequest();
+    mergeSummaryRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSummaryRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSummaryRequest,
+};
+
+export function newSummaryRequest(): SummaryRequest {
+  return { prefix: EMPTY_BYTES };
+}
+
+const SummaryRequest_NUMBERS: readonly number[] = [1];
+
+export function mergeSummaryRequest(m: SummaryRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SummaryRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeSummaryRequest(m: SummaryRequest, w: Writer): void {
+  if (m.prefix.length !== 0) {
+    w.bytes(m.prefix);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SummaryResponse. */
+export interface SummaryResponse {
+  /** The revision at which the scan started. */
+  revision: number;
+  keys: number;
+  /** Of keys and values. */
+  bytes: number;
+  leasedKeys: number;
+  /** The first key that holds a Kubernetes object. The scan stops there, so the sums are partial. */
+  kubernetesKey: Uint8Array;
+}
+
+export const SummaryResponse: MessageCodec<SummaryResponse> = {
+  typeName: 'etcdts.SummaryResponse',
+  fields: [
+    { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'keys', name: 'keys', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'bytes', name: 'bytes', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'leased_keys', name: 'leasedKeys', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'kubernetes_key', name: 'kubernetesKey', number: 5, kind: 'bytes', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ revision: given.revision ?? 0, keys: given.keys ?? 0, bytes: given.bytes ?? 0, leasedKeys: given.leasedKeys ?? 0, kubernetesKey: given.kubernetesKey ?? EMPTY_BYTES }),
+  decode: (bytes) => SummaryResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSummaryResponse();
+    mergeSummaryResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSummaryResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSummaryResponse,
+};
+
+export function newSummaryResponse(): SummaryResponse {
+  return { revision: 0, keys: 0, bytes: 0, leasedKeys: 0, kubernetesKey: EMPTY_BYTES };
+}
+
+const SummaryResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+
+export function mergeSummaryResponse(m: SummaryResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.keys = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.bytes = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.leasedKeys = r.int64Counter();
+        break;
+      }
+      case 42: {
+        m.kubernetesKey = r.bytes();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SummaryResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSummaryResponse(m: SummaryResponse, w: Writer): void {
+  if (m.kubernetesKey.length !== 0) {
+    w.bytes(m.kubernetesKey);
+    w.tag(42);
+  }
+  if (m.leasedKeys !== 0) {
+    w.int64Counter(m.leasedKeys);
+    w.tag(32);
+  }
+  if (m.bytes !== 0) {
+    w.int64Counter(m.bytes);
+    w.tag(24);
+  }
+  if (m.keys !== 0) {
+    w.int64Counter(m.keys);
+    w.tag(16);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(8);
+  }
+}
+
+/** etcdts.LeasesRequest. */
+export interface LeasesRequest {
+  offset: number;
+  limit: number;
+}
+
+export const LeasesRequest: MessageCodec<LeasesRequest> = {
+  typeName: 'etcdts.LeasesRequest',
+  fields: [
+    { protoName: 'offset', name: 'offset', number: 1, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'limit', name: 'limit', number: 2, kind: 'uint32', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ offset: given.offset ?? 0, limit: given.limit ?? 0 }),
+  decode: (bytes) => LeasesRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLeasesRequest();
+    mergeLeasesRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLeasesRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLeasesRequest,
+};
+
+export function newLeasesRequest(): LeasesRequest {
+  return { offset: 0, limit: 0 };
+}
+
+const LeasesRequest_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeLeasesRequest(m: LeasesRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.offset = r.uint32();
+        break;
+      }
+      case 16: {
+        m.limit = r.uint32();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LeasesRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeLeasesRequest(m: LeasesRequest, w: Writer): void {
+  if (m.limit !== 0) {
+    w.uint32(m.limit);
+    w.tag(16);
+  }
+  if (m.offset !== 0) {
+    w.uint32(m.offset);
+    w.tag(8);
+  }
+}
+
+/**
+ * The leases of which the caller may read all keys, by descending ID.
+ * etcdts.LeasesResponse.
+ */
+export interface LeasesResponse {
+  ids: bigint[];
+  total: number;
+}
+
+export const LeasesResponse: MessageCodec<LeasesResponse> = {
+  typeName: 'etcdts.LeasesResponse',
+  fields: [
+    { protoName: 'ids', name: 'ids', number: 1, kind: 'int64', presence: 'repeated' },
+    { protoName: 'total', name: 'total', number: 2, kind: 'uint32', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ ids: given.ids ?? [], total: given.total ?? 0 }),
+  decode: (bytes) => LeasesResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLeasesResponse();
+    mergeLeasesResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLeasesResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLeasesResponse,
+};
+
+export function newLeasesResponse(): LeasesResponse {
+  return { ids: [], total: 0 };
+}
+
+const LeasesResponse_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeLeasesResponse(m: LeasesResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.ids.push(r.int64());
+        break;
+      }
+      case 10: {
+        const outer = r.enter();
+        while (!r.done) m.ids.push(r.int64());
+        r.leave(outer);
+        break;
+      }
+      case 16: {
+        m.total = r.uint32();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LeasesResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeLeasesResponse(m: LeasesResponse, w: Writer): void {
+  if (m.total !== 0) {
+    w.uint32(m.total);
+    w.tag(16);
+  }
+  if (m.ids.length !== 0) {
+    const mark = w.length;
+    for (let i = m.ids.length - 1; i >= 0; i--) {
+      w.int64(m.ids[i] as bigint);
+    }
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/**
+ * Sent between members: the field numbers must not change.
+ * etcdts.OriginRequest.
+ */
+export interface OriginRequest {
+  revision: number;
+  /** If the revision deleted a key with a lease: that lease, whose revocation may be the cause. */
+  lease: bigint;
+}
+
+export const OriginRequest: MessageCodec<OriginRequest> = {
+  typeName: 'etcdts.OriginRequest',
+  fields: [
+    { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'lease', name: 'lease', number: 3, kind: 'int64', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ revision: given.revision ?? 0, lease: given.lease ?? 0n }),
+  decode: (bytes) => OriginRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newOriginRequest();
+    mergeOriginRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeOriginRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeOriginRequest,
+};
+
+export function newOriginRequest(): OriginRequest {
+  return { revision: 0, lease: 0n };
+}
+
+const OriginRequest_NUMBERS: readonly number[] = [2, 3];
+
+export function mergeOriginRequest(m: OriginRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 16: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.lease = r.int64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, OriginRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeOriginRequest(m: OriginRequest, w: Writer): void {
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(24);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(16);
+  }
+}
+
+/** etcdts.BackupResponse. */
+export interface BackupResponse {
+  /** Empty if this member has no --backup-url. */
+  url: string;
+  /** The restore window. Absent while there is no snapshot. */
+  first: Moment | undefined;
+  last: Moment | undefined;
+  newestSnapshotMs: number;
+  /** Whether a verified snapshot and a log without gaps lead up to `last`. */
+  isIntact: boolean;
+  isEncrypted: boolean;
+  listedMs: number;
+  /** Why the location could not be listed. */
+  error: string;
+}
+
+export const BackupResponse: MessageCodec<BackupResponse> = {
+  typeName: 'etcdts.BackupResponse',
+  fields: [
+    { protoName: 'url', name: 'url', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'first', name: 'first', number: 2, kind: 'message', presence: 'optional', message: () => Moment },
+    { protoName: 'last', name: 'last', number: 3, kind: 'message', presence: 'optional', message: () => Moment },
+    { protoName: 'newest_snapshot_ms', name: 'newestSnapshotMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_intact', name: 'isIntact', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_encrypted', name: 'isEncrypted', number: 6, kind: 'bool', presence: 'implicit' },
+    { protoName: 'listed_ms', name: 'listedMs', number: 7, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'error', name: 'error', number: 8, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ url: given.url ?? '', first: given.first, last: given.last, newestSnapshotMs: given.newestSnapshotMs ?? 0, isIntact: given.isIntact ?? false, isEncrypted: given.isEncrypted ?? false, listedMs: given.listedMs ?? 0, error: given.error ?? '' }),
+  decode: (bytes) => BackupResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newBackupResponse();
+    mergeBackupResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeBackupResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeBackupResponse,
+};
+
+export function newBackupResponse(): BackupResponse {
+  return { url: '', first: undefined, last: undefined, newestSnapshotMs: 0, isIntact: false, isEncrypted: false, listedMs: 0, error: '' };
+}
+
+const BackupResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function mergeBackupResponse(m: BackupResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.url = r.string();
+        break;
+      }
+      case 18: {
+        if (m.first === undefined) m.first = newMoment();
+        const outer = r.enter();
+        mergeMoment(m.first, r);
+        r.leave(outer);
+        break;
+      }
+      case 26: {
+        if (m.last === undefined) m.last = newMoment();
+        const outer = r.enter();
+        mergeMoment(m.last, r);
+        r.leave(outer);
+        break;
+      }
+      case 32: {
+        m.newestSnapshotMs = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.isIntact = r.bool();
+        break;
+      }
+      case 48: {
+        m.isEncrypted = r.bool();
+        break;
+      }
+      case 56: {
+        m.listedMs = r.int64Counter();
+        break;
+      }
+      case 66: {
+        m.error = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, BackupResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeBackupResponse(m: BackupResponse, w: Writer): void {
+  if (m.error !== '') {
+    w.string(m.error);
+    w.tag(66);
+  }
+  if (m.listedMs !== 0) {
+    w.int64Counter(m.listedMs);
+    w.tag(56);
+  }
+  if (m.isEncrypted) {
+    w.bool(m.isEncrypted);
+    w.tag(48);
+  }
+  if (m.isIntact) {
+    w.bool(m.isIntact);
+    w.tag(40);
+  }
+  if (m.newestSnapshotMs !== 0) {
+    w.int64Counter(m.newestSnapshotMs);
+    w.tag(32);
+  }
+  if (m.last !== undefined) {
+    const mark = w.length;
+    writeMoment(m.last, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
+  if (m.first !== undefined) {
+    const mark = w.length;
+    writeMoment(m.first, w);
+    w.delimit(mark);
+    w.tag(18);
+  }
+  if (m.url !== '') {
+    w.string(m.url);
+    w.tag(10);
+  }
+}
+
 /** etcdts.Moment. */
 export interface Moment {
   timeMs: number;
@@ -1485,6 +2085,7 @@ export interface MemberFacts {
   tasks: Task[];
   isRepairing: boolean;
   isBackupFailing: boolean;
+  backupError: string;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -1499,8 +2100,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'tasks', name: 'tasks', number: 7, kind: 'message', presence: 'repeated', message: () => Task },
     { protoName: 'is_repairing', name: 'isRepairing', number: 8, kind: 'bool', presence: 'implicit' },
     { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
+    { protoName: 'backup_error', name: 'backupError', number: 10, kind: 'string', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '' }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -1516,10 +2118,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '' };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -1565,6 +2167,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.isBackupFailing = r.bool();
         break;
       }
+      case 82: {
+        m.backupError = r.string();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -1572,6 +2178,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.backupError !== '') {
+    w.string(m.backupError);
+    w.tag(82);
+  }
   if (m.isBackupFailing) {
     w.bool(m.isBackupFailing);
     w.tag(72);
@@ -1621,8 +2231,14 @@ export interface MemberRow {
   isConnected: boolean;
   /** Entries; -1: not known. */
   behind: number;
-  /** Absent if the member does not answer, or is a real etcd. */
+  /** Absent if the member does not respond, or runs etcd. */
   facts: MemberFacts | undefined;
+  /** Empty for a member that was added and has never started. */
+  clientUrls: string[];
+  /** For how long a member that is not connected has been unreachable from this member. */
+  downMs: number;
+  /** It has been unreachable since this member started, so down_ms is a lower bound. */
+  isDownSinceStart: boolean;
 }
 
 export const MemberRow: MessageCodec<MemberRow> = {
@@ -1635,8 +2251,11 @@ export const MemberRow: MessageCodec<MemberRow> = {
     { protoName: 'is_connected', name: 'isConnected', number: 5, kind: 'bool', presence: 'implicit' },
     { protoName: 'behind', name: 'behind', number: 6, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'facts', name: 'facts', number: 7, kind: 'message', presence: 'optional', message: () => MemberFacts },
+    { protoName: 'client_urls', name: 'clientUrls', number: 8, kind: 'string', presence: 'repeated' },
+    { protoName: 'down_ms', name: 'downMs', number: 9, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_down_since_start', name: 'isDownSinceStart', number: 10, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts }),
+  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts, clientUrls: given.clientUrls ?? [], downMs: given.downMs ?? 0, isDownSinceStart: given.isDownSinceStart ?? false }),
   decode: (bytes) => MemberRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRow();
@@ -1652,10 +2271,10 @@ export const MemberRow: MessageCodec<MemberRow> = {
 };
 
 export function newMemberRow(): MemberRow {
-  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined };
+  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined, clientUrls: [], downMs: 0, isDownSinceStart: false };
 }
 
-const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function mergeMemberRow(m: MemberRow, r: Reader): void {
   while (!r.done) {
@@ -1692,6 +2311,18 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
         r.leave(outer);
         break;
       }
+      case 66: {
+        m.clientUrls.push(r.string());
+        break;
+      }
+      case 72: {
+        m.downMs = r.int64Counter();
+        break;
+      }
+      case 80: {
+        m.isDownSinceStart = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberRow_NUMBERS);
     }
@@ -1699,6 +2330,18 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
 }
 
 export function writeMemberRow(m: MemberRow, w: Writer): void {
+  if (m.isDownSinceStart) {
+    w.bool(m.isDownSinceStart);
+    w.tag(80);
+  }
+  if (m.downMs !== 0) {
+    w.int64Counter(m.downMs);
+    w.tag(72);
+  }
+  for (let i = m.clientUrls.length - 1; i >= 0; i--) {
+    w.string(m.clientUrls[i] as string);
+    w.tag(66);
+  }
   if (m.facts !== undefined) {
     const mark = w.length;
     writeMemberFacts(m.facts, w);
@@ -2004,7 +2647,7 @@ export function writeSeriesRequest(m: SeriesRequest, w: Writer): void {
 /** etcdts.Measure. */
 export interface Measure {
   name: string;
-  /** 32-bit floats, little-endian, the oldest first. */
+  /** 32-bit floats, little-endian, the oldest first. NaN marks a missed sample. */
   values: Uint8Array;
 }
 
@@ -2315,14 +2958,16 @@ export function writeSizesResponse(m: SizesResponse, w: Writer): void {
 /** etcdts.TicketResponse. */
 export interface TicketResponse {
   ticket: string;
+  fileName: string;
 }
 
 export const TicketResponse: MessageCodec<TicketResponse> = {
   typeName: 'etcdts.TicketResponse',
   fields: [
     { protoName: 'ticket', name: 'ticket', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'file_name', name: 'fileName', number: 2, kind: 'string', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ ticket: given.ticket ?? '' }),
+  create: (given = {}) => ({ ticket: given.ticket ?? '', fileName: given.fileName ?? '' }),
   decode: (bytes) => TicketResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newTicketResponse();
@@ -2338,10 +2983,10 @@ export const TicketResponse: MessageCodec<TicketResponse> = {
 };
 
 export function newTicketResponse(): TicketResponse {
-  return { ticket: '' };
+  return { ticket: '', fileName: '' };
 }
 
-const TicketResponse_NUMBERS: readonly number[] = [1];
+const TicketResponse_NUMBERS: readonly number[] = [1, 2];
 
 export function mergeTicketResponse(m: TicketResponse, r: Reader): void {
   while (!r.done) {
@@ -2351,6 +2996,10 @@ export function mergeTicketResponse(m: TicketResponse, r: Reader): void {
         m.ticket = r.string();
         break;
       }
+      case 18: {
+        m.fileName = r.string();
+        break;
+      }
       default:
         r.skipUnknown(tag, TicketResponse_NUMBERS);
     }
@@ -2358,6 +3007,10 @@ export function mergeTicketResponse(m: TicketResponse, r: Reader): void {
 }
 
 export function writeTicketResponse(m: TicketResponse, w: Writer): void {
+  if (m.fileName !== '') {
+    w.string(m.fileName);
+    w.tag(18);
+  }
   if (m.ticket !== '') {
     w.string(m.ticket);
     w.tag(10);
@@ -2373,10 +3026,13 @@ export const ConsoleService: {
     readonly Page: MethodDescriptor<PageRequest, PageResponse>;
     readonly History: MethodDescriptor<HistoryRequest, HistoryResponse>;
     readonly Search: MethodDescriptor<SearchRequest, SearchResponse>;
+    readonly Summary: MethodDescriptor<SummaryRequest, SummaryResponse>;
+    readonly Leases: MethodDescriptor<LeasesRequest, LeasesResponse>;
     readonly RevisionAt: MethodDescriptor<Moment, Moment>;
     readonly Members: MethodDescriptor<Nothing, MembersResponse>;
     readonly Series: MethodDescriptor<SeriesRequest, SeriesResponse>;
-    readonly Origin: MethodDescriptor<Moment, Author>;
+    readonly Origin: MethodDescriptor<OriginRequest, Author>;
+    readonly Backup: MethodDescriptor<Nothing, BackupResponse>;
     readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
     readonly Ticket: MethodDescriptor<Nothing, TicketResponse>;
     readonly DefragmentMember: MethodDescriptor<MemberChoice, Nothing>;
@@ -2390,10 +3046,13 @@ export const ConsoleService: {
     Page: { name: 'Page', path: '/etcdts.Console/Page', request: PageRequest, response: PageResponse, requestStream: false, responseStream: false },
     History: { name: 'History', path: '/etcdts.Console/History', request: HistoryRequest, response: HistoryResponse, requestStream: false, responseStream: false },
     Search: { name: 'Search', path: '/etcdts.Console/Search', request: SearchRequest, response: SearchResponse, requestStream: false, responseStream: false },
+    Summary: { name: 'Summary', path: '/etcdts.Console/Summary', request: SummaryRequest, response: SummaryResponse, requestStream: false, responseStream: false },
+    Leases: { name: 'Leases', path: '/etcdts.Console/Leases', request: LeasesRequest, response: LeasesResponse, requestStream: false, responseStream: false },
     RevisionAt: { name: 'RevisionAt', path: '/etcdts.Console/RevisionAt', request: Moment, response: Moment, requestStream: false, responseStream: false },
     Members: { name: 'Members', path: '/etcdts.Console/Members', request: Nothing, response: MembersResponse, requestStream: false, responseStream: false },
     Series: { name: 'Series', path: '/etcdts.Console/Series', request: SeriesRequest, response: SeriesResponse, requestStream: false, responseStream: false },
-    Origin: { name: 'Origin', path: '/etcdts.Console/Origin', request: Moment, response: Author, requestStream: false, responseStream: false },
+    Origin: { name: 'Origin', path: '/etcdts.Console/Origin', request: OriginRequest, response: Author, requestStream: false, responseStream: false },
+    Backup: { name: 'Backup', path: '/etcdts.Console/Backup', request: Nothing, response: BackupResponse, requestStream: false, responseStream: false },
     Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },
     Ticket: { name: 'Ticket', path: '/etcdts.Console/Ticket', request: Nothing, response: TicketResponse, requestStream: false, responseStream: false },
     DefragmentMember: { name: 'DefragmentMember', path: '/etcdts.Console/DefragmentMember', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },

@@ -1,9 +1,9 @@
-/** Finds the call that made a revision in this member's audit log, whose revisions ascend by and large. */
+/** Finds the call that created a revision in this member's audit log, by bisection. */
 import { type FileHandle, open } from 'node:fs/promises';
 import type { Revision } from '../../base/ids.ts';
 
 const PROBE_BYTES = 16 * 1024;
-/** Read around the place that bisection finds: the lines of threads are not quite in order. */
+/** Read around the offset that bisection finds, since threads log slightly out of order. */
 const WINDOW_BYTES = 512 * 1024;
 
 export interface AuditedChange {
@@ -13,10 +13,14 @@ export interface AuditedChange {
   readonly call: string;
 }
 
-/** Reads less than 1 MiB of the current file. Undefined if the line is not there, or cannot be read. */
+/**
+ * Reads less than 1 MiB of the current file. Undefined if the line is missing or unreadable. The
+ * revocation of `lease` also matches: its line has no `changed` field.
+ */
 export async function auditedChange(
   path: string,
   revision: Revision,
+  lease = 0n,
 ): Promise<AuditedChange | undefined> {
   let file: FileHandle | undefined;
   try {
@@ -29,9 +33,14 @@ export async function auditedChange(
       else high = middle;
     }
     const text = await textAt(file, Math.max(0, low - WINDOW_BYTES / 4), WINDOW_BYTES);
+    const revocation = new RegExp(
+      `/LeaseRevoke",.*"request":"ID:${lease} ?","revision":${revision},"code":"OK"`,
+    );
     const line = text
       .split('\n')
-      .find((one) => one.includes(`,"revision":${revision},"changed":true,`));
+      .find(
+        (one) => one.includes(`,"revision":${revision},"changed":true,`) || revocation.test(one),
+      );
     return line === undefined ? undefined : (JSON.parse(line) as AuditedChange);
   } catch {
     return undefined;

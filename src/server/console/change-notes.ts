@@ -1,6 +1,6 @@
 /**
- * Remembers who made the newest revisions, and when this member applied them; and for a week, which
- * revision it had at what time. In memory of a fixed size, which a restart forgets.
+ * Records the author and apply time of the newest revisions and, for a week, the revision at each
+ * time. The records are fixed-size ring buffers in memory, so a restart loses them.
  */
 import type { Revision } from '../../base/ids.ts';
 import type { Author } from '../../pb/generated/console.ts';
@@ -10,18 +10,25 @@ import type { ClusterMember } from '../cluster/member.ts';
 export const NOTES_MAX = 262_144;
 export const MARK_MS = 10_000;
 const MARKS = (7 * 24 * 3600 * 1000) / MARK_MS;
-const LEASE_END = 0x8000;
-/** Names that are remembered; changes of further users have none. */
+/** Number of user names that are recorded. Changes by further users have the author `?`. */
 const USERS_MAX = 4096;
+const OTHER_USER = 1;
+
+/**
+ * Why a lease ended. The raft log does not say: the leader proposes an expiry as a revocation by
+ * root, or by nobody while auth is disabled.
+ */
+export type LeaseEnd = 'expiry' | 'revocation' | 'unknown';
+const LEASE_ENDS = [undefined, 'expiry', 'revocation', 'unknown'] as const;
 
 export class ChangeNotes {
   readonly #timesMs = new Float64Array(NOTES_MAX);
-  /** The number of the user, with the bit LEASE_END. */
+  /** The user's number, plus USERS_MAX times an index of LEASE_ENDS. */
   readonly #users = new Uint16Array(NOTES_MAX);
-  /** The low bits of the id of the member that took the request: they are the high ones of its id. */
+  /** The low 16 bits of the proposing member's ID, which are the high bits of the request ID. */
   readonly #members = new Uint16Array(NOTES_MAX);
   readonly #numbers = new Map([['', 0]]);
-  readonly #names = [''];
+  readonly #names = ['', '?'];
   readonly #markTimesMs = new Float64Array(MARKS);
   readonly #markRevisions = new Float64Array(MARKS);
   readonly #id = new DataView(new ArrayBuffer(8));
@@ -29,14 +36,19 @@ export class ChangeNotes {
   #first: Revision = 1;
   #last: Revision = 0;
 
-  /** To be called for each revision that a request has made. */
-  note(revision: Revision, { id, kind, identity }: LoggedRequest, nowMs: number): void {
+  /** To be called for each revision that a request has created. */
+  note(
+    revision: Revision,
+    { id, identity }: LoggedRequest,
+    nowMs: number,
+    leaseEnd?: LeaseEnd,
+  ): void {
     if (revision !== this.#last + 1) this.#first = revision;
     this.#last = revision;
     const at = revision % NOTES_MAX;
     this.#id.setBigUint64(0, id);
     this.#timesMs[at] = nowMs;
-    this.#users[at] = this.#numberOf(identity.username) | (kind === 'leaseRevoke' ? LEASE_END : 0);
+    this.#users[at] = this.#numberOf(identity.username) + USERS_MAX * LEASE_ENDS.indexOf(leaseEnd);
     this.#members[at] = this.#id.getUint16(0);
   }
 
@@ -50,17 +62,25 @@ export class ChangeNotes {
     if (revision < this.#oldest || revision > this.#last) return undefined;
     const at = revision % NOTES_MAX;
     const user = this.#users[at] as number;
+    const leaseEnd = LEASE_ENDS[Math.floor(user / USERS_MAX)];
     const [member, twin] = members.filter(({ id }) => Number(id & 0xffffn) === this.#members[at]);
     return {
       timeMs: this.#timesMs[at] as number,
-      user: this.#names[user & ~LEASE_END] ?? '',
+      user: this.#names[user % USERS_MAX] ?? '',
       member: twin === undefined ? (member?.name ?? '') : '',
-      isLeaseEnd: user >= LEASE_END,
+      isLeaseEnd: leaseEnd !== undefined,
+      isExpiry: leaseEnd === 'expiry',
+      isRevocation: leaseEnd === 'revocation',
       address: '',
     };
   }
 
-  /** The newest revision that is known to have been there at a time; 0 for a time before all notes. */
+  /** The earliest time that {@link revisionAt} resolves; 0 before the first mark. */
+  get timesSinceMs(): number {
+    return Math.ceil(this.#markTimesMs[this.#marks > MARKS ? this.#marks % MARKS : 0] as number);
+  }
+
+  /** The newest revision known to have existed at `timeMs`; 0 for a time before all records. */
   revisionAt(timeMs: number): Revision {
     const noted = lastUpTo(this.#timesMs, this.#oldest, this.#last, timeMs);
     const mark = lastUpTo(
@@ -81,7 +101,7 @@ export class ChangeNotes {
 
   #numberOf(name: string): number {
     const known = this.#numbers.get(name);
-    if (known !== undefined || this.#names.length === USERS_MAX) return known ?? 0;
+    if (known !== undefined || this.#names.length === USERS_MAX) return known ?? OTHER_USER;
     this.#numbers.set(name, this.#names.length);
     return this.#names.push(name) - 1;
   }

@@ -1,7 +1,8 @@
-/** The console's methods about members. Each member is asked at its desk, others over the peer port. */
+/** The console's methods about members. Other members are queried on their peer port. */
 import { defined } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { MemberId } from '../../base/ids.ts';
+import { RpcError } from '../../grpc/index.ts';
 import {
   Author,
   ConsoleService,
@@ -9,7 +10,7 @@ import {
   MemberFacts,
   type MemberRow,
   type MembersResponse,
-  Moment,
+  OriginRequest,
   SeriesRequest,
   SeriesResponse,
 } from '../../pb/generated/console.ts';
@@ -18,38 +19,39 @@ import { NO_MEMBER } from '../../raft/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { alarmName } from '../api/maintenance.ts';
 import type { ClusterMember } from '../cluster/member.ts';
-import type { PeerActivity } from '../cluster/peer-activity.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Member } from '../member/member.ts';
 import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
+import type { MemberOutages } from './member-outages.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
-  facts: 1000,
+  facts: 2000,
   series: 1000,
   origin: 1000,
   'hand-over': 10_000,
   defragment: 3_600_000,
 };
-/** Another member is asked for its facts so often at most, however many pages are open. */
+/** Another member's status is cached for this long, however many pages are open. */
 const FACTS_KEPT_MS = 2000;
 
 export interface ClusterMethodPorts {
   readonly member: Member;
   readonly desk: MemberStatusHandler;
   readonly questions: ExtensionRpcClient;
-  readonly peers: PeerActivity;
 }
 
-type MemberProgress = Pick<MemberRow, 'facts' | 'behind'>;
+type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected'>;
 
 export class ClusterMethods {
   readonly #ports: ClusterMethodPorts;
   readonly #kept = new Map<MemberId, Promise<MemberProgress>>();
+  readonly #outages: MemberOutages;
   #keptSinceMs = 0;
 
-  constructor(ports: ClusterMethodPorts) {
+  constructor(ports: ClusterMethodPorts, outages: MemberOutages) {
+    this.#outages = outages;
     this.#ports = ports;
   }
 
@@ -61,7 +63,7 @@ export class ClusterMethods {
       forUsers(Series, async (asked) =>
         SeriesResponse.decode(await this.#ask(asked.member, 'series', SeriesRequest.encode(asked))),
       ),
-      forRoot(Origin, (moment) => this.#origin(moment)),
+      forRoot(Origin, (request) => this.#origin(request)),
       forRoot(DefragmentMember, ({ id }) => this.#ask(id, 'defragment').then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
         if (raft.leader === NO_MEMBER) throw new ServerError('SERVER_NO_LEADER', 'no leader');
@@ -74,10 +76,10 @@ export class ClusterMethods {
   async #ask(id: MemberId, question: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, desk, questions } = this.#ports;
     if (id === member.cluster.localId)
-      return defined(await desk.answer(question, body), 'a desk answers its questions');
+      return defined(await desk.answer(question, body), 'the handler serves every StatusRpc');
     member.cluster.checkExists(id);
     return questions.ask(
-      defined(member.cluster.member(id), 'it exists'),
+      defined(member.cluster.member(id), 'the member exists'),
       question,
       body,
       TIMEOUTS_MS[question],
@@ -102,27 +104,34 @@ export class ClusterMethods {
     };
   }
 
-  async #row({ id, name, peerURLs, isLearner }: ClusterMember): Promise<MemberRow> {
+  async #row({ id, name, peerURLs, clientURLs, isLearner }: ClusterMember): Promise<MemberRow> {
     const progress = this.#kept.get(id) ?? this.#progressOf(id);
     this.#kept.set(id, progress);
-    const { facts, behind } = await progress;
-    const isConnected = facts !== undefined || this.#ports.peers.activeSince(id) !== undefined;
-    return { id, name, peerUrls: [...peerURLs], isLearner, isConnected, behind, facts };
+    const urls = { peerUrls: [...peerURLs], clientUrls: [...clientURLs] };
+    return { id, name, isLearner, ...urls, ...(await progress), ...this.#outages.of(id) };
   }
 
+  /** An open connection proves nothing, since a hung process keeps it open: only a response does. */
   async #progressOf(id: MemberId): Promise<MemberProgress> {
-    const { raft } = this.#ports.member;
-    const committed = raft.committedIndex;
-    const facts = await this.#ask(id, 'facts')
-      .then((bytes) => MemberFacts.decode(bytes))
-      .catch(() => undefined);
-    const reached = facts?.applied ?? raft.matchOf(id);
-    return { facts, behind: reached === undefined ? -1 : Math.max(0, committed - reached) };
+    const { raft, clock } = this.#ports.member;
+    const [committed, startMs] = [raft.committedIndex, clock.monotonicMs()];
+    let [facts, isConnected] = [undefined as MemberFacts | undefined, true];
+    try {
+      facts = MemberFacts.decode(await this.#ask(id, 'facts'));
+    } catch (error) {
+      // etcd responds with 404.
+      isConnected = error instanceof RpcError && error.code === 'Unimplemented';
+    }
+    this.#outages.noteProbe(id, isConnected, startMs);
+    // A new leader has a match index of 0 for a member that it has not reached yet.
+    const reached = facts?.applied ?? raft.matchOf(id) ?? 0;
+    const behind = reached === 0 ? -1 : Math.max(0, committed - reached);
+    return { facts, isConnected, behind };
   }
 
-  async #origin(moment: Moment): Promise<Author> {
+  async #origin(request: OriginRequest): Promise<Author> {
     const asked = this.#ports.member.cluster.members.map(({ id }) =>
-      this.#ask(id, 'origin', Moment.encode(moment)).catch(() => EMPTY_BYTES),
+      this.#ask(id, 'origin', OriginRequest.encode(request)).catch(() => EMPTY_BYTES),
     );
     return Author.decode(
       (await Promise.all(asked)).find(({ length }) => length > 0) ?? EMPTY_BYTES,

@@ -22,7 +22,8 @@ const EVERY_ANSWER = Object.entries({
   'Cache-Control': 'no-store',
 });
 
-const NAME_IT = 'If this is where you offer the console, add the address to --console-origins.\n';
+const NAME_IT =
+  'If the console is meant to be served at this address, add it to --console-origins.\n';
 
 /** The API as one kind of visitor gets it. */
 export interface Entrance {
@@ -59,14 +60,13 @@ function answer(
   for (const [name, value] of EVERY_ANSWER) response.setHeader(name, value);
   const [visit, url] = [visitOf(request), requestUrl(request)];
   if (url === undefined) return sendText(response, 400, '400 Bad Request\n');
-  if (!gate.knowsHost(visit))
-    return sendText(response, 421, `The console does not answer to this name. ${NAME_IT}`);
+  if (!gate.knowsHost(visit)) return sendText(response, 421, `Unknown host name. ${NAME_IT}`);
   const { grpc, gateway } = entranceFor(visit);
   if (isApiPath(url.pathname)) {
     if (!gate.knowsOrigin(visit))
-      return sendText(response, 403, `The console takes calls from its own page alone. ${NAME_IT}`);
+      return sendText(response, 403, `Cross-origin request denied. ${NAME_IT}`);
     const isJson = /^application\/json\s*(?:;|$)/i.test(request.headers['content-type'] ?? '');
-    if (!isJson) return sendText(response, 415, 'Calls are application/json.\n');
+    if (!isJson) return sendText(response, 415, 'Content-Type must be application/json.\n');
     return gateway.answer(request, response, url.pathname);
   }
   if (!allowMethod(request, response, 'GET')) return;

@@ -14,7 +14,7 @@ import {
   type PageResponse,
   type SizesResponse,
 } from '../../pb/generated/console.ts';
-import { KeyValue } from '../../pb/index.ts';
+import { AlarmType, KeyValue } from '../../pb/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { ServerError } from '../cluster/server-error.ts';
@@ -22,16 +22,16 @@ import type { MemberView } from '../member/member-view.ts';
 import { LargestPrefixes } from '../member/tasks/largest-prefixes.ts';
 import type { ChangeNotes } from './change-notes.ts';
 import type { ConsoleCaller, ConsoleMethods } from './console-method.ts';
+import { summarize } from './key-summary.ts';
 import { children, search, type Walk } from './key-walks.ts';
+import { TimedCache } from './timed-cache.ts';
 
 const PAGE_KEYS = 200;
 export const VERSIONS_MAX = 50;
 const VERSIONS_BYTES = 1024 * 1024;
-/** Walks of each kind at a time. All together work for SLICE_MS, then rest four times as long. */
-const WALKS_MAX = { search: 4, children: 64 };
+/** Concurrent scans of each kind. Together they run for SLICE_MS, then pause four times as long. */
+const WALKS_MAX = { search: 4, children: 64, summary: 4 };
 const SLICE_MS = 2;
-/** Sizes are measured again after a hundred times as long as that took, ten minutes at most. */
-const SIZES_KEPT = { factor: 100, msMax: 600_000 };
 
 /** Bytes of values that one page reads from the disk to show their sizes. */
 const PAGE_READ_BYTES = 16 * 1024 * 1024;
@@ -39,24 +39,30 @@ const PAGE_READ_BYTES = 16 * 1024 * 1024;
 export class KeyMethods {
   readonly #member: MemberView;
   readonly #notes: ChangeNotes;
-  readonly #walks = { search: 0, children: 0 };
+  readonly #walks = { search: 0, children: 0, summary: 0 };
   #sliceEndMs = 0;
   #rest: Promise<void> | undefined;
-  #sizes: { readonly answer: Promise<SizesResponse>; untilMs: number } | undefined;
+  readonly #sizes: TimedCache<SizesResponse>;
 
   constructor(member: MemberView, notes: ChangeNotes) {
     this.#member = member;
     this.#notes = notes;
+    this.#sizes = new TimedCache(member.clock, () => this.#measure());
   }
 
   entries({ forUsers, forRoot }: ConsoleMethods): ServiceEntry[] {
-    const { Children, Search, Page, History, RevisionAt, Sizes } = ConsoleService.methods;
+    const { Children, Search, Page, History, RevisionAt, Sizes, Summary } = ConsoleService.methods;
     return [
       forUsers(Children, (asked, caller) =>
         this.#walk('children', asked.prefix, caller, (walk) => children(asked, walk)),
       ),
       forUsers(Search, (asked, caller) =>
         this.#walk('search', asked.prefix, caller, (walk) => search(asked, walk)),
+      ),
+      forUsers(Summary, (asked, caller) =>
+        this.#walk('summary', asked.prefix, caller, ({ spans, step }) =>
+          summarize(this.#member, spans, step),
+        ),
       ),
       forUsers(Page, (asked, caller) => this.#page(asked, caller)),
       forUsers(History, (asked, caller) => this.#history(asked, caller)),
@@ -65,7 +71,7 @@ export class KeyMethods {
     ];
   }
 
-  /** The member, for reading keys. Throws while its state is known to be wrong. */
+  /** The member, for reading keys. Throws while its state is known to have diverged. */
   get #sound(): MemberView {
     if (this.#member.conditions.state === undefined) return this.#member;
     const { code, message } = failureOf('API_REPAIRING');
@@ -160,7 +166,7 @@ export class KeyMethods {
     }
   }
 
-  /** The first change of a key behind a revision, by bisection; 0 for none. */
+  /** The first change of a key after a revision, by bisection; 0 for none. */
   #changeAfter(key: Uint8Array, revision: number): number {
     const { browser, currentRevision, compactRevision } = this.#member.store;
     let found = 0;
@@ -173,25 +179,17 @@ export class KeyMethods {
     return found;
   }
 
+  /** A compaction or an alarm makes the cached result misleading, so either one discards it. */
   #keptSizes(): Promise<SizesResponse> {
-    const { clock } = this.#member;
-    const startMs = clock.monotonicMs();
-    if (this.#sizes !== undefined && startMs < this.#sizes.untilMs) return this.#sizes.answer;
-    const answer = this.#measure().finally(() => {
-      const nowMs = clock.monotonicMs();
-      this.#sizes = {
-        answer,
-        untilMs: nowMs + Math.min(SIZES_KEPT.factor * (nowMs - startMs), SIZES_KEPT.msMax),
-      };
-    });
-    this.#sizes = { answer, untilMs: Infinity };
-    return answer;
+    const { store, alarms } = this.#member;
+    return this.#sizes.get(`${store.compactRevision} ${alarms.isActive(AlarmType.NOSPACE)}`);
   }
 
   async #measure(): Promise<SizesResponse> {
     const { store, clock } = this.#member;
     const prefixes = new LargestPrefixes();
-    await store.walkKeySizes((key, bytes) => prefixes.add(key, bytes));
+    const isComplete = await store.walkKeySizes((key, bytes) => prefixes.add(key, bytes));
+    if (!isComplete) throw new ServerError('SERVER_STOPPED', 'the store was closed');
     const historyBytes = Math.max(0, store.rowBytes - prefixes.bytes);
     return {
       shares: prefixes.largest(),

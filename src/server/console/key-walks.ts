@@ -1,5 +1,6 @@
-/** Walks along the names of keys that may take long: in slices, with rests for everybody else. */
+/** Scans of key names that may take long. They run in slices, and yield to other requests. */
 import { EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
+import { utf8Text } from '../../base/utf8.ts';
 import { clipped, type KeyBrowser, type KeySpan, prefixSpan } from '../../mvcc/index.ts';
 import type {
   ChildrenRequest,
@@ -79,7 +80,7 @@ function folded(browser: KeyBrowser, spans: readonly KeySpan[], separator: Uint8
   };
 }
 
-/** The names that contain a text, byte for byte. */
+/** The keys that contain a text, ignoring case. */
 export async function search(
   { text, limit }: SearchRequest,
   { spans, step }: Walk,
@@ -87,8 +88,9 @@ export async function search(
   const wanted = Math.min(limit || HITS_MAX, HITS_MAX);
   const hits: Hit[] = [];
   let bytes = 0;
+  const matches = matcherOf(text);
   const visit = (key: Uint8Array, isLive: boolean): void => {
-    if (!contains(key, text)) return;
+    if (!matches(key)) return;
     hits.push({ key, isDeleted: !isLive });
     bytes += key.length;
   };
@@ -102,13 +104,27 @@ export async function search(
   return { hits, more: false };
 }
 
-/** For a short key, a Buffer costs several times as much as looking. */
-function contains(key: Uint8Array, text: Uint8Array): boolean {
-  if (key.length > 128) return asBuffer(key).includes(asBuffer(text));
-  for (let at = 0; at + text.length <= key.length; at++) {
+const LOWER_CASE = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte,
+);
+const lowerCase = (byte: number): number => LOWER_CASE[byte] as number;
+
+/** Keys are decoded only if the text has letters with case beyond ASCII, since that is slow. */
+function matcherOf(text: Uint8Array): (key: Uint8Array) => boolean {
+  const decoded = utf8Text(text)?.toLowerCase() ?? '';
+  if (/(?![a-z])\p{Ll}/u.test(decoded))
+    return (key) => asBuffer(key).toString().toLowerCase().includes(decoded);
+  const lower = Uint8Array.from(text, lowerCase);
+  return (key) => contains(key, lower);
+}
+
+/** For a short key, creating a Buffer costs several times as much as the comparison. */
+function contains(key: Uint8Array, lower: Uint8Array): boolean {
+  if (key.length > 128) return asBuffer(key.map(lowerCase)).includes(asBuffer(lower));
+  for (let at = 0; at + lower.length <= key.length; at++) {
     let same = 0;
-    while (same < text.length && key[at + same] === text[same]) same++;
-    if (same === text.length) return true;
+    while (same < lower.length && LOWER_CASE[key[at + same] as number] === lower[same]) same++;
+    if (same === lower.length) return true;
   }
   return false;
 }

@@ -8,7 +8,7 @@ import {
   Author,
   MemberChoice,
   MemberFacts,
-  Moment,
+  OriginRequest,
   SeriesRequest,
   SeriesResponse,
   type Task,
@@ -60,7 +60,7 @@ export class MemberStatusHandler {
           this.series?.of(SeriesRequest.decode(body).isDay) ?? SeriesResponse.create(),
         );
       case 'origin':
-        return Author.encode(await this.#origin(Moment.decode(body)));
+        return Author.encode(await this.#origin(OriginRequest.decode(body)));
       case 'defragment':
         return this.#member.defragment().then(() => EMPTY_BYTES);
       case 'hand-over':
@@ -86,18 +86,20 @@ export class MemberStatusHandler {
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: conditions.state !== undefined,
       isBackupFailing: conditions.backup !== undefined,
+      backupError: conditions.backup ?? '',
     };
   }
 
-  async #origin({ revision }: Moment): Promise<Author> {
+  async #origin({ revision, lease }: OriginRequest): Promise<Author> {
     const { auditLog, name } = this.#config;
-    const line = auditLog && (await auditedChange(auditLog.path, revision));
+    const line = auditLog && (await auditedChange(auditLog.path, revision, lease));
     if (line === undefined) return Author.create();
     return Author.create({
       timeMs: Date.parse(line.ts) || 0,
       user: line.user ?? '',
       member: name,
       address: line.remote,
+      isRevocation: line.call.endsWith('/LeaseRevoke'),
     });
   }
 

@@ -1,4 +1,4 @@
-/** Figures of the last hour and the last day, for charts that are there before anybody looks. */
+/** Samples metrics for the last hour and the last day, so that charts have data when first opened. */
 import type { SeriesResponse } from '../../pb/generated/console.ts';
 import type { Member } from '../member/member.ts';
 import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
@@ -81,9 +81,11 @@ class Track {
 
   sample(nowMs: number): void {
     const seconds = Math.max(nowMs - this.#endMs, this.#stepMs / 2) / 1000;
+    // Samples that a stalled process missed become gaps, so that older ones keep their times.
+    const steps = Math.min(Math.max(1, Math.round((1000 * seconds) / this.#stepMs)), this.#length);
     for (const { read, values } of this.#measures)
-      values.copyWithin(0, 1)[this.#length - 1] = read(seconds);
-    this.#count = Math.min(this.#count + 1, this.#length);
+      values.copyWithin(0, steps).fill(Number.NaN, -steps)[this.#length - 1] = read(seconds);
+    this.#count = Math.min(this.#count + steps, this.#length);
     this.#endMs = nowMs;
   }
 

@@ -1,21 +1,31 @@
-/** Tells a page who it is and what it may do. The one method that anybody may call. */
+/** Reports the caller's identity and permissions. This is the only method that needs no login. */
 import { type Identity, type KeyRanges, readableBy, writableBy } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import { ConsoleService, SessionResponse, type Stretch } from '../../pb/generated/console.ts';
+import { AlarmType } from '../../pb/index.ts';
 import { NO_MEMBER } from '../../raft/index.ts';
 import type { Callers } from '../api/callers.ts';
 import { type ServiceEntry, unary } from '../api/decoded-request.ts';
+import type { PeerActivity } from '../cluster/peer-activity.ts';
 import type { Config } from '../config/config.ts';
+import { urlTexts } from '../config/member-url.ts';
 import type { MemberView } from '../member/member-view.ts';
+import type { ChangeNotes } from './change-notes.ts';
+import { maySnapshot } from './snapshot-downloads.ts';
 
 export interface SessionPorts {
   readonly config: Config;
   readonly member: MemberView;
   readonly callers: Callers;
+  readonly peers: PeerActivity;
 }
 
-export function sessionMethod(ports: SessionPorts, isTrusted: boolean): ServiceEntry {
+export function sessionMethod(
+  ports: SessionPorts,
+  notes: ChangeNotes,
+  isTrusted: boolean,
+): ServiceEntry {
   const { config, member, callers } = ports;
   const { path, request } = ConsoleService.methods.Session;
   return unary(path, request, (call) =>
@@ -31,15 +41,33 @@ export function sessionMethod(ports: SessionPorts, isTrusted: boolean): ServiceE
         isReadOnly: config.console.access === 'read-only',
         isAuthEnabled: auth.isEnabled,
         isClosed,
-        ...(isKnown && !isClosed && factsFor(identity, ports)),
+        ...(!isClosed && quorumOf(ports)),
+        ...(isKnown && !isClosed && factsFor(identity, ports, notes)),
       });
       call.reply(SessionResponse.encode(session));
     }),
   );
 }
 
-function factsFor(identity: Identity, { config, member }: SessionPorts): Partial<SessionResponse> {
-  const { auth, raft, store, cluster, clock } = member;
+/** No more than `/health` and `/metrics` report without a login. */
+function quorumOf({ member: { raft, cluster }, peers }: SessionPorts): Partial<SessionResponse> {
+  const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+  const connected = voters.filter(
+    ({ id }) => id === cluster.localId || peers.activeSince(id) !== undefined,
+  );
+  return {
+    hasLeader: raft.leader !== NO_MEMBER,
+    voters: voters.length,
+    connectedVoters: connected.length,
+  };
+}
+
+function factsFor(
+  identity: Identity,
+  { config, member }: SessionPorts,
+  notes: ChangeNotes,
+): Partial<SessionResponse> {
+  const { auth, alarms, store, cluster, clock } = member;
   const permissions = auth.permissionsHeld(identity);
   const retention = config.autoCompactionRetention;
   return {
@@ -49,8 +77,14 @@ function factsFor(identity: Identity, { config, member }: SessionPorts): Partial
     isRoot: auth.adminRefusal(identity) === undefined,
     readable: stretches(readableBy(permissions)),
     writable: stretches(writableBy(permissions)),
-    hasLeader: raft.leader !== NO_MEMBER,
+    cluster: cluster.id,
     member: cluster.localId,
+    memberName: config.name,
+    clientUrls: urlTexts(config.advertiseClientUrls),
+    isLearner: cluster.member(cluster.localId)?.isLearner === true,
+    hasNospaceAlarm: alarms.isActive(AlarmType.NOSPACE),
+    maySnapshot: maySnapshot(config, auth),
+    timesSinceMs: notes.timesSinceMs,
     revision: store.currentRevision,
     compactRevision: store.compactRevision,
     nowMs: clock.wallMs(),

@@ -1,6 +1,6 @@
 /**
- * Snapshots as downloads. A browser cannot send its token with one, so it gets a ticket first; the call of
- * Maintenance.Snapshot is then made in the name of who asked for the ticket.
+ * Serves snapshots as downloads. A browser cannot send its token with a download, so it requests a
+ * ticket first. Maintenance.Snapshot is then called with the credentials of that request.
  */
 import { randomUUID } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
@@ -9,30 +9,48 @@ import { type Call, type CallTarget, InProcessCall } from '../../grpc/index.ts';
 import type { Task } from '../../pb/generated/console.ts';
 import { MaintenanceService, SnapshotResponse } from '../../pb/index.ts';
 import { tokenOf } from '../api/callers.ts';
+import type { Config } from '../config/config.ts';
 import { sendText } from '../http/answers.ts';
 
-/** Tickets that are good at a time; a further one takes the place of the oldest. */
+/** Number of valid tickets. A further ticket replaces the oldest. */
 const TICKETS_MAX = 64;
 const TICKET_MS = 30_000;
 const DIGEST_BYTES = 32;
 
+/**
+ * A snapshot holds the password hashes, and the history of all keys. With auth disabled, `read-only`
+ * admits everybody, so it must not offer one.
+ */
+export function maySnapshot(
+  { console }: Pick<Config, 'console'>,
+  auth: { readonly isEnabled: boolean },
+): boolean {
+  return console.access !== 'read-only' || auth.isEnabled;
+}
+
+interface Ticket extends Pick<CallTarget, 'fields' | 'from'> {
+  readonly fileName: string;
+  readonly endMs: number;
+}
+
 export class SnapshotDownloads {
   readonly #clock: Clock;
   readonly #tasks: Set<Task>;
-  readonly #tickets = new Map<string, Pick<CallTarget, 'fields' | 'from'> & { endMs: number }>();
+  readonly #tickets = new Map<string, Ticket>();
 
   constructor(clock: Clock, tasks: Set<Task>) {
     this.#clock = clock;
     this.#tasks = tasks;
   }
 
-  ticketFor(call: Call): string {
+  ticketFor(call: Call, fileName: string): string {
     const [oldest = ''] = this.#tickets.keys();
     if (this.#tickets.size === TICKETS_MAX) this.#tickets.delete(oldest);
     const [ticket, token] = [randomUUID(), tokenOf(call)];
     this.#tickets.set(ticket, {
       fields: token === undefined ? [] : [{ name: 'token', value: token }],
       from: { peer: call.peer, clientCommonName: call.clientCommonName, via: 'console' },
+      fileName,
       endMs: this.#clock.monotonicMs() + TICKET_MS,
     });
     return ticket;
@@ -42,13 +60,18 @@ export class SnapshotDownloads {
     const held = this.#tickets.get(ticket);
     this.#tickets.delete(ticket);
     if (held === undefined || held.endMs < this.#clock.monotonicMs()) {
-      return sendText(response, 403, 'This address was good for one download within 30 seconds.\n');
+      return sendText(
+        response,
+        403,
+        'Invalid download ticket: a ticket is valid once, for 30 seconds.\n',
+      );
     }
     const task = { kind: 'snapshot', done: 0, total: 0 };
     const call = new InProcessCall(
       { ...held, grpc, path: MaintenanceService.methods.Snapshot.path },
       {
-        onMessage: (message) => this.#write(SnapshotResponse.decode(message), task, response),
+        onMessage: (message) =>
+          this.#write(SnapshotResponse.decode(message), task, response, held.fileName),
         onEnd: (failure) => {
           if (failure === undefined) response.end();
           else if (response.headersSent) response.destroy();
@@ -72,12 +95,13 @@ export class SnapshotDownloads {
     { blob, remainingBytes }: SnapshotResponse,
     task: Task,
     response: ServerResponse,
+    fileName: string,
   ): boolean {
     if (!response.headersSent) {
       task.total = blob.length + remainingBytes + DIGEST_BYTES;
       response.writeHead(200, {
         'Content-Type': 'application/octet-stream',
-        'Content-Disposition': 'attachment; filename="snapshot.db"',
+        'Content-Disposition': `attachment; filename="${fileName}"`,
         'Content-Length': task.total,
       });
     }

@@ -1,8 +1,9 @@
-/** The console of one member, put together. This module is loaded only if a URL asks for a console. */
+/** Assembles the console of one member. This module is loaded only if a console URL is configured. */
 import type { Server as HttpServer } from 'node:http';
 import { defined } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
+import { downloadName } from '../../console/bytes/download-name.ts';
 import {
   type Call,
   GrpcServer,
@@ -12,32 +13,46 @@ import {
   type ServiceTable,
 } from '../../grpc/index.ts';
 import { ConsoleService } from '../../pb/generated/console.ts';
+import { MaintenanceService } from '../../pb/index.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { originOf } from '../net/connection-origin.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
 import { describeInAuditLog } from '../request-log/audit-log.ts';
+import { type BackupStatusPorts, backupMethod } from './backup-status.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
 import { consoleHttpServer, type Entrance } from './console-http.ts';
 import { consoleMethods } from './console-method.ts';
 import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
+import { guardKubernetes } from './kubernetes-guard.ts';
+import { leaseEndOf, leasesMethod } from './lease-methods.ts';
+import { MemberOutages, OUTAGE_SAMPLE_MS } from './member-outages.ts';
 import { CONSOLE_ROUTES } from './offered-methods.ts';
 import { openUrls } from './open-urls.ts';
 import { RecordedSeries, SAMPLE_MS, type SeriesSources } from './recorded-series.ts';
 import { type SessionPorts, sessionMethod } from './session.ts';
-import { SnapshotDownloads } from './snapshot-downloads.ts';
+import { maySnapshot, SnapshotDownloads } from './snapshot-downloads.ts';
 
 const READ_ONLY: RpcFailure = { code: 'PermissionDenied', message: 'this console is read-only' };
 const CLOSED: RpcFailure = {
   code: 'PermissionDenied',
-  message: 'this console is closed to you while auth is off',
+  message: 'console access denied: auth is disabled, and this connection is not trusted',
 };
+const NO_SNAPSHOT: RpcFailure = {
+  code: 'PermissionDenied',
+  message: 'snapshot denied: this console is read-only, and auth is disabled',
+};
+const SNAPSHOT_PATHS = [
+  ConsoleService.methods.Ticket.path,
+  MaintenanceService.methods.Snapshot.path,
+];
 
 export type WebConsolePorts = SessionPorts &
   ClusterMethodPorts &
+  BackupStatusPorts &
   SeriesSources &
   Pick<GrpcServerPorts, 'counters' | 'record' | 'onHandlerError'> & {
     /** etcd's services. */
@@ -54,7 +69,7 @@ export class WebConsole {
   readonly #notes = new ChangeNotes();
   readonly #entrances: readonly [stranger: Entrance, trusted: Entrance];
   readonly #timers: Timer[] = [];
-  /** Streams that only auth has let in. */
+  /** Streams of untrusted callers, which must close when auth is disabled. */
   #ofStrangers: WeakSet<Call> | undefined;
   #isClosed = false;
 
@@ -62,13 +77,25 @@ export class WebConsole {
     const { config, member, desk } = ports;
     const methods = consoleMethods(ports.callers, ports.onHandlerError);
     const downloads = new SnapshotDownloads(clock, desk.downloads);
+    const outages = new MemberOutages(member, ports.peers);
+    this.#timers.push(scheduler.every(OUTAGE_SAMPLE_MS, () => outages.sample()));
     const table = new Map([
       ...ports.table,
+      ...guardKubernetes(ports),
+      leasesMethod(member, methods),
+      backupMethod(ports, methods),
       ...new KeyMethods(member, this.#notes).entries(methods),
-      ...new ClusterMethods(ports).entries(methods),
-      methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => ({
-        ticket: downloads.ticketFor(call),
-      })),
+      ...new ClusterMethods(ports, outages).entries(methods),
+      methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => {
+        const source = {
+          label: config.console.label,
+          cluster: member.cluster.id,
+          revision: member.store.currentRevision,
+          timeMs: clock.wallMs(),
+        };
+        const fileName = downloadName(source, 'snapshot', 'db');
+        return { ticket: downloads.ticketFor(call, fileName), fileName };
+      }),
     ]);
     const gate = new Gate(config);
     this.#ports = ports;
@@ -83,7 +110,7 @@ export class WebConsole {
       applied: () => this.#endStrangers(),
       replaced: () => this.#endStrangers(),
     });
-    // Entries that a start applies again were not made now.
+    // Entries that are replayed at startup must not be recorded with the current time.
     void member.published.then(() => this.#record());
     // Only then has a joining member learned whether auth is enabled.
     void member.published.then(() => this.#warnIfOpen());
@@ -97,13 +124,17 @@ export class WebConsole {
 
   #entrance(all: ServiceTable, isTrusted: boolean): Entrance {
     const { config, member } = this.#ports;
-    const table = new Map<string, ServiceMethod>([sessionMethod(this.#ports, isTrusted)]);
+    const table = new Map<string, ServiceMethod>([
+      sessionMethod(this.#ports, this.#notes, isTrusted),
+    ]);
     for (const { path, console: effect } of CONSOLE_ROUTES.values()) {
       if (table.has(path)) continue;
       const { kind, handler } = defined(all.get(path), `${path} is served`);
       const guarded = (call: Call, request?: Uint8Array): void => {
         if (!isTrusted && !member.auth.isEnabled) return call.fail(CLOSED);
         if (config.console.access === 'read-only' && effect !== 'read') return call.fail(READ_ONLY);
+        if (SNAPSHOT_PATHS.includes(path) && !maySnapshot(config, member.auth))
+          return call.fail(NO_SNAPSHOT);
         if (!isTrusted) (this.#ofStrangers ??= new WeakSet()).add(call);
         (handler as typeof guarded)(call, request);
       };
@@ -151,7 +182,7 @@ export class WebConsole {
     member.observers.push({
       applied: (request) => {
         if (member.store.currentRevision !== seen)
-          this.#notes.note(++seen, request, clock.wallMs());
+          this.#notes.note(++seen, request, clock.wallMs(), leaseEndOf(request, member));
       },
       replaced: () => {
         seen = member.store.currentRevision;

@@ -38,8 +38,15 @@ export function startTimers(
   { scheduler, transport, state }: TimersPorts,
 ): Timer | undefined {
   const { raft, requests, leadership, peers, leaseCheckpoints } = member;
-  const { periodic } = member.tasks;
-  const revoke = revocation(member, requests.proposals);
+  const { periodic, expiringLeases } = member.tasks;
+  const propose = revocation(member, requests.proposals);
+  const revoke: typeof propose = (lease, done) => {
+    expiringLeases.add(lease);
+    propose(lease, () => {
+      expiringLeases.delete(lease);
+      done();
+    });
+  };
   const expiry = new LeaseExpiry({ member, clock: member.clock, leadership, revoke });
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });

@@ -44,7 +44,7 @@ export const CONSOLE_FLAGS = {
   'console-access': flag(
     choice(['auto', 'read-only', 'full']),
     'auto',
-    'Who may use the console while auth is disabled. "auto": browsers on this machine or, with mutual TLS, those with a trusted client certificate. "read-only" or "full": anyone who can connect. "read-only" also rejects changes while auth is enabled.',
+    'Who may use the console while auth is disabled. "auto": browsers on this machine or, with mutual TLS, those with a trusted client certificate. "read-only" or "full": anyone who can connect. "read-only" offers no snapshot then, and also rejects changes while auth is enabled.',
   ),
   'console-label': flag(
     text,

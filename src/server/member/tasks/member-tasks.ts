@@ -22,6 +22,8 @@ export class MemberTasks {
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
+  /** The expired leases whose revocation this member has proposed, until that has an outcome. */
+  readonly expiringLeases = new Set<bigint>();
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 

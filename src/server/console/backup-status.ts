@@ -1,0 +1,86 @@
+/**
+ * Reports the restore window of the continuous backup. It lists the backup location from this member,
+ * so it also works without a leader, when a restore is most likely to be needed.
+ */
+import { resolve } from 'node:path';
+import { messageOf } from '../../base/error-text.ts';
+import { BackupResponse, ConsoleService, type Moment } from '../../pb/generated/console.ts';
+import type { ServiceEntry } from '../api/decoded-request.ts';
+import type { Backups } from '../backup/archive/backups.ts';
+import { endOf, intactBase, isEncrypted, type RestorePoint } from '../backup/archive/catalog.ts';
+import { type History, historiesOf } from '../backup/archive/history.ts';
+import { loadCatalog } from '../backup/archive/manifest.ts';
+import { HEAD_REQUEST, parseHead } from '../backup/archive/open-series.ts';
+import { openStore } from '../backup/stores/open-store.ts';
+import { hexId } from '../cluster/member.ts';
+import type { BackupLocation } from '../config/backup-url.ts';
+import type { Config } from '../config/config.ts';
+import type { MemberView } from '../member/member-view.ts';
+import type { ConsoleMethods } from './console-method.ts';
+import { TimedCache } from './timed-cache.ts';
+
+export interface BackupStatusPorts {
+  readonly config: Config;
+  readonly member: MemberView;
+  readonly backups: Backups | undefined;
+}
+
+export function backupMethod(ports: BackupStatusPorts, { forRoot }: ConsoleMethods): ServiceEntry {
+  const location = ports.config.selfHealing.backup?.place;
+  const { Backup } = ConsoleService.methods;
+  if (location === undefined) return forRoot(Backup, () => BackupResponse.create());
+  const url = urlOf(location);
+  const cache = new TimedCache(ports.member.clock, () => readWindow(location, ports));
+  return forRoot(Backup, async () => {
+    const found = await cache.get().catch((error: unknown) => ({ error: messageOf(error) }));
+    return BackupResponse.create({ ...found, url });
+  });
+}
+
+async function readWindow(
+  location: BackupLocation,
+  ports: BackupStatusPorts,
+): Promise<Partial<BackupResponse>> {
+  const listedMs = ports.member.clock.wallMs();
+  const store = openStore(location);
+  const catalog = await loadCatalog(store).finally(() => store.close());
+  const history = ownHistory(historiesOf(catalog), ports);
+  const [oldest, newest] = [history?.snapshots[0], history?.snapshots.at(-1)];
+  const end = history && endOf(history);
+  if (history === undefined || oldest === undefined || newest === undefined || end === undefined)
+    return { listedMs };
+  return {
+    listedMs,
+    first: momentOf(oldest),
+    last: momentOf(end),
+    newestSnapshotMs: newest.atMs,
+    isIntact: intactBase(history, end.index) !== undefined,
+    isEncrypted: isEncrypted(newest),
+  };
+}
+
+/** The location may also hold backups of other clusters, and of clones with the same cluster ID. */
+function ownHistory(
+  histories: History[],
+  { member, backups }: BackupStatusPorts,
+): History | undefined {
+  const head = parseHead(backups?.log.describe(HEAD_REQUEST) ?? '0');
+  if (typeof head === 'object')
+    return histories.findLast(({ chain }) => chain.some(({ name }) => name === head.series));
+  return histories.findLast(({ tip }) => tip.cluster === hexId(member.cluster.id));
+}
+
+function momentOf({ atMs, revision }: RestorePoint): Moment {
+  return { timeMs: atMs, revision };
+}
+
+/** A value for `--backup-url`. It holds no credentials, since the flag accepts none. */
+function urlOf(location: BackupLocation): string {
+  if ('folder' in location) return resolve(location.folder);
+  const { bucket, prefix, endpoint, region, addressingStyle } = location;
+  const query = Object.entries({ endpoint, region, addressing_style: addressingStyle })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${encodeURIComponent(value ?? '')}`);
+  const path = prefix.split('/').map(encodeURIComponent).join('/');
+  return `s3://${bucket}/${path}${query.length === 0 ? '' : `?${query.join('&')}`}`;
+}

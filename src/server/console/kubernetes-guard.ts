@@ -1,0 +1,111 @@
+/**
+ * Makes Kubernetes objects read-only on a console port. Txn and LeaseRevoke are the only offered
+ * methods that change keys, so checking those two covers every feature of the page.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Identity } from '../../auth/index.ts';
+import { printableBytes } from '../../base/printable-bytes.ts';
+import type { ServiceTable, UnaryCall } from '../../grpc/index.ts';
+import type { KeySpan } from '../../mvcc/index.ts';
+import {
+  type DeleteRangeRequest,
+  KVService,
+  LeaseService,
+  type MethodDescriptor,
+  type RequestOp,
+  type TxnRequest,
+} from '../../pb/index.ts';
+import type { Callers } from '../api/callers.ts';
+import { type ServiceEntry, unary } from '../api/decoded-request.ts';
+import { unaryHandler } from '../api/relayed/main-thread-methods.ts';
+import { rpcFailure } from '../api/rpc-errors.ts';
+import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
+import type { MemberView } from '../member/member-view.ts';
+import { currentValues, holdsKubernetes, summarize } from './key-summary.ts';
+
+const SLICE_KEYS = 64;
+
+export interface KubernetesGuardPorts {
+  readonly table: ServiceTable;
+  readonly member: MemberView;
+  readonly callers: Callers;
+}
+
+/** Resolves to a key that must not be changed, if there is one. */
+type Finding = Promise<Uint8Array | undefined>;
+
+/** Replacements for the entries of `table` that change keys. */
+export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts): ServiceEntry[] {
+  const guard = <Request extends object>(
+    { path, request: codec }: Pick<MethodDescriptor<Request, object>, 'path' | 'request'>,
+    describe: (request: Request) => KeyRequest,
+    find: (request: Request) => Finding,
+  ): ServiceEntry => {
+    const handler = unaryHandler(table, path);
+    const check = async (call: UnaryCall, request: Request, identity: Identity): Promise<void> => {
+      // Permissions come first: the error below names a key, and the scan is expensive.
+      const denial = keyRefusal(describe(request), identity, member);
+      if (denial !== undefined) return call.fail(rpcFailure(denial));
+      const key = await find(request);
+      if (call.cancelled) return;
+      if (key === undefined) return handler(call, codec.encode(request));
+      const message = `Kubernetes objects are read-only in the console: ${printableBytes(key)}`;
+      call.fail({ code: 'FailedPrecondition', message });
+    };
+    return unary(path, codec, (call, request) =>
+      callers.identify(call, (identity) => {
+        check(call, request, identity).catch((error: unknown) => call.fail(rpcFailure(error)));
+      }),
+    );
+  };
+  return [
+    guard(
+      KVService.methods.Txn,
+      (request) => ({ kind: 'txn', request }),
+      (request) => findInTxn(member, request),
+    ),
+    guard(
+      LeaseService.methods.LeaseRevoke,
+      (request) => ({ kind: 'leaseRevoke', request }),
+      ({ ID }) =>
+        findInKeys(member, member.lessor.exists(ID) ? [...member.lessor.unsortedKeys(ID)] : []),
+    ),
+  ];
+}
+
+/** The operations of both branches, including those of nested transactions. */
+function operationsOf({ success, failure }: TxnRequest): RequestOp[] {
+  return [...success, ...failure].flatMap((op) =>
+    op.requestTxn === undefined ? [op] : operationsOf(op.requestTxn),
+  );
+}
+
+async function findInTxn(member: MemberView, request: TxnRequest): Finding {
+  const operations = operationsOf(request);
+  const puts = operations.flatMap(({ requestPut }) => requestPut ?? []);
+  const deletes = operations.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []);
+  const keys = [...puts, ...deletes.filter(({ rangeEnd }) => rangeEnd.length === 0)].map(
+    ({ key }) => key,
+  );
+  const found = puts.find(holdsKubernetes)?.key ?? (await findInKeys(member, keys));
+  if (found !== undefined) return found;
+  for (const range of deletes.filter(({ rangeEnd }) => rangeEnd.length > 0)) {
+    const { kubernetesKey } = await summarize(member, [spanOf(range)], nextTurn);
+    if (kubernetesKey.length > 0) return kubernetesKey;
+  }
+  return undefined;
+}
+
+async function findInKeys(member: MemberView, keys: readonly Uint8Array[]): Finding {
+  for (let at = 0; at < keys.length; at += SLICE_KEYS) {
+    if (at > 0) await nextTurn();
+    const rows = await currentValues(member, keys.slice(at, at + SLICE_KEYS));
+    const found = rows.find(holdsKubernetes);
+    if (found !== undefined) return found.key;
+  }
+  return undefined;
+}
+
+function spanOf({ key, rangeEnd }: DeleteRangeRequest): KeySpan {
+  return { start: key, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : rangeEnd };
+}

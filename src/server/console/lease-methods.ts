@@ -1,0 +1,41 @@
+/** What the console needs to know about leases beyond etcd's Lease service. */
+import { ConsoleService } from '../../pb/generated/console.ts';
+import type { ServiceEntry } from '../api/decoded-request.ts';
+import { leaseRefusal } from '../apply/key-permissions.ts';
+import type { LoggedRequest } from '../apply/requests.ts';
+import type { Member } from '../member/member.ts';
+import type { MemberView } from '../member/member-view.ts';
+import type { LeaseEnd } from './change-notes.ts';
+import type { ConsoleMethods } from './console-method.ts';
+
+const PAGE_LEASES = 1000;
+
+/** Unlike LeaseLeases, omits the leases with keys that the caller may not read, instead of failing. */
+export function leasesMethod(member: MemberView, { forUsers }: ConsoleMethods): ServiceEntry {
+  return forUsers(ConsoleService.methods.Leases, ({ offset, limit }, { identity }) => {
+    const stale = member.auth.staleness(identity);
+    if (stale !== undefined) throw stale;
+    const ids = member.lessor
+      .list()
+      .filter((id) => leaseRefusal([id], identity, member) === undefined)
+      .sort((a, b) => (a < b ? 1 : -1));
+    const end = offset + Math.min(limit || PAGE_LEASES, PAGE_LEASES);
+    return { ids: ids.slice(offset, end), total: ids.length };
+  });
+}
+
+/**
+ * Classifies a LeaseRevoke entry as it is applied. Only the leader proposes expiries, and only as
+ * root or anonymously. So the cause is unknown only for such an entry from another member that leads.
+ */
+export function leaseEndOf(logged: LoggedRequest, member: Member): LeaseEnd | undefined {
+  if (logged.kind !== 'leaseRevoke') return undefined;
+  const { cluster, raft, auth, tasks } = member;
+  if (logged.identity.username !== auth.root.username) return 'revocation';
+  const isFrom = (id: bigint): boolean => BigInt.asUintN(16, id) === logged.id >> 48n;
+  if (isFrom(cluster.localId))
+    return tasks.expiringLeases.has(logged.request.ID) ? 'expiry' : 'revocation';
+  // An entry from before the last election may be an expiry that the previous leader proposed.
+  const isSettled = member.clock.monotonicMs() - raft.leaderKnownSinceMs > 10_000;
+  return isSettled && !isFrom(raft.leader) ? 'revocation' : 'unknown';
+}
