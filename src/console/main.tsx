@@ -1,8 +1,10 @@
 import { render } from 'preact';
+import { startSessionPolling } from './api/session.ts';
 import { App } from './frame/app.tsx';
 import { settings } from './frame/settings.ts';
 import { onShortcut } from './frame/shortcuts.ts';
 import { speak } from './texts/texts.ts';
 
 addEventListener('keydown', onShortcut);
+startSessionPolling();
 void speak(settings.value.language).finally(() => render(<App />, document.body));

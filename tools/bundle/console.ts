@@ -12,7 +12,7 @@ import { wireSchema } from './wire-schema.ts';
 
 const OUT = 'dist/console';
 const ICON =
-  '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="#1559b7"/><path d="M4 5h8M6 8h6M6 11h6" stroke="#fff" stroke-width="1.5"/></svg>';
+  '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="#1559b7"/><g fill="none" stroke="#fff" stroke-width="1.2"><ellipse cx="8" cy="4.5" rx="4" ry="1.5"/><path d="M4 4.5v7a4 1.5 0 0 0 8 0v-7M4 8a4 1.5 0 0 0 8 0"/></g></svg>';
 
 const KUBERNETES = `k8s.io/api and k8s.io/apimachinery
 

@@ -16,8 +16,8 @@ export function wireSchema(): WireSchema {
   const fieldOf = (field: FieldDescriptor): WireField =>
     field.presence === 'repeated' ? [field.name, typeOf(field), 1] : [field.name, typeOf(field)];
   const methods = [...CONSOLE_ROUTES].map(
-    ([path, { name, request, response }]) =>
-      [name, [path.slice(1), indexOf(request), indexOf(response)]] as const,
+    ([path, { name, request, response, console: effect }]) =>
+      [name, [path.slice(1), indexOf(request), indexOf(response), effect === 'write']] as const,
   );
   const messages = [];
   // The list grows while it is gone through.

@@ -1,102 +1,73 @@
-/** Calls to the member that served this page. All addresses are relative, so any proxy path will do. */
-import { signal } from '@preact/signals';
-import {
-  type Answered,
-  type Asked,
-  fromWire,
-  type MethodName,
-  toWire,
-  type WireSchema,
-} from './wire.ts';
+/** Calls and watches with the user's token, which is renewed if the server rejects it. */
+import { isLoginNeeded, isTokenError, renewToken } from './login.ts';
+import { CallError, codecOf, type Reply, send, storedToken } from './transport.ts';
+import type { Answered, Asked, MethodName } from './wire.ts';
 
-/** Put in by the build. */
-declare const WIRE_SCHEMA: WireSchema;
-const schema = WIRE_SCHEMA;
-
-/** A call that has failed; the message is the server's own. */
-export class CallError extends Error {
-  override readonly name = 'CallError';
-}
-
-/** Something that the page itself refuses; the message is for the reader. */
-export class Objection extends Error {
-  override readonly name = 'Objection';
-}
-
-export const isLoginNeeded = signal(false);
-const LOGGED_OUT = /invalid auth token|user name is empty|revision of auth store is old/;
-/** Consoles of several clusters may lie below one proxy. */
-const TOKEN = `token ${location.pathname}`;
-
-export function keepToken(token: string): void {
-  sessionStorage.setItem(TOKEN, token);
-}
-
-function methodOf(name: MethodName) {
-  const [path = '', request = 0, response = 0] = schema.methods[name] ?? [];
-  return { path, request, response, token: sessionStorage.getItem(TOKEN) ?? '' };
-}
-
-interface Reply {
-  readonly result?: unknown;
-  readonly error?: { readonly message: string };
-  readonly message?: string;
-}
-
-function refusal(message: string): CallError {
-  if (LOGGED_OUT.test(message)) isLoginNeeded.value = true;
-  return new CallError(message);
+/** An action that the page itself rejects. The message is for the user. */
+export class UserError extends Error {
+  override readonly name = 'UserError';
 }
 
 export async function call<Name extends MethodName>(
   name: Name,
-  asked: Asked<Name>,
+  request: Asked<Name>,
   stop?: AbortSignal,
 ): Promise<Answered<Name>> {
-  const { path, request, response, token } = methodOf(name);
-  const answer = await fetch(path, {
-    method: 'POST',
-    headers: {
-      'Content-Type': 'application/json',
-      ...(token !== '' && name !== 'Authenticate' && { Authorization: token }),
-    },
-    body: JSON.stringify(toWire(schema, request, asked)),
-    signal: stop ?? null,
-  });
-  if (answer.headers.get('Content-Type') !== 'application/json')
-    throw refusal(`${answer.status} ${(await answer.text()).slice(0, 300)}`);
-  const reply = (await answer.json()) as Reply;
-  if (!answer.ok) throw refusal(reply.error?.message ?? reply.message ?? answer.statusText);
-  return fromWire(schema, response, reply.result ?? reply) as Answered<Name>;
+  const token = storedToken();
+  try {
+    return await send(name, request, stop);
+  } catch (error) {
+    if (!isTokenError(error)) throw error;
+    if (token !== storedToken() || (await renewToken())) return send(name, request, stop);
+    isLoginNeeded.value = true;
+    throw error;
+  }
 }
 
-/** Opens watchers on one WebSocket; returns what closes it. `onEnd` hears why it has ended by itself. */
+/** A progress request is sent this often. It also keeps proxies from closing an idle socket. */
+const PING_MS = 5000;
+const SILENT_PINGS = 3;
+
+/**
+ * Opens watchers on one WebSocket, and returns a function that closes it. `onEnd` is called if the
+ * watch fails or falls silent. A watcher whose start was compacted is reported through `onResponse`.
+ */
 export function watch(
   requests: readonly Asked<'Watch'>[],
-  onAnswer: (answer: Answered<'Watch'>) => void,
-  onEnd: (error: Error) => void,
+  onResponse: (response: Answered<'Watch'>) => void,
+  onEnd: (error: CallError) => void,
 ): () => void {
-  const { path, request, response, token } = methodOf('Watch');
+  const { path, encode, decode } = codecOf('Watch');
+  const token = storedToken();
   const socket = new WebSocket(
     new URL(path, location.href).href.replace('http', 'ws'),
     token === '' ? [] : ['Bearer', token],
   );
+  let silentPings = 0;
   const close = (): void => {
+    clearInterval(pings);
     socket.onclose = socket.onmessage = null;
     socket.close();
   };
-  socket.onopen = () => {
-    for (const asked of requests) socket.send(JSON.stringify(toWire(schema, request, asked)));
-  };
-  socket.onclose = ({ code }) => onEnd(new TypeError(`WebSocket ${code}`));
-  socket.onmessage = ({ data }) => {
-    const { result, error } = JSON.parse(data as string) as Reply;
-    const answer = fromWire(schema, response, result ?? {}) as Answered<'Watch'>;
-    if (error === undefined && !answer.canceled) return onAnswer(answer);
+  const end = (message: string, isUnreachable: boolean): void => {
     close();
-    onEnd(
-      refusal(error?.message ?? (answer.cancelReason || `compacted: ${answer.compactRevision}`)),
-    );
+    onEnd(new CallError(message, { isUnreachable }));
+  };
+  const pings = setInterval(() => {
+    if (++silentPings > SILENT_PINGS) end('Watch: no response', true);
+    else if (socket.readyState === WebSocket.OPEN) socket.send(encode({ progressRequest: {} }));
+  }, PING_MS);
+  socket.onopen = () => {
+    for (const request of requests) socket.send(encode(request));
+  };
+  socket.onclose = ({ code }) => end(`Watch: WebSocket closed with code ${code}`, true);
+  socket.onmessage = ({ data }) => {
+    const { result = {}, error } = JSON.parse(data as string) as Reply;
+    const response = decode(result);
+    silentPings = 0;
+    if (error !== undefined) return end(error.message, false);
+    if (!response.canceled || response.compactRevision > 0) onResponse(response);
+    if (response.canceled) end(response.cancelReason || 'compacted', false);
   };
   return close;
 }

@@ -1,9 +1,9 @@
-/** Reads of keys, and writes that hold only if the key is still as it was seen. */
+/** Reads keys, and writes them only if they are unchanged since they were read. */
 import type { KeyValue } from '../../pb/index.ts';
 import { partsOf } from '../bytes/ranges.ts';
 import type { Bytes } from '../bytes/text.ts';
 import { t } from '../texts/texts.ts';
-import { call, Objection } from './calls.ts';
+import { call, UserError } from './calls.ts';
 import { session } from './session.ts';
 import type { Plain } from './wire.ts';
 
@@ -27,7 +27,13 @@ export async function readKey(
   revision = 0,
   stop?: AbortSignal,
 ): Promise<StoredKey | undefined> {
-  return (await call('Range', { key, revision, serializable: !session().hasLeader }, stop)).kvs[0];
+  return (
+    await call(
+      'Range',
+      { key, revision, serializable: !session().hasLeader || session().isLearner },
+      stop,
+    )
+  ).kvs[0];
 }
 
 export async function readKeys(keys: readonly Bytes[], stop?: AbortSignal): Promise<StoredKey[]> {
@@ -67,7 +73,7 @@ class Held {
     const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     this.#bytes += bytes;
     if (this.rows.length + coming > BULK.keys || this.#bytes > BULK.bytes)
-      throw new Objection(t.tooMuch(BULK.keys, BULK.bytes));
+      throw new UserError(t.tooMuch(BULK.keys, BULK.bytes));
     for (const row of rows) this.rows.push(row);
     return bytes;
   }
@@ -81,9 +87,12 @@ export async function change(changes: readonly KeyChange[]): Promise<KeyChange[]
       target: BY_MOD_REVISION,
       modRevision: was?.modRevision ?? 0,
     })),
-    success: changes.map(({ key, value, lease }) =>
-      value === undefined ? { requestDeleteRange: { key } } : { requestPut: { key, value, lease } },
-    ),
+    success: changes.map(({ key, was, value, lease }) => {
+      if (value === undefined) return { requestDeleteRange: { key } };
+      // Naming a lease requires permission to write all of its keys; keeping it does not.
+      const leasing = lease !== 0n && lease === was?.lease ? { ignoreLease: true } : { lease };
+      return { requestPut: { key, value, ...leasing } };
+    }),
   });
   if (!succeeded) return undefined;
   return changes.map(({ key, was, value, lease }) => ({
@@ -92,6 +101,19 @@ export async function change(changes: readonly KeyChange[]): Promise<KeyChange[]
     value: was?.value,
     lease: was?.lease ?? 0n,
   }));
+}
+
+/** Those of the `leases` that have expired or were revoked. */
+export async function endedLeases(leases: readonly bigint[]): Promise<Set<bigint>> {
+  const ids = [...new Set(leases)].filter((ID) => ID !== 0n);
+  const ended = new Set<bigint>();
+  for (let at = 0; at < ids.length; at += 16) {
+    const found = await Promise.all(
+      ids.slice(at, at + 16).map((ID) => call('LeaseTimeToLive', { ID })),
+    );
+    for (const { ID, TTL } of found) if (TTL < 0) ended.add(ID);
+  }
+  return ended;
 }
 
 /** The changes in groups that each fit one transaction. */

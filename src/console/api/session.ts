@@ -1,67 +1,129 @@
-/** The user of this page, and the clock by which the page asks again. */
-import { computed, signal } from '@preact/signals';
-import { holds, partsOf } from '../bytes/ranges.ts';
+/** Polls the user's identity and permissions. The poll also shows whether the member responds. */
+import { batch, computed, effect, signal } from '@preact/signals';
+import { below, holds, partsOf } from '../bytes/ranges.ts';
 import type { Bytes } from '../bytes/text.ts';
-import { call, isLoginNeeded } from './calls.ts';
+import {
+  contactError,
+  contactMs,
+  isAttended,
+  isDisconnected,
+  reloads,
+  tickMs,
+} from './freshness.ts';
+import { isLoginNeeded, renewToken } from './login.ts';
+import { abandonRequests, send, storedToken } from './transport.ts';
 import type { Answered } from './wire.ts';
 
 type PageSession = Answered<'Session'>;
 
-/** After so long without a person the page asks no more, so that its token ends. */
-const IDLE_MS = 15 * 60_000;
+const POLL_MS = 2000;
 
-/** The last session that was let in, once there was one: a page stays as it is behind a login. */
+/** Keeps the user's fields while a login is needed, so that the page and any draft stay. */
 export const lastSession = signal<PageSession | undefined>(undefined);
-/** Counts the changes that this page has made: all that it shows is loaded again. */
-export const changesMade = signal(0);
-export const isIdle = signal(false);
 export const hasLeader = computed(() => lastSession.value?.hasLeader === true);
 
-let seenMs = Date.now();
-let aheadMs = 0;
+let clockOffsetMs = 0;
 
-for (const type of ['pointerdown', 'pointermove', 'keydown']) {
-  addEventListener(type, () => {
-    seenMs = Date.now();
-    isIdle.value = false;
-  });
-}
-
-export function isAttended(): boolean {
-  isIdle.value = Date.now() - seenMs > IDLE_MS;
-  return !isIdle.value && !document.hidden && !isLoginNeeded.value;
-}
-
-/** Pages are shown only when there is one. */
+/** Pages are rendered only after the first session has loaded. */
 export function session(): PageSession {
   return lastSession.value as PageSession;
 }
 
-export async function loadSession(stop?: AbortSignal): Promise<PageSession> {
-  const next = await call('Session', {}, stop);
-  isLoginNeeded.value = !next.isIn && !next.isClosed;
-  if (!isLoginNeeded.value || lastSession.value?.isIn !== true) lastSession.value = next;
-  if (next.isIn) aheadMs = next.nowMs - Date.now();
+async function fetchSession(): Promise<PageSession> {
+  const token = storedToken();
+  const next = await send('Session', {});
+  if (next.isIn || next.isClosed || !next.hasLeader) return next;
+  return token !== storedToken() || (await renewToken()) ? send('Session', {}) : next;
+}
+
+export async function loadSession(): Promise<PageSession> {
+  const next = await fetchSession();
+  const last = lastSession.peek();
+  const needsLogin = !next.isIn && !next.isClosed;
+  const { hasLeader: leads, voters, connectedVoters } = next;
+  const isBack = isDisconnected.peek() || (isLoginNeeded.peek() && next.isIn);
+  if (next.isIn) clockOffsetMs = next.nowMs - Date.now();
+  batch(() => {
+    isLoginNeeded.value = needsLogin;
+    lastSession.value =
+      needsLogin && last?.isIn === true
+        ? { ...last, hasLeader: leads, voters, connectedVoters }
+        : next;
+    contactMs.value = Date.now();
+    contactError.value = undefined;
+    if (isBack) reloads.value++;
+  });
   return next;
 }
 
-/** The time by the member's clock. */
+let isPolling = false;
+
+export async function pollSession(): Promise<void> {
+  if (isPolling) return;
+  isPolling = true;
+  try {
+    await loadSession();
+  } catch (error) {
+    // One slow response is no reason to give up on a running defragmentation; two failures are.
+    if (isDisconnected.peek()) abandonRequests();
+    contactError.value = error as Error;
+  }
+  isPolling = false;
+}
+
+export function startSessionPolling(): void {
+  setInterval(() => isAttended() && void pollSession(), POLL_MS);
+  effect(() => {
+    if (reloads.value >= 0) void pollSession();
+  });
+}
+
+/** The time on the member's clock. A component that reads it renders every second, so its ages stay true. */
 export function nowMs(): number {
-  return Date.now() + aheadMs;
+  return Math.max(tickMs.value, Date.now()) + clockOffsetMs;
 }
 
 export function mayChange(): boolean {
-  return !session().isReadOnly && session().hasLeader;
+  const { isReadOnly, isLearner } = session();
+  return !isReadOnly && !isLearner && hasLeader.value && !isDisconnected.value;
 }
 
 export function mayAdminister(): boolean {
   return mayChange() && session().isRoot;
 }
 
+/** A write also needs read permission, since its transaction compares the key's revision. */
 export function mayWrite(key: Bytes): boolean {
-  return mayChange() && partsOf('', session().writable).some((range) => holds(range, key));
+  const { readable, writable } = session();
+  return (
+    mayChange() &&
+    [readable, writable].every((spans) => partsOf('', spans).some((range) => holds(range, key)))
+  );
 }
 
 export function mayWriteBelow(prefix: Bytes): boolean {
-  return mayChange() && partsOf(prefix, session().writable).length > 0;
+  const { readable, writable } = session();
+  return mayChange() && [readable, writable].every((spans) => partsOf(prefix, spans).length > 0);
+}
+
+/** Whether the user may write every key under `prefix` that the user can see. */
+export function mayWriteAllBelow(prefix: Bytes): boolean {
+  const writable = partsOf(prefix, session().writable);
+  return (
+    mayWriteBelow(prefix) &&
+    partsOf(prefix, session().readable).every(({ key, rangeEnd }) =>
+      writable.some(
+        (outer) =>
+          outer.key <= key &&
+          (outer.rangeEnd === '\0' || (rangeEnd !== '\0' && rangeEnd <= outer.rangeEnd)),
+      ),
+    )
+  );
+}
+
+/** Whether the user sees every key under `prefix`. */
+export function mayReadAllBelow(prefix: Bytes): boolean {
+  const whole = below(prefix);
+  const [first] = partsOf(prefix, session().readable);
+  return first?.key === whole.key && first.rangeEnd === whole.rangeEnd;
 }

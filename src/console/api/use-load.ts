@@ -1,15 +1,18 @@
-/** Loads something for a component, and again: when the page has changed anything, and at a pace. */
+/** Loads data for a component, and reloads it after every change and at an optional interval. */
 import { useEffect, useState } from 'preact/hooks';
-import { changesMade, isAttended } from './session.ts';
+import { loadTimesMs, reloads, shouldPoll } from './freshness.ts';
 
 export interface Load<T> {
-  /** The last result, which stays while the next one is loaded or fails. */
-  readonly result: { readonly data: T } | undefined;
+  /** The last result, which stays while the next one loads or fails. `timeMs` is when it arrived. */
+  readonly result: { readonly data: T; readonly timeMs: number } | undefined;
   readonly error: unknown;
   readonly reload: () => void;
 }
 
-/** `about` names what is loaded: with another one, the result is gone. Escape stops a first load. */
+/** Data that is polled less often than this does not count for the age in the header. */
+const FREQUENT_MS = 5000;
+
+/** `about` identifies the data: when it changes, the result is dropped. Escape stops a first load. */
 export function useLoad<T>(
   load: (stop: AbortSignal) => Promise<T>,
   about: readonly unknown[],
@@ -27,12 +30,13 @@ export function useLoad<T>(
     const stop = new AbortController();
     let [last, isOver, timer] = [result, false, 0];
     const later = (): void => {
-      if (everyMs !== undefined && !stop.signal.aborted)
-        timer = setTimeout(() => (isAttended() ? void run() : later()), everyMs);
+      if (everyMs === undefined || stop.signal.aborted) return;
+      if (last !== undefined && everyMs <= FREQUENT_MS) loadTimesMs.set(stop, last.timeMs);
+      timer = setTimeout(() => (shouldPoll() ? void run() : later()), everyMs);
     };
     const run = async (): Promise<void> => {
       try {
-        last = { data: await load(stop.signal) };
+        last = { data: await load(stop.signal), timeMs: Date.now() };
         if (!isOver) setState({ about, result: last });
       } catch (failure) {
         if (!isOver) setState({ about, result: last, error: failure });
@@ -40,7 +44,8 @@ export function useLoad<T>(
       later();
     };
     const onKey = ({ key }: KeyboardEvent): void => {
-      if (key === 'Escape' && last === undefined) stop.abort();
+      const isInOverlay = document.querySelector('dialog[open], :popover-open') !== null;
+      if (key === 'Escape' && last === undefined && !isInOverlay) stop.abort();
     };
     addEventListener('keydown', onKey, { signal: stop.signal });
     void run();
@@ -48,7 +53,8 @@ export function useLoad<T>(
       isOver = true;
       stop.abort();
       clearTimeout(timer);
+      loadTimesMs.delete(stop);
     };
-  }, [...about, tries, changesMade.value]);
+  }, [...about, tries, reloads.value]);
   return { result, error, reload: () => setTries((count) => count + 1) };
 }

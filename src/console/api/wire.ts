@@ -18,7 +18,7 @@ export interface WireSchema {
   /** The fields of each message by their names in JSON. */
   readonly messages: readonly Readonly<Record<string, WireField>>[];
   readonly methods: Readonly<
-    Record<string, readonly [path: string, request: number, response: number]>
+    Record<string, readonly [path: string, request: number, response: number, isWrite: boolean]>
   >;
 }
 

@@ -1,5 +1,6 @@
 /** Differences between texts, by line, and the merge of two edits of one text. */
 import { diffArrays } from 'diff';
+import { isJson } from './value.ts';
 
 /** Beyond so many changed lines, all of one text counts as replaced: the search takes their square. */
 const EDITS_MAX = 1000;
@@ -33,10 +34,10 @@ export function difference(before: string | undefined, after: string | undefined
 }
 
 /** For each line of `base`, and for its end: the lines that stand there after an edit. */
-function edited(base: string[], text: string): string[][] {
+function edited(base: string[], edit: string[]): string[][] {
   const places: string[][] = [...base.map(() => []), []];
   let [at, replaced] = [0, 0];
-  for (const { sign, lines } of changes(base, text.split('\n'))) {
+  for (const { sign, lines } of changes(base, edit)) {
     if (sign === '−') at += lines.length;
     for (const [number, line] of lines.entries()) {
       if (sign === ' ') places[at++]?.push(line);
@@ -48,17 +49,34 @@ function edited(base: string[], text: string): string[][] {
   return places;
 }
 
-/** Both edits in one text. Where both have changed a line, both versions stand between marks, mine first. */
+/** Splits JSON after each `{`, `[` and `,`, and before each `}` and `]`, keeping all whitespace. */
+function fieldsOf(json: string): string[] {
+  return json.match(/[}\]]?(?:"[^"\\]*(?:\\.[^"\\]*)*"|[^"{}[\],]+)*[{[,]?/g)?.slice(0, -1) ?? [];
+}
+
+/**
+ * Applies both edits to `base`, by line, or by field for JSON on one line. Formatting is preserved.
+ * Where both edits changed the same part, both versions appear between conflict markers, `mine` first.
+ */
 export function merged(base: string, mine: string, theirs: string): string {
-  const lines = base.split('\n');
-  const other = edited(lines, theirs);
+  const isByField = [base, mine, theirs].every(
+    (text) => isJson(text) && !text.trim().includes('\n'),
+  );
+  const split = (text: string): string[] => (isByField ? fieldsOf(text) : text.split('\n'));
+  const [open, middle, close] = ['<<<<<<<', '=======', '>>>>>>>'].map((marker) =>
+    isByField ? `\n${marker}\n` : marker,
+  );
+  const parts = split(base);
+  const other = edited(parts, split(theirs));
   const same = (a: string[], b: string[]): boolean => JSON.stringify(a) === JSON.stringify(b);
-  const places = edited(lines, mine).map((own, at) => {
-    const [was, their = []] = [lines.slice(at, at + 1), other[at]];
+  const places = edited(parts, split(mine)).map((own, at) => {
+    const [was, their = []] = [parts.slice(at, at + 1), other[at]];
     if (same(own, was)) return their;
-    return same(their, was) || same(their, own)
-      ? own
-      : ['<<<<<<<', ...own, '=======', ...their, '>>>>>>>'];
+    return same(their, was) || same(their, own) ? own : [open, ...own, middle, ...their, close];
   });
-  return places.flat().join('\n');
+  return places.flat().join(isByField ? '' : '\n');
+}
+
+export function hasConflictMarkers(text: string): boolean {
+  return /^(?:<{7}|>{7})$/m.test(text);
 }

@@ -51,10 +51,18 @@ export function typed(text: string): Bytes {
   );
 }
 
-/** One word for bash, whatever the bytes are. */
-export function shellWord(bytes: Bytes): string {
-  if (/^[\w/.:=@+][\w/.:=@+,-]*$/.test(bytes)) return bytes;
+/** One word for bash with exactly these bytes. Undefined if they contain NUL, which no argument can. */
+export function shellWord(bytes: Bytes): string | undefined {
+  if (bytes.includes('\0')) return undefined;
+  if (/^[\w/.:@+-][\w/.:=@+,-]*$/.test(bytes)) return bytes;
+  if (/^[ -&(-~]*$/.test(bytes)) return `'${bytes}'`;
   return `$'${shown(bytes).replace(/['!]/g, escaped)}'`;
+}
+
+/** Undefined unless every word can be passed exactly. */
+export function shellLine(words: readonly Bytes[]): string | undefined {
+  const quoted = words.map(shellWord);
+  return quoted.includes(undefined) ? undefined : quoted.join(' ');
 }
 
 export function hexDump(bytes: Bytes): string {

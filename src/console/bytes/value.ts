@@ -1,4 +1,5 @@
 /** Finds out what a value is, and lays it out. */
+import { isKubernetes } from './kubernetes-signature.ts';
 import { type Bytes, hexDump, textOf } from './text.ts';
 
 /** A longer value is laid out on request only. */
@@ -18,11 +19,6 @@ export function isJson(text: string): boolean {
   } catch {
     return false;
   }
-}
-
-export function isKubernetes(key: Bytes, value: Bytes): boolean {
-  if (value.startsWith('k8s\0') || value.startsWith('k8s:enc:')) return true;
-  return key.startsWith('/registry/') && /^\{"(?:apiVersion|kind)":/.test(value);
 }
 
 export function isSecret(key: Bytes, value: Bytes): boolean {
@@ -55,6 +51,17 @@ export function indented(json: string): string {
     }
     return /^[{[,]$/.test(token) ? token + line() : token.trim();
   });
+}
+
+/** Whether two JSON texts are formatted differently, which a diff of their indented forms hides. */
+export function isReformatted(before: string, after: string): boolean {
+  const styleOf = (json: string): string =>
+    [
+      /\r?\n[ \t]*(?=\S)/.exec(json)?.[0],
+      /": /.test(json),
+      /\s*$/.exec(json.slice(-8))?.[0],
+    ].join();
+  return isJson(before) && isJson(after) && styleOf(before) !== styleOf(after);
 }
 
 /** A value that is not Kubernetes', as it is best read. */

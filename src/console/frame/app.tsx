@@ -1,55 +1,61 @@
-/** The frame around the pages, and the states that concern all of them. */
+/** The frame around all pages. */
 import { useEffect, useErrorBoundary } from 'preact/hooks';
-import { call, isLoginNeeded, keepToken } from '../api/calls.ts';
-import { isIdle, lastSession, loadSession, session } from '../api/session.ts';
-import { useLoad } from '../api/use-load.ts';
+import { contactError, isStale } from '../api/freshness.ts';
+import { isLoginNeeded } from '../api/login.ts';
+import { lastSession, pollSession } from '../api/session.ts';
 import { AccessPage } from '../pages/access/access-page.tsx';
-import { CarePage } from '../pages/care-page.tsx';
 import { ChartsPage } from '../pages/charts-page.tsx';
 import { ClusterPage } from '../pages/cluster/cluster-page.tsx';
 import { KeysPage } from '../pages/keys/keys-page.tsx';
-import { LeasesPage } from '../pages/leases-page.tsx';
-import { LivePage } from '../pages/live/live-page.tsx';
-import { Field } from '../parts/controls.tsx';
-import { Dialog, Form, OpenDialog } from '../parts/dialog.tsx';
+import { LeasesPage } from '../pages/leases/leases-page.tsx';
+import { MaintenancePage } from '../pages/maintenance/maintenance-page.tsx';
+import { WatchPage } from '../pages/watch/watch-page.tsx';
+import { OpenDialog } from '../parts/dialog.tsx';
 import { Notice } from '../parts/notice.tsx';
-import { Failure, Loaded } from '../parts/states.tsx';
+import { Failure, Spinner } from '../parts/states.tsx';
 import { t } from '../texts/texts.ts';
-import { Header } from './header.tsx';
+import { Banners } from './banners.tsx';
+import { Header, Navigation } from './header.tsx';
+import { Login } from './login-dialog.tsx';
 import { type PageName, route } from './route.ts';
 
 const VIEWS = {
   cluster: ClusterPage,
   keys: KeysPage,
-  live: LivePage,
+  live: WatchPage,
   leases: LeasesPage,
   access: AccessPage,
-  care: CarePage,
+  care: MaintenancePage,
   charts: ChartsPage,
 };
 
 export function App() {
-  const load = useLoad(loadSession, [], 3000);
   const known = lastSession.value;
   const page = route.value.page ?? (known?.isRoot === true ? 'cluster' : 'keys');
+  const warning = isStale.value
+    ? t.stale
+    : known?.hasLeader === false && !known.isClosed && t.noLeader;
   useEffect(() => {
-    document.title = [known?.label ?? '', t.pages[page], 'etcd-ts']
-      .filter((part) => part !== '')
+    document.title = [warning, known?.label ?? '', t.pages[page], 'etcd-ts']
+      .filter(Boolean)
       .join(' · ');
   });
   if (known === undefined)
     return (
       <main>
         <h1>etcd-ts</h1>
-        <Loaded of={load}>{() => null}</Loaded>
+        <Failure error={contactError.value} retry={() => void pollSession()} />
+        {contactError.value === undefined && <Spinner />}
       </main>
     );
   return (
     <>
-      <Header page={page} />
+      <Navigation page={page} />
+      <Header title={known.isIn ? t.pages[page] : t.console} />
       <main class={page}>
-        <Failure error={load.error} retry={load.reload} />
-        {known.isIn ? <Page key={page} page={page} /> : <Outside />}
+        <Banners page={page} />
+        {known.isIn && <Page key={page} page={page} />}
+        {known.isClosed && <AccessDenied />}
         <Notice />
       </main>
       <OpenDialog />
@@ -62,24 +68,16 @@ function Page({ page }: { page: PageName }) {
   const [error, retry] = useErrorBoundary() as [unknown, () => void];
   const View = VIEWS[page];
   return (
-    <>
-      <h1 class="unseen">{t.pages[page]}</h1>
-      {!session().hasLeader && (
-        <p class="box bad" role="alert">
-          {t.noLeaderStrip}
-        </p>
-      )}
-      {isIdle.value && <p class="box warn">{t.idle}</p>}
+    <div class={isStale.value ? 'page stale' : 'page'}>
       {error === undefined ? <View /> : <Failure error={error} retry={retry} />}
-    </>
+    </div>
   );
 }
 
-function Outside() {
-  if (!session().isClosed) return <h1 class="unseen">{t.logIn}</h1>;
+function AccessDenied() {
   return (
     <section class="box">
-      <h1>{t.closed}</h1>
+      <h2>{t.closed}</h2>
       <p>{t.closedWhy}</p>
       <ul>
         {t.closedWays.map((way) => (
@@ -87,32 +85,5 @@ function Outside() {
         ))}
       </ul>
     </section>
-  );
-}
-
-function Login() {
-  const run = async (given: (name: string) => string): Promise<void> => {
-    const former = session().user;
-    keepToken(
-      (await call('Authenticate', { name: given('name'), password: given('password') })).token,
-    );
-    // What the page has loaded was for the eyes of another.
-    if (former !== '' && former !== given('name')) location.reload();
-    else await loadSession();
-  };
-  return (
-    <Dialog title={t.logIn} stays>
-      <Form action={t.logIn} run={run} stays>
-        {!isSecureContext && <p class="box warn">{t.insecure}</p>}
-        <Field
-          label={t.user}
-          name="name"
-          autocomplete="username"
-          defaultValue={session().user}
-          required
-        />
-        <Field label={t.password} name="password" type="password" autocomplete="current-password" />
-      </Form>
-    </Dialog>
   );
 }

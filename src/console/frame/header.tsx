@@ -1,104 +1,73 @@
-/** The top of every page: which cluster, where to, who. */
-import { keepToken } from '../api/calls.ts';
+/** The navigation, and the bar at the top of every page. */
+import { CircleQuestionMark, Database, LogOut, Search, Settings } from 'lucide';
+import { dataTimeMs, isStale, tickMs } from '../api/freshness.ts';
 import { session } from '../api/session.ts';
-import { Button, Choice, Field } from '../parts/controls.tsx';
-import { ask, Label, openDialog } from '../parts/dialog.tsx';
+import { Button, IconButton } from '../parts/controls.tsx';
+import { Label, openDialog } from '../parts/dialog.tsx';
+import { Icon } from '../parts/icon.tsx';
 import { t } from '../texts/texts.ts';
+import { askToLogOut, showHelp, showSettings } from './app-dialogs.tsx';
+import { PAGE_ICONS } from './global-actions.ts';
 import { Palette } from './palette.tsx';
 import { href, PAGES, type PageName } from './route.ts';
-import { choose, settings } from './settings.ts';
-import { PAGE_LETTERS } from './shortcuts.ts';
 
-export function Header({ page }: { page: PageName }) {
+export function Navigation({ page }: { page: PageName }) {
+  const { isIn, memberName } = session();
+  return (
+    <nav class="side" aria-label={t.navigation}>
+      <strong translate={false}>
+        <Icon of={Database} />
+        etcd-ts
+      </strong>
+      {isIn &&
+        PAGES.map((one) => (
+          <a href={href(one)} aria-current={one === page && 'page'}>
+            <Icon of={PAGE_ICONS[one]} />
+            <span>{t.pages[one]}</span>
+          </a>
+        ))}
+      {isIn && (
+        <small>
+          {t.servedBy} <code>{memberName}</code>
+        </small>
+      )}
+    </nav>
+  );
+}
+
+function DataAge() {
+  const ageMs = tickMs.value - dataTimeMs();
+  return <small class={isStale.value ? 'state bad-text' : 'state age'}>{t.updated(ageMs)}</small>;
+}
+
+export function Header({ title }: { title: string }) {
   const { isIn, isReadOnly, user } = session();
   return (
     <header class="top">
-      <strong translate={false}>etcd-ts</strong>
+      <h1>{title}</h1>
       <Label />
       {isReadOnly && <span class="tag">{t.readOnly}</span>}
-      <nav>
-        {isIn &&
-          PAGES.map((one) => (
-            <a href={href(one)} aria-current={one === page && 'page'}>
-              {t.pages[one]}
-            </a>
-          ))}
-      </nav>
+      {isIn && <DataAge />}
       <div class="bar">
         {isIn && (
-          <Button letter="Ctrl+K" act={() => openDialog(<Palette />)}>
-            {t.findOrDo} <kbd>Ctrl+K</kbd>
+          <button
+            type="button"
+            class="search"
+            data-key="Ctrl+K"
+            onClick={() => openDialog(<Palette />)}
+          >
+            <Icon of={Search} />
+            <span>{t.palette}</span> <kbd>Ctrl+K</kbd>
+          </button>
+        )}
+        <IconButton icon={CircleQuestionMark} label={t.help} letter="?" act={showHelp} />
+        <IconButton icon={Settings} label={t.settings} act={showSettings} />
+        {user !== '' && (
+          <Button icon={LogOut} act={askToLogOut}>
+            {t.logOutUser(user)}
           </Button>
         )}
-        <Button letter="?" act={showHelp}>
-          {t.help}
-        </Button>
-        <Button act={showSettings}>{t.settings}</Button>
-        {user !== '' && <Button act={logOut}>{t.logOutUser(user)}</Button>}
       </div>
     </header>
   );
-}
-
-function logOut(): void {
-  const run = (): void => {
-    keepToken('');
-    location.reload();
-  };
-  ask({ title: t.logOut, body: <p>{t.logOutMeans}</p>, action: t.logOut, run });
-}
-
-function showHelp(): void {
-  const rows = [
-    ...Object.entries(t.shortcuts),
-    ...PAGES.map((page) => [`g ${PAGE_LETTERS[page]}`, t.pages[page]]),
-  ];
-  const body = (
-    <>
-      <dl>
-        {rows.map(([keys, what]) => (
-          <>
-            <dt>
-              <kbd>{keys}</kbd>
-            </dt>
-            <dd>{what}</dd>
-          </>
-        ))}
-      </dl>
-      <p>
-        <a href="NOTICES.txt">{t.licences}</a>
-      </p>
-    </>
-  );
-  ask({ title: t.help, body });
-}
-
-function showSettings(): void {
-  const { language, theme, rows, letters, separator } = settings.value;
-  ask({
-    title: t.settings,
-    body: (
-      <>
-        <Choice
-          label={t.language}
-          name="language"
-          value={language}
-          options={{ en: 'English', zh: '中文' }}
-        />
-        <Choice label={t.theme} name="theme" value={theme} options={t.themes} />
-        <Choice label={t.rows} name="rows" value={rows} options={t.densities} />
-        <Choice label={t.letters} name="letters" value={letters} options={t.onOff} />
-        <Field label={t.separator} name="separator" defaultValue={separator} />
-      </>
-    ),
-    action: t.save,
-    run: (given) =>
-      choose({
-        language: given('language'),
-        theme: given('theme'),
-        rows: given('rows'),
-        letters: given('letters'),
-        separator: given('separator'),
-      }),
-  });
 }

@@ -1,4 +1,7 @@
-/** Single letters. A control takes one by `data-key`: so only what is shown, and allowed, can be pressed. */
+/**
+ * Single-key shortcuts. A control claims one with `data-key`, so only a control that is shown can be
+ * pressed. No shortcut may write to the cluster, or open a form that Enter alone would submit.
+ */
 import { go, PAGES, type PageName } from './route.ts';
 import { settings } from './settings.ts';
 
@@ -19,8 +22,8 @@ export function onShortcut(event: KeyboardEvent): void {
   const { key, ctrlKey, metaKey, altKey } = event;
   const before = former;
   former = '';
-  if (document.querySelector('dialog[open]') !== null) return;
-  if ((ctrlKey || metaKey) && key === 'k') return press('Ctrl+K', event);
+  if (document.querySelector('dialog[open], :popover-open') !== null) return;
+  if ((ctrlKey || metaKey) && key.toLowerCase() === 'k') return press('Ctrl+K', event);
   const isTyping = (event.target as Element).matches(
     'input:not([type=checkbox]), textarea, select',
   );

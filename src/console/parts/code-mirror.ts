@@ -3,7 +3,7 @@ import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
 import { jsonLanguage } from '@codemirror/lang-json';
 import { yamlLanguage } from '@codemirror/lang-yaml';
 import { HighlightStyle, syntaxHighlighting } from '@codemirror/language';
-import { EditorState } from '@codemirror/state';
+import { Compartment, EditorState } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import type { ValueKind } from '../bytes/value.ts';
@@ -28,17 +28,30 @@ const LOOKS = [
     HighlightStyle.define([
       { tag: tags.propertyName, color: 'var(--accent)' },
       { tag: tags.string, color: 'var(--good)' },
+      { tag: [tags.number, tags.bool, tags.null], color: 'var(--violet)' },
       { tag: tags.comment, color: 'var(--quiet)' },
     ]),
   ),
 ];
 
-/** Returns what removes the editor. */
+export interface MountedEditor {
+  /** One undoable step. */
+  replaceText(text: string): void;
+  setKind(kind: ValueKind): void;
+  destroy(): void;
+}
+
+function languageOf(kind: ValueKind) {
+  if (kind === 'json') return jsonLanguage;
+  return kind === 'yaml' ? yamlLanguage : [];
+}
+
 export function mountEditor(
   host: HTMLElement,
   { text, kind, label, hasFocus, onText }: EditorOptions,
-): () => void {
-  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' });
+): MountedEditor {
+  const language = new Compartment();
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
   const view = new EditorView({
     root,
     parent: root,
@@ -49,8 +62,7 @@ export function mountEditor(
       highlightSpecialChars(),
       history(),
       keymap.of([...standardKeymap, ...historyKeymap]),
-      kind === 'json' ? jsonLanguage : [],
-      kind === 'yaml' ? yamlLanguage : [],
+      language.of(languageOf(kind)),
       // Line ends stay as the value has them.
       EditorState.lineSeparator.of(
         text.includes('\r\n') && !/(?<!\r)\n/.test(text) ? '\r\n' : '\n',
@@ -63,5 +75,12 @@ export function mountEditor(
     ],
   });
   if (hasFocus) view.focus();
-  return () => view.destroy();
+  return {
+    replaceText: (next) => {
+      const insert = next.replace(/\r?\n/g, view.state.lineBreak);
+      view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } });
+    },
+    setKind: (next) => view.dispatch({ effects: language.reconfigure(languageOf(next)) }),
+    destroy: () => view.destroy(),
+  };
 }

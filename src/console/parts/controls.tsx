@@ -1,29 +1,66 @@
-/** Buttons, fields and other small things that all pages have. */
+/** Buttons, form fields and tables. */
+import type { IconNode } from 'lucide';
 import type { ComponentChildren, InputHTMLAttributes } from 'preact';
 import { useId, useState } from 'preact/hooks';
-import { t } from '../texts/texts.ts';
-import { attempt, tell } from './notice.tsx';
+import { Icon } from './icon.tsx';
+import { attempt } from './notice.tsx';
 
 interface ButtonProps {
-  /** If it fails, the notice at the foot of the page says why. */
+  /** If it fails, a notice says why. */
   act: () => unknown;
-  letter?: string;
+  letter?: string | undefined;
+  icon?: IconNode;
   isMain?: boolean;
+  isDanger?: boolean;
   isPressed?: boolean;
+  hasFocus?: boolean;
   children: ComponentChildren;
 }
 
-export function Button({ act, letter, isMain = false, isPressed, children }: ButtonProps) {
+export function Button({
+  act,
+  letter,
+  icon,
+  isMain = false,
+  isDanger = false,
+  isPressed,
+  hasFocus,
+  children,
+}: ButtonProps) {
   return (
     <button
       type="button"
-      class={isMain ? 'main' : ''}
+      class={`${isMain ? 'main' : ''} ${isDanger ? 'danger' : ''}`}
       data-key={letter}
       title={letter}
       aria-pressed={isPressed}
+      autofocus={hasFocus}
       onClick={() => void attempt(act)}
     >
+      {icon !== undefined && <Icon of={icon} />}
       {children}
+    </button>
+  );
+}
+
+export function IconButton({
+  act,
+  letter,
+  icon,
+  isPressed,
+  label,
+}: Omit<ButtonProps, 'children'> & { icon: IconNode; label: string }) {
+  return (
+    <button
+      type="button"
+      class="square plain"
+      data-key={letter}
+      title={letter === undefined ? label : `${label} (${letter})`}
+      aria-label={label}
+      aria-pressed={isPressed}
+      onClick={() => void attempt(act)}
+    >
+      <Icon of={icon} />
     </button>
   );
 }
@@ -40,18 +77,31 @@ export function Field({
   );
 }
 
+/** A checkbox that must be ticked before its form can be submitted. */
+export function Consent({ label }: { label: string }) {
+  return (
+    <label class="check">
+      <input type="checkbox" required /> {label}
+    </label>
+  );
+}
+
 interface ChoiceProps {
   label: string;
   name?: string;
-  /** The one that is chosen at first. */
+  /** The initial value. */
   value?: string;
+  /** Shown until the user selects an option, which is then required. */
+  placeholder?: string;
   options: Readonly<Record<string, string>>;
   onChoice?: (value: string) => void;
 }
 
-export function Choice({ label, name, value, options, onChoice }: ChoiceProps) {
+export function Choice({ label, name, value, placeholder, options, onChoice }: ChoiceProps) {
   const id = useId();
-  const [chosen, setChosen] = useState(value ?? Object.keys(options)[0]);
+  const [chosen, setChosen] = useState(
+    value ?? (placeholder === undefined ? Object.keys(options)[0] : ''),
+  );
   return (
     <div class="field">
       <label for={id}>{label}</label>
@@ -59,42 +109,20 @@ export function Choice({ label, name, value, options, onChoice }: ChoiceProps) {
         id={id}
         name={name}
         value={chosen}
-        onChange={({ currentTarget }) => {
+        required={placeholder !== undefined}
+        onInput={({ currentTarget }) => {
           setChosen(currentTarget.value);
           onChoice?.(currentTarget.value);
         }}
       >
+        {placeholder !== undefined && <option value="">{placeholder}</option>}
         {Object.entries(options).map(([one, text]) => (
-          <option value={one}>{text}</option>
+          <option key={one} value={one}>
+            {text}
+          </option>
         ))}
       </select>
     </div>
-  );
-}
-
-/** Buttons for what is seldom needed, behind one. */
-export function More({
-  label = t.more,
-  children,
-}: {
-  label?: string;
-  children: ComponentChildren;
-}) {
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <>
-      <button
-        type="button"
-        aria-expanded={isOpen}
-        aria-label={label}
-        onClick={() => setOpen(!isOpen)}
-      >
-        {t.more}
-      </button>
-      <span class="more" hidden={!isOpen}>
-        {children}
-      </span>
-    </>
   );
 }
 
@@ -123,35 +151,16 @@ export function Table({
   );
 }
 
-export async function copy(text: string): Promise<void> {
-  // Without TLS a page has no clipboard.
-  if (!isSecureContext) return void prompt(t.copy, text);
-  await navigator.clipboard.writeText(text);
-  tell(t.copied);
-}
+/** Returns the value of a form field by its name; empty if there is no such field. */
+export type FormValues = (name: string) => string;
 
-/** A line for a shell, ready to copy. */
-export function Command({ line }: { line: string }) {
-  return (
-    <p class="command">
-      <code>{line}</code>
-      <Button act={() => copy(line)}>{t.copy}</Button>
-    </p>
-  );
-}
-
-export function download(name: string, from: string | Uint8Array): void {
-  const href =
-    typeof from === 'string'
-      ? from
-      : URL.createObjectURL(new Blob([from.slice()], { type: 'application/octet-stream' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
-
-/** Keeps a form from being sent, and gives its fields by name. */
-export function submitted(event: Event): (name: string) => string {
-  event.preventDefault();
-  const data = new FormData(event.currentTarget as HTMLFormElement);
+export function formValues(form: HTMLFormElement | null): FormValues {
+  const data = new FormData(form ?? undefined);
   return (name) => (data.get(name) ?? '') as string;
+}
+
+/** Handles a submit event in the page. */
+export function submitted(event: Event): FormValues {
+  event.preventDefault();
+  return formValues(event.currentTarget as HTMLFormElement);
 }

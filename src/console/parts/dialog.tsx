@@ -1,11 +1,13 @@
-/** Dialogs: one at a time, and a login over it. */
+/** Modal dialogs and their forms. One is open at a time, with the login on top of it. */
 import { signal } from '@preact/signals';
 import { type ComponentChildren, Fragment, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Objection } from '../api/calls.ts';
-import { changesMade, session } from '../api/session.ts';
+import { UserError } from '../api/calls.ts';
+import { isDisconnected, reloads } from '../api/freshness.ts';
+import { session } from '../api/session.ts';
 import { t } from '../texts/texts.ts';
-import { Command, Field, submitted } from './controls.tsx';
+import { Command } from './command.tsx';
+import { Field, type FormValues, formValues, submitted } from './controls.tsx';
 import { Failure } from './states.tsx';
 
 const current = signal<VNode | null>(null);
@@ -33,7 +35,7 @@ export function Label() {
   );
 }
 
-/** With `stays`, Escape does not close it: something would be lost. */
+/** With `stays`, Escape does not close the dialog, because input would be lost. */
 export function Dialog({
   title,
   stays = false,
@@ -47,7 +49,7 @@ export function Dialog({
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
-    // Closing gives the focus back to where it was.
+    // Closing returns the focus to where it was.
     return () => dialog?.close();
   }, []);
   const onClose = (): void => {
@@ -66,67 +68,87 @@ export function Dialog({
         <h2>{title}</h2>
         <Label />
       </div>
+      {isDisconnected.value && <p class="box bad">{t.errors.unreachable}</p>}
       {children}
     </dialog>
   );
 }
 
 interface FormProps {
-  /** The text of the button that does it; without one there is only something to read. */
+  /** The label of the submit button. Without it, the dialog only shows information. */
   action?: string | undefined;
-  /** Returns false to keep the dialog open. */
-  run?: (given: (name: string) => string) => unknown;
-  /** Has to be typed first. */
+  run?: (values: FormValues) => unknown;
+  /** Makes the submit button red. Unless there is a `word`, Cancel gets the focus. */
+  isDanger?: boolean;
+  /** Must be typed to confirm. */
   word?: string | undefined;
-  /** The same for a shell. */
-  command?: string;
+  /** The equivalent shell command. A function follows the form's values. */
+  command?: string | undefined | ((values: FormValues) => string | undefined);
+  /** Omits Cancel, and keeps the dialog open after `run`. */
   stays?: boolean;
   buttons?: ComponentChildren;
   children?: ComponentChildren;
 }
 
-export function Form({ action, run, word, command, stays = false, buttons, children }: FormProps) {
+export function Form({
+  action,
+  run,
+  isDanger = false,
+  word,
+  command,
+  stays = false,
+  buttons,
+  children,
+}: FormProps) {
+  const form = useRef<HTMLFormElement>(null);
+  const [values, setValues] = useState(() => formValues(null));
   const [{ isBusy, error }, setState] = useState<{ isBusy: boolean; error?: unknown }>({
     isBusy: false,
   });
-  const submit = async (given: (name: string) => string): Promise<void> => {
+  const readValues = (): void => {
+    if (typeof command === 'function') setValues(() => formValues(form.current));
+  };
+  useLayoutEffect(readValues, []);
+  const submit = async (submittedValues: FormValues): Promise<void> => {
     if (isBusy || action === undefined) return;
     const own = opened;
     setState({ isBusy: true });
     try {
-      if (word !== undefined && given('word').trim() !== word.trim())
-        throw new Objection(t.notTheWord(word));
-      if ((await run?.(given)) !== false && own === opened && !stays) closeDialog();
-      changesMade.value++;
+      if (word !== undefined && submittedValues('word').trim() !== word.trim())
+        throw new UserError(t.notTheWord(word));
+      await run?.(submittedValues);
+      if (own === opened && !stays) closeDialog();
       setState({ isBusy: false });
     } catch (failure) {
       setState({ isBusy: false, error: failure });
     }
+    // Even a failed action may have changed something.
+    reloads.value++;
   };
   return (
-    <form onSubmit={(event) => void submit(submitted(event))}>
+    <form ref={form} onInput={readValues} onSubmit={(event) => void submit(submitted(event))}>
       {children}
       {word !== undefined && <Field label={t.typeWord(word)} name="word" autofocus />}
       <Failure error={error} />
       <footer>
         {!stays && (
-          <button type="button" onClick={closeDialog}>
+          <button type="button" autofocus={isDanger && word === undefined} onClick={closeDialog}>
             {action === undefined ? t.close : t.cancel}
           </button>
         )}
         {buttons}
         {action !== undefined && (
-          <button type="submit" class="main" aria-disabled={isBusy}>
+          <button type="submit" class={isDanger ? 'main danger' : 'main'} aria-disabled={isBusy}>
             {isBusy ? t.working : action}
           </button>
         )}
       </footer>
-      {command !== undefined && <Command line={command} />}
+      <Command line={typeof command === 'function' ? command(values) : command} />
     </form>
   );
 }
 
-/** Opens a question. If `run` fails, the dialog says why, and keeps what was typed. */
+/** Opens a dialog with a form. If `run` fails, the dialog shows the error and keeps the input. */
 export function ask({
   title,
   body,

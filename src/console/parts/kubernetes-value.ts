@@ -1,7 +1,7 @@
 /** A Kubernetes object as the page shows it. Loaded, with its table, when the first one is opened. */
 import { kubernetesObject, yamlOf } from '../bytes/kubernetes.ts';
 import table from '../bytes/kubernetes-fields.json';
-import { type Bytes, bytesOf, shellWord } from '../bytes/text.ts';
+import { type Bytes, bytesOf, shellLine } from '../bytes/text.ts';
 
 interface Named {
   readonly kind?: string;
@@ -14,7 +14,7 @@ export interface KubernetesView {
   readonly yaml: string;
   readonly title: string;
   readonly owner: string | undefined;
-  readonly command: string;
+  readonly command: string | undefined;
 }
 
 export function kubernetesView(value: Bytes): KubernetesView | undefined {
@@ -23,11 +23,14 @@ export function kubernetesView(value: Bytes): KubernetesView | undefined {
   const kind = String(object['kind']);
   const { name = '', namespace, ownerReferences } = (object['metadata'] ?? {}) as Named;
   const owner = ownerReferences?.[0];
-  const word = (text: unknown): string => shellWord(bytesOf(String(text)));
+  const scope = namespace === undefined ? [] : [`--namespace=${namespace}`];
+  const group = /^(.+)\//.exec(String(object['apiVersion']))?.[1];
+  const resource = `${kind.toLowerCase()}${group === undefined ? '' : `.${group}`}/${name}`;
   return {
     yaml: yamlOf(object),
     title: `${kind} ${name}`,
     owner: owner && `${owner.kind} ${owner.name}`,
-    command: `kubectl edit ${word(`${kind.toLowerCase()}/${name}`)}${namespace === undefined ? '' : ` --namespace=${word(namespace)}`}`,
+    command:
+      name === '' ? undefined : shellLine(['kubectl', 'edit', resource, ...scope].map(bytesOf)),
   };
 }

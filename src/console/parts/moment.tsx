@@ -1,25 +1,44 @@
-/** The choice of a moment in history: an age, a time or a revision. */
+/** Form fields that select a point in history: an age, a time or a revision. */
 import { useState } from 'preact/hooks';
-import { call, Objection } from '../api/calls.ts';
+import { call, UserError } from '../api/calls.ts';
 import { loadSession, nowMs, session } from '../api/session.ts';
 import { ago } from '../texts/numbers.ts';
 import { t } from '../texts/texts.ts';
-import { Choice, Field } from './controls.tsx';
+import { Choice, Field, type FormValues } from './controls.tsx';
 
 const AGES_MS = [0, 60_000, 600_000, 3_600_000, 86_400_000];
 
-export function MomentFields({ label, ageMs }: { label: string; ageMs: number }) {
-  const [how, setHow] = useState(String(ageMs));
-  const ages = Object.fromEntries(AGES_MS.map((ms) => [ms, ago(ms)]));
+/** The ages that this member can resolve to a revision: it records times only from its start. */
+function knownAgesMs(): number[] {
+  const { timesSinceMs } = session();
+  return AGES_MS.filter((ms) => ms === 0 || (timesSinceMs > 0 && ms <= nowMs() - timesSinceMs));
+}
+
+/**
+ * Preselects the greatest known age up to `ageMs`. If that is "now" although `ageMs` is not,
+ * `fallback` may select the member's start instead.
+ */
+export function MomentFields({
+  label,
+  ageMs,
+  fallback = '0',
+}: {
+  label: string;
+  ageMs: number;
+  fallback?: '0' | 'start';
+}) {
+  const [ages] = useState(knownAgesMs);
+  const [how, setHow] = useState(String(ages.findLast((ms) => ms > 0 && ms <= ageMs) ?? fallback));
+  const { revision, compactRevision, timesSinceMs } = session();
+  const options = {
+    ...Object.fromEntries(ages.map((ms) => [ms, ago(ms)])),
+    start: t.sinceStart(timesSinceMs),
+    time: t.aTime,
+    revision: t.aRevision,
+  };
   return (
     <>
-      <Choice
-        label={label}
-        name="how"
-        value={how}
-        options={{ ...ages, time: t.aTime, revision: t.aRevision }}
-        onChoice={setHow}
-      />
+      <Choice label={label} name="how" value={how} options={options} onChoice={setHow} />
       {how === 'time' && (
         <Field label={t.time} name="time" type="datetime-local" step={1} required />
       )}
@@ -29,7 +48,7 @@ export function MomentFields({ label, ageMs }: { label: string; ageMs: number })
           name="revision"
           type="number"
           min={1}
-          placeholder={String(session().revision)}
+          placeholder={`${Math.max(1, compactRevision)} – ${revision}`}
           required
         />
       )}
@@ -37,13 +56,17 @@ export function MomentFields({ label, ageMs }: { label: string; ageMs: number })
   );
 }
 
-export async function chosenRevision(given: (name: string) => string): Promise<number> {
-  const how = given('how');
-  if (how === 'revision') return Number(given('revision'));
-  if (how === '0') return (await loadSession()).revision;
-  const { revision } = await call('RevisionAt', {
-    timeMs: how === 'time' ? Date.parse(given('time')) : nowMs() - Number(how),
-  });
-  if (revision === 0) throw new Objection(t.timeUnknown);
+export async function chosenRevision(values: FormValues): Promise<number> {
+  const how = values('how');
+  const { revision: current, timesSinceMs } = await loadSession();
+  if (how === '0') return current;
+  if (how === 'revision') {
+    if (Number(values('revision')) > current) throw new UserError(t.errors.future);
+    return Number(values('revision'));
+  }
+  const timeMs =
+    { start: timesSinceMs, time: Date.parse(values('time')) }[how] ?? nowMs() - Number(how);
+  const { revision } = await call('RevisionAt', { timeMs: Math.round(timeMs) });
+  if (revision === 0) throw new UserError(t.timeUnknown(timesSinceMs));
   return revision;
 }

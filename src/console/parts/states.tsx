@@ -1,36 +1,57 @@
-/** The states that everything which is loaded can be in. */
+/** The loading, failed and stale states of loaded data. */
+import type { IconNode } from 'lucide';
 import type { ComponentChildren } from 'preact';
-import { CallError, Objection } from '../api/calls.ts';
+import { UserError } from '../api/calls.ts';
+import { isDisconnected, isStale } from '../api/freshness.ts';
 import { session } from '../api/session.ts';
+import { CallError } from '../api/transport.ts';
 import type { Load } from '../api/use-load.ts';
 import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
 
 const MEANINGS = [
-  [/no leader|timed out|leader changed/, 'noLeader'],
+  [/Kubernetes objects are read-only/, 'kubernetes'],
+  [/no leader/, 'noLeader'],
+  [/timed out|leader changed/, 'timeout'],
   [/space exceeded/, 'noSpace'],
   [/compacted/, 'compacted'],
+  [/future revision/, 'future'],
   [/too large|larger than/, 'tooLarge'],
   [/authentication failed/, 'login'],
   [/auth token|name is empty|auth store is old/, 'loggedOut'],
   [/unhealthy cluster|not enough started/, 'majority'],
   [/lease not found/, 'lease'],
+  [/name already exists/, 'exists'],
 ] as const;
 
-function inWords(error: Error): string {
-  if (error instanceof Objection) return error.message;
+function explain(error: Error): string {
+  if (error instanceof UserError) return error.message;
   if (error.name === 'AbortError') return t.errors.stopped;
-  if (!(error instanceof CallError))
-    return error instanceof TypeError ? t.errors.unreachable : t.errors.other;
+  if (!(error instanceof CallError)) return t.errors.other;
   if (error.message.includes('permission denied')) return t.denied(session().user, session().roles);
-  return t.errors[MEANINGS.find(([pattern]) => pattern.test(error.message))?.[1] ?? 'other'];
+  const meaning = error.isUnreachable
+    ? 'unreachable'
+    : (MEANINGS.find(([pattern]) => pattern.test(error.message))?.[1] ?? 'other');
+  const isInDoubt = error.isWrite && (meaning === 'unreachable' || meaning === 'timeout');
+  return isInDoubt ? `${t.errors[meaning]} ${t.outcomeUnknown}` : t.errors[meaning];
 }
 
-export function Failure({ error, retry }: { error: unknown; retry?: () => void }) {
+export function Failure({
+  error,
+  retry,
+  children,
+}: {
+  error: unknown;
+  retry?: () => void;
+  children?: ComponentChildren;
+}) {
   if (!(error instanceof Error)) return null;
-  const isOwn = error instanceof Objection || error.name === 'AbortError';
+  const isOwn = error instanceof UserError || error.name === 'AbortError';
   return (
     <div class="box bad" role="alert">
-      <p>{inWords(error)}</p>
+      <p>
+        {explain(error)} {children}
+      </p>
       {!isOwn && (
         <p>
           <code>{error.message}</code>
@@ -45,6 +66,11 @@ export function Failure({ error, retry }: { error: unknown; retry?: () => void }
   );
 }
 
+export function Spinner() {
+  return <div class="loading" role="img" aria-label={t.loading} />;
+}
+
+/** Data whose refresh has failed stays on the page, but is greyed out and dated. */
 export function Loaded<T>({
   of,
   children,
@@ -53,14 +79,41 @@ export function Loaded<T>({
   children: (data: T) => ComponentChildren;
 }) {
   const { result, error, reload } = of;
+  // The banner for a lost connection speaks for all loads.
+  const isOffline = isDisconnected.value;
   return (
     <>
-      <Failure error={error} retry={reload} />
-      {result !== undefined && children(result.data)}
-      {result === undefined && error === undefined && (
-        <div class="loading" role="img" aria-label={t.loading} />
+      {!isOffline && (
+        <Failure error={error} retry={reload}>
+          {result !== undefined && t.dataFrom(result.timeMs)}
+        </Failure>
       )}
+      {result !== undefined && (
+        <div class={error === undefined || isStale.value ? 'loaded' : 'loaded stale'}>
+          {children(result.data)}
+        </div>
+      )}
+      {result === undefined && isOffline && <p class="empty">{t.notLoaded}</p>}
+      {result === undefined && !isOffline && error === undefined && <Spinner />}
     </>
+  );
+}
+
+export function Empty({
+  icon,
+  text,
+  children,
+}: {
+  icon: IconNode;
+  text: string;
+  children?: ComponentChildren;
+}) {
+  return (
+    <div class="empty">
+      <Icon of={icon} />
+      <p>{text}</p>
+      {children}
+    </div>
   );
 }
 

@@ -3,9 +3,9 @@ import { type Load, useLoad } from '../api/use-load.ts';
 import type { Answered } from '../api/wire.ts';
 import type { Bytes } from '../bytes/text.ts';
 
-const TYPING_MS = 120;
+const TYPING_MS = 60;
 
-/** The names below a prefix that contain a text, asked for when typing pauses. */
+/** The keys under a prefix that contain a text. The request is sent when typing pauses. */
 export function useSearch(prefix: Bytes, text: Bytes, limit: number): Load<Answered<'Search'>> {
   return useLoad(
     async (stop) => {

@@ -3,17 +3,21 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { useLoad } from '../api/use-load.ts';
 import { difference } from '../bytes/changes.ts';
+import { highlighted } from '../bytes/highlight.ts';
+import { isKubernetes } from '../bytes/kubernetes-signature.ts';
 import { type Bytes, hexDump, shown, visible } from '../bytes/text.ts';
 import {
   FORMATTED_BYTES,
-  isKubernetes,
+  isReformatted,
   isSecret,
   kindOf,
   laidOut,
   readable,
+  type ValueKind,
 } from '../bytes/value.ts';
 import { t } from '../texts/texts.ts';
-import { Button, Command } from './controls.tsx';
+import { Command } from './command.tsx';
+import { Button } from './controls.tsx';
 import { Loaded } from './states.tsx';
 
 function Covered({ isCovered, children }: { isCovered: boolean; children: ComponentChildren }) {
@@ -27,11 +31,18 @@ function Covered({ isCovered, children }: { isCovered: boolean; children: Compon
   );
 }
 
-function Text({ text }: { text: string }) {
+function Text({ text, kind }: { text: string; kind: ValueKind }) {
   const [isWhole, setWhole] = useState(false);
   const part = useMemo(
-    () => visible(isWhole ? text : text.slice(0, FORMATTED_BYTES)),
-    [text, isWhole],
+    () =>
+      highlighted(visible(isWhole ? text : text.slice(0, FORMATTED_BYTES)), kind).map((token) =>
+        token.type === undefined ? (
+          token.text
+        ) : (
+          <span class={`syntax-${token.type}`}>{token.text}</span>
+        ),
+      ),
+    [text, kind, isWhole],
   );
   if (text === '') return <p class="quiet">{t.emptyValue}</p>;
   return (
@@ -62,8 +73,7 @@ function Kubernetes({ value }: { value: Bytes }) {
               <code class="tag">{visible(view.title)}</code>{' '}
               {view.owner !== undefined && t.ownedBy(visible(view.owner))}
             </p>
-            <Text text={view.yaml} />
-            <p class="quiet">{t.useKubectl}</p>
+            <Text text={view.yaml} kind="yaml" />
             <Command line={view.command} />
           </>
         )
@@ -98,7 +108,7 @@ export function ValueView({ name, value }: { name: Bytes; value: Bytes }) {
       {kind === 'kubernetes' && form === 'formatted' ? (
         <Kubernetes value={value} />
       ) : (
-        <Text text={text} />
+        <Text text={text} kind={form === 'hex' ? 'binary' : kind} />
       )}
     </Covered>
   );
@@ -127,7 +137,7 @@ export function Diff({
 }) {
   const load = useLoad(async () => {
     const [from, to] = [await comparable(name, before), await comparable(name, after)];
-    // Values may differ in nothing but their layout.
+    // The values may differ only in whitespace.
     return from === to
       ? difference(FORMS.raw(before ?? ''), FORMS.raw(after ?? ''))
       : difference(from, to);
@@ -135,6 +145,7 @@ export function Diff({
   if (before === after) return <p class="quiet">{t.sameValue}</p>;
   return (
     <Covered isCovered={isSecret(name, before ?? '') || isSecret(name, after ?? '')}>
+      {isReformatted(before ?? '', after ?? '') && <p class="warn-text">{t.reformatted}</p>}
       <Loaded of={load}>
         {(parts) => (
           <pre class="diff" role="group" aria-label={t.changes} tabIndex={0}>

@@ -16,9 +16,14 @@ function written(value: number, name: string, options?: Intl.NumberFormatOptions
 export const count = (value: number): string => written(value, 'count');
 export const percent = (share: number): string => written(share, 'percent', { style: 'percent' });
 export const brief = (value: number): string =>
-  written(value, 'brief', { notation: 'compact', maximumSignificantDigits: 3 });
-export const millis = (ms: number): string =>
-  written(ms, 'ms', { style: 'unit', unit: 'millisecond', maximumSignificantDigits: 2 });
+  value < 1
+    ? written(value, 'fraction', { maximumFractionDigits: 2 })
+    : written(value, 'brief', { notation: 'compact', maximumSignificantDigits: 3 });
+
+export function millis(ms: number): string {
+  const [value, unit] = ms < 1000 ? [ms, 'millisecond'] : [ms / 1000, 'second'];
+  return written(value, `short ${unit}`, { style: 'unit', unit, maximumSignificantDigits: 3 });
+}
 
 export function size(bytes: number): string {
   const step = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
@@ -54,7 +59,15 @@ export function countdown(ms: number): string {
   return `${Math.floor(seconds / 3600)}${new Date(1000 * (seconds % 3600)).toISOString().slice(13, 19)}`;
 }
 
+export function dateTime(ms: number): string {
+  return new Date(ms).toLocaleString(locale, {
+    dateStyle: 'medium',
+    timeStyle: 'medium',
+    hourCycle: 'h23',
+  });
+}
+
 export function clockTime(ms: number): string {
-  clock ??= new Intl.DateTimeFormat(locale, { timeStyle: 'medium', hour12: false });
+  clock ??= new Intl.DateTimeFormat(locale, { timeStyle: 'medium', hourCycle: 'h23' });
   return clock.format(ms);
 }

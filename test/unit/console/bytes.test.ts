@@ -10,7 +10,7 @@ import { kubernetesObject, yamlOf } from '../../../src/console/bytes/kubernetes.
 import { below, holds, partsOf } from '../../../src/console/bytes/ranges.ts';
 import { bytesOf, shellWord, shown, typed } from '../../../src/console/bytes/text.ts';
 import { indented } from '../../../src/console/bytes/value.ts';
-import { FEED_CHANGES_MAX, Feed } from '../../../src/console/pages/live/feed.ts';
+import { FEED_CHANGES_MAX, Feed } from '../../../src/console/pages/watch/feed.ts';
 import { ROOT } from '../../support/processes.ts';
 
 const source = (path: string): string => readFileSync(`${ROOT}/src/console/${path}`, 'utf8');
@@ -33,6 +33,7 @@ describe('console: bytes', () => {
       execFileSync('bash', ['-c', `printf %s ${shellWord(key)}`], { encoding: 'latin1' }),
       key,
     );
+    assert.equal(shellWord('\0tmp/'), undefined);
   });
 
   it('a prefix -> exactly the keys that begin so, within what may be read', () => {
@@ -77,17 +78,32 @@ describe('console: bytes', () => {
     assert.equal(merged('a\nb', 'a\nx', 'a\ny'), 'a\n<<<<<<<\nx\n=======\ny\n>>>>>>>');
   });
 
-  it('a file of keys, with BOM and CRLF or in UTF-16 -> the same bytes; another file -> none', () => {
-    const rows = [{ key: '\0\xff', value: '' }];
-    const text = `\ufeff${keyFileOf(rows).replaceAll('\n', '\r\n')}`;
+  it('a merge of JSON on one line keeps its formatting', () => {
+    const json = (a: number, b: number): string => `{"a": ${a}, "s": "x,}", "o": [{"b": ${b}}]}\n`;
+    assert.equal(merged(json(1, 1), json(2, 1), json(1, 3)), json(2, 3));
+  });
+
+  it('a file of keys, with BOM and CRLF or in UTF-16 -> the same bytes and leases', () => {
+    const rows = [{ key: '\0\xff', value: '', lease: 2n ** 62n + 1n }];
+    const text = `\ufeff${keyFileOf(rows, 1).replaceAll('\n', '\r\n')}`;
     for (const file of [
       Buffer.from(text),
+      Buffer.from(text.replace(/"(\d+)"/, '$1')),
       Buffer.from(text, 'utf16le'),
       Buffer.from(text, 'utf16le').swap16(),
     ])
       assert.deepEqual(readKeyFile(file), rows);
-    for (const other of ['', '[]', '{"kvs":[{"key":null}]}', '{"kvs":[{"key":"/a b!"}]}'])
-      assert.equal(readKeyFile(Buffer.from(other)), undefined);
+  });
+
+  it('a malformed file of keys -> the fault and its position', () => {
+    for (const [text, fault] of [
+      ['{"kvs":[\n {"key":x}]}', { kind: 'syntax', line: 2, column: 9 }],
+      ['[]', { kind: 'noKeys' }],
+      ['{"kvs":[{"key":"YQ=="},{"key":"/a b!"}]}', { kind: 'base64', path: 'kvs[1].key' }],
+      ['{"kvs":[{"key":"YQ==","value":"on"}]}', { kind: 'base64', path: 'kvs[0].value' }],
+      ['{"kvs":[{"key":"YQ=="},{"key":"YQ=="}]}', { kind: 'duplicate', path: 'kvs[1].key' }],
+    ] as const)
+      assert.throws(() => readKeyFile(Buffer.from(text)), { fault });
   });
 
   it('YAML reads back as what it was made of', () => {
@@ -118,7 +134,7 @@ describe('console: bytes', () => {
     }));
     feed.take({ created: true, header: { revision: 6000 }, watchId: 0n, events } as never, 5000);
     assert.deepEqual(
-      [feed.changes.length, feed.seen, feed.skipped, feed.next.get(0n)],
+      [feed.changes.length, feed.seen, feed.skipped, feed.startRevisions([''])[0]],
       [FEED_CHANGES_MAX, 7000, 950, 7001],
     );
   });
@@ -137,7 +153,7 @@ describe('console: bytes', () => {
         0.05,
       );
     };
-    for (const front of ['text', 'quiet', 'accent', 'good', 'warn', 'bad', 'edge']) {
+    for (const front of ['text', 'quiet', 'accent', 'good', 'warn', 'bad', 'violet', 'edge']) {
       for (const ground of [
         'ground',
         'surface',

@@ -1,59 +1,98 @@
-/** The questions that change users, roles, and whether they count. */
-import { call, keepToken, Objection } from '../../api/calls.ts';
+/** The dialogs that change users and roles, and that enable and disable authentication. */
+import { Lock, LockOpen, Plus } from 'lucide';
+import { useState } from 'preact/hooks';
+import { call, UserError } from '../../api/calls.ts';
+import { etcdctl } from '../../api/commands.ts';
+import { logIn, logOut } from '../../api/login.ts';
+import { mayAdminister, session } from '../../api/session.ts';
+import { storedToken } from '../../api/transport.ts';
 import { below } from '../../bytes/ranges.ts';
-import { bytesOf, shellWord, typed } from '../../bytes/text.ts';
+import { bytesOf, typed, visible } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
-import { Choice, Field } from '../../parts/controls.tsx';
+import type { Action } from '../../parts/actions.ts';
+import { Choice, Consent, Field, type FormValues } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { t } from '../../texts/texts.ts';
-import type { Right } from './rights.ts';
+import { type Permission, rangeInWords } from './permissions.ts';
 
 export type Holder = 'user' | 'role';
 export const itemOf = (kind: Holder, name: string): string => bytesOf(`${kind}/${name}`);
-const word = (name: string): string => shellWord(bytesOf(name));
+
+const ROOT = 'root';
+const PERMISSION_TYPES = ['read', 'write', 'readwrite'];
+
+/** No command while a name is still empty. */
+function commandFor(command: string, ...names: string[]): string | undefined {
+  return names.includes('') ? undefined : etcdctl(command, names.map(bytesOf));
+}
 
 function Passwords({ label }: { label: string }) {
   return (
     <>
       {!isSecureContext && <p class="box warn">{t.insecure}</p>}
       <Field label={label} name="password" type="password" autocomplete="new-password" required />
-      <Field label={t.onceMore} name="again" type="password" autocomplete="new-password" required />
+      <Field
+        label={t.confirmPassword}
+        name="again"
+        type="password"
+        autocomplete="new-password"
+        required
+      />
     </>
   );
 }
 
-function passwordOf(given: (name: string) => string): string {
-  if (given('password') !== given('again')) throw new Objection(t.passwordsDiffer);
-  return given('password');
+function passwordOf(values: FormValues): string {
+  if (values('password') !== values('again')) throw new UserError(t.passwordsDiffer);
+  return values('password');
 }
 
-export function askToAdd(kind: Holder): void {
+function askToAdd(kind: Holder): void {
   ask({
     title: t.add[kind],
     action: t.save,
-    command: `etcdctl ${kind} add NAME`,
+    // `etcdctl user add` reads what follows a colon as the password.
+    command: (values) =>
+      kind === 'user' && values('name').includes(':')
+        ? undefined
+        : commandFor(`${kind} add`, values('name')),
     body: (
       <>
         <Field label={t.name} name="name" required />
         {kind === 'user' && <Passwords label={t.password} />}
       </>
     ),
-    run: async (given) => {
-      const name = given('name');
+    run: async (values) => {
+      const name = values('name');
       await (kind === 'user'
-        ? call('UserAdd', { name, password: passwordOf(given) })
+        ? call('UserAdd', { name, password: passwordOf(values) })
         : call('RoleAdd', { name }));
       go('access', { item: itemOf(kind, name) });
     },
   });
 }
 
+export function addAction(kind: Holder): Action | false {
+  return mayAdminister() && { label: t.add[kind], icon: Plus, run: () => askToAdd(kind) };
+}
+
+function OwnAccessWarning({ user }: { user: string }) {
+  return user === session().user ? <p class="box warn">{t.affectsYou}</p> : null;
+}
+
 export function askToDelete(kind: Holder, name: string): void {
   ask({
-    title: t.deleteHolder[kind](name),
+    title: t.deleteHolder[kind](visible(name)),
+    body: (
+      <>
+        <p>{t.deleteHolderMeans[kind]}</p>
+        {kind === 'user' && <OwnAccessWarning user={name} />}
+      </>
+    ),
     word: name,
     action: t.delete,
-    command: `etcdctl ${kind} delete ${word(name)}`,
+    isDanger: true,
+    command: commandFor(`${kind} delete`, name),
     run: async () => {
       await (kind === 'user' ? call('UserDelete', { name }) : call('RoleDelete', { role: name }));
       go('access');
@@ -64,93 +103,167 @@ export function askToDelete(kind: Holder, name: string): void {
 export function askForPassword(name: string): void {
   ask({
     title: t.changePassword,
-    body: <Passwords label={t.passwordOf(name)} />,
+    body: <Passwords label={t.passwordOf(visible(name))} />,
     action: t.save,
-    command: `etcdctl user passwd ${word(name)}`,
-    run: (given) => call('UserChangePassword', { name, password: passwordOf(given) }),
+    command: commandFor('user passwd', name),
+    run: async (values) => {
+      const password = passwordOf(values);
+      await call('UserChangePassword', { name, password });
+      if (name === session().user && storedToken() !== '') await logIn(name, password);
+    },
   });
 }
 
-export function askForRole(user: string, roles: readonly string[]): void {
-  ask({
-    title: t.grantRole,
-    action: t.grant,
-    command: `etcdctl user grant-role ${word(user)} ROLE`,
-    body: (
+function RoleField({ roles }: { roles: readonly string[] }) {
+  const [chosen, setChosen] = useState('');
+  const options = Object.fromEntries(roles.map((role) => [role, visible(role)]));
+  return (
+    <>
       <Choice
         label={t.role}
         name="role"
-        options={Object.fromEntries(
-          [...roles.filter((role) => role !== 'root'), 'root'].map((role) => [role, role]),
-        )}
+        placeholder={t.selectRole}
+        options={options}
+        onChoice={setChosen}
       />
-    ),
-    run: (given) => call('UserGrantRole', { user, role: given('role') }),
+      {chosen === ROOT && (
+        <div class="box warn">
+          <Consent label={t.grantsRoot} />
+        </div>
+      )}
+    </>
+  );
+}
+
+export function askForRole(user: string, roles: readonly string[], held: readonly string[]): void {
+  const grantable = [...roles.filter((role) => role !== ROOT), ROOT].filter(
+    (role) => !held.includes(role),
+  );
+  ask({
+    title: t.grantRoleTitle(visible(user)),
+    action: t.grant,
+    command: (values) => commandFor('user grant-role', user, values('role')),
+    body: <RoleField roles={grantable} />,
+    run: (values) => call('UserGrantRole', { user, role: values('role') }),
   });
 }
 
-export function askForRight(name: string): void {
+export function askToRevokeRole(name: string, role: string): void {
   ask({
-    title: t.grantRight,
+    title: t.revokeRoleTitle(visible(role), visible(name)),
+    body: <OwnAccessWarning user={name} />,
+    action: t.revokeRole,
+    isDanger: true,
+    command: commandFor('user revoke-role', name, role),
+    run: () => call('UserRevokeRole', { name, role }),
+  });
+}
+
+function PermissionFields() {
+  const [key, setKey] = useState('');
+  const [scope, setScope] = useState('prefix');
+  return (
+    <>
+      <Choice label={t.scope} name="scope" options={t.scopes} onChoice={setScope} />
+      <Field
+        label={t.key}
+        name="key"
+        autofocus
+        required={scope !== 'prefix'}
+        onInput={({ currentTarget }) => setKey(currentTarget.value)}
+      />
+      <Choice label={t.permission} name="type" options={t.permissionTypes} />
+      {scope === 'prefix' && key === '' && (
+        <div class="box warn">
+          <Consent label={t.grantsAllKeys} />
+        </div>
+      )}
+    </>
+  );
+}
+
+export function askForPermission(name: string): void {
+  ask({
+    title: t.grantPermissionTitle(visible(name)),
     action: t.grant,
-    command: `etcdctl role grant-permission --prefix ${word(name)} read PREFIX`,
-    body: (
-      <>
-        <Field label={t.key} name="key" />
-        <Choice label={t.reach} name="reach" options={t.reaches} />
-        <Choice label={t.right} name="type" options={t.rights} />
-      </>
-    ),
-    run: (given) => {
-      const key = typed(given('key'));
-      const permType = Number(given('type')) as Right['permType'];
+    command: (values) => {
+      const command = `role grant-permission${values('scope') === 'prefix' ? ' --prefix' : ''}`;
+      const type = PERMISSION_TYPES[Number(values('type'))] ?? '';
+      return values('key') === ''
+        ? undefined
+        : etcdctl(command, [bytesOf(name), type, typed(values('key'))]);
+    },
+    body: <PermissionFields />,
+    run: (values) => {
+      const key = typed(values('key'));
+      const permType = Number(values('type')) as Permission['permType'];
       return call('RoleGrantPermission', {
         name,
-        perm: { permType, ...(given('reach') === 'prefix' ? below(key) : { key }) },
+        perm: { permType, ...(values('scope') === 'prefix' ? below(key) : { key }) },
       });
     },
   });
 }
 
-/** Root is recreated with a password: one that was made without can never get one, and nobody could log in. */
-export function askToEnable(users: readonly string[]): void {
-  const name = 'root';
-  const others = users.filter((user) => user !== name).length;
+export function askToRevokePermission(role: string, permission: Permission): void {
+  const { key, rangeEnd } = permission;
+  ask({
+    title: t.revokePermissionTitle(visible(role)),
+    body: <p>{rangeInWords(permission)}</p>,
+    action: t.revoke,
+    isDanger: true,
+    command: etcdctl('role revoke-permission', [
+      bytesOf(role),
+      key,
+      ...(rangeEnd === '' ? [] : [rangeEnd]),
+    ]),
+    run: () => call('RoleRevokePermission', { role, key, rangeEnd }),
+  });
+}
+
+/** Recreates root with a password: a user created without one can never get one, and could not log in. */
+async function askToEnable(): Promise<void> {
+  const name = ROOT;
+  const others = (await call('UserList', {})).users.filter((user) => user !== name).length;
   ask({
     title: t.authOn,
     action: t.authOn,
-    command: 'etcdctl user add root && etcdctl auth enable',
     body: (
       <>
         <Passwords label={t.passwordOf(name)} />
-        {[t.checks.root, t.checks.clients(others)].map((check) => (
-          <label class="check">
-            <input type="checkbox" required /> {check}
-          </label>
-        ))}
+        <Consent label={t.checks.root} />
+        <Consent label={t.checks.clients(others)} />
       </>
     ),
-    run: async (given) => {
-      const password = passwordOf(given);
-      const isThere = (await call('UserList', {})).users.includes(name);
-      const roles = isThere ? (await call('UserGet', { name })).roles : [];
-      if (isThere) await call('UserDelete', { name });
+    run: async (values) => {
+      const password = passwordOf(values);
+      const exists = (await call('UserList', {})).users.includes(name);
+      const roles = exists ? (await call('UserGet', { name })).roles : [];
+      if (exists) await call('UserDelete', { name });
       await call('UserAdd', { name, password });
       for (const role of new Set([name, ...roles]))
         await call('UserGrantRole', { user: name, role });
       await call('AuthEnable', {});
-      keepToken((await call('Authenticate', { name, password })).token);
+      await logIn(name, password);
     },
   });
 }
 
-export function askToDisable(): void {
+function askToDisable(): void {
   ask({
     title: t.authOff,
-    body: <p>{t.authIsOff}</p>,
+    body: <p>{t.authOffMeans}</p>,
     word: 'auth',
     action: t.authOff,
-    command: 'etcdctl auth disable',
-    run: () => call('AuthDisable', {}).then(() => keepToken('')),
+    isDanger: true,
+    command: etcdctl('auth disable'),
+    run: () => call('AuthDisable', {}).then(logOut),
   });
+}
+
+export function authAction(): Action | false {
+  if (!mayAdminister()) return false;
+  return session().isAuthEnabled
+    ? { label: t.authOff, icon: LockOpen, isDanger: true, run: askToDisable }
+    : { label: t.authOn, icon: Lock, run: askToEnable };
 }

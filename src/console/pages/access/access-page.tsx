@@ -1,55 +1,77 @@
-/** Who may do what. */
-import type { ComponentChildren } from 'preact';
+/** Users, roles and their permissions. */
+import { KeyRound, Plus, Shield, Trash, UserMinus, X } from 'lucide';
 import { useState } from 'preact/hooks';
-import { call, Objection } from '../../api/calls.ts';
+import { call } from '../../api/calls.ts';
 import { hasLeader, mayAdminister, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { textOf, typed, visible } from '../../bytes/text.ts';
 import { href, route } from '../../frame/route.ts';
-import { Button, Choice, Command, Field, submitted } from '../../parts/controls.tsx';
-import { tellChange } from '../../parts/notice.tsx';
-import { ForRoot, Loaded } from '../../parts/states.tsx';
+import type { ActionList } from '../../parts/actions.ts';
+import { Callout } from '../../parts/callout.tsx';
+import { Choice, Field, submitted } from '../../parts/controls.tsx';
+import { Buttons, Menu } from '../../parts/menu.tsx';
+import { Empty, ForRoot, Loaded } from '../../parts/states.tsx';
 import { t } from '../../texts/texts.ts';
 import {
+  addAction,
   askForPassword,
-  askForRight,
+  askForPermission,
   askForRole,
-  askToAdd,
   askToDelete,
-  askToDisable,
-  askToEnable,
+  askToRevokePermission,
+  askToRevokeRole,
+  authAction,
   type Holder,
   itemOf,
 } from './access-actions.tsx';
-import { mayUser, type Right, rangeInWords, rightsOf } from './rights.ts';
+import { mayUser, permissionsOf, rangeInWords } from './permissions.ts';
 
-function Role({ role, children }: { role: string; children?: ComponentChildren }) {
-  const load = useLoad((stop) => rightsOf(role, stop), [role]);
-  const isOpen = mayAdminister() && role !== 'root';
-  const revoke = async (perm: Right): Promise<void> => {
-    await call('RoleRevokePermission', { role, ...perm });
-    tellChange(t.done, () =>
-      call('RoleGrantPermission', { name: role, perm }).then(() => tellChange(t.done)),
-    );
-  };
+const POLL_MS = 10_000;
+
+/** While authentication is enabled, the server protects the root user and its role. */
+const isProtected = (name: string): boolean => name === 'root' && session().isAuthEnabled;
+
+function Role({ role, more = [] }: { role: string; more?: ActionList }) {
+  const load = useLoad((stop) => permissionsOf(role, stop), [role], POLL_MS);
+  const isEditable = mayAdminister() && role !== 'root';
+  const subject = t.roleNamed(visible(role));
   return (
     <section class="box">
       <div class="head">
-        <h2>{t.roleNamed(visible(role))}</h2>
-        {isOpen && <Button act={() => askForRight(role)}>{t.grantRight}</Button>}
-        {children}
+        <h2>{subject}</h2>
+        <Buttons
+          subject={subject}
+          of={[
+            isEditable && {
+              label: t.grantPermission,
+              icon: Plus,
+              run: () => askForPermission(role),
+            },
+          ]}
+        />
+        <Menu subject={subject} of={mayAdminister() ? more : []} />
       </div>
       <Loaded of={load}>
-        {(rights) =>
-          rights.length === 0 ? (
-            <p class="quiet">{t.noRights}</p>
+        {(permissions) =>
+          permissions.length === 0 ? (
+            <p class="quiet">{t.noPermissions}</p>
           ) : (
-            rights.map((right) => (
-              <p class="head">
-                <span class="tag">{Object.values(t.rights)[right.permType]}</span>{' '}
-                {rangeInWords(right)}{' '}
-                {isOpen && <Button act={() => revoke(right)}>{t.revoke}</Button>}
-              </p>
+            permissions.map((permission) => (
+              <div class="head permission">
+                <span class="tag">{Object.values(t.permissionTypes)[permission.permType]}</span>
+                <p>{rangeInWords(permission)}</p>
+                <Buttons
+                  subject={`${subject}: ${rangeInWords(permission)}`}
+                  of={[
+                    isEditable && {
+                      label: t.revoke,
+                      icon: X,
+                      isDanger: true,
+                      run: () => askToRevokePermission(role, permission),
+                    },
+                  ]}
+                />
+              </div>
             ))
           )
         }
@@ -59,46 +81,54 @@ function Role({ role, children }: { role: string; children?: ComponentChildren }
 }
 
 function User({ name, allRoles }: { name: string; allRoles: readonly string[] }) {
-  const load = useLoad((stop) => call('UserGet', { name }, stop), [name]);
-  const isNeeded = name === 'root' && session().isAuthEnabled;
-  const revoke = async (role: string): Promise<void> => {
-    await call('UserRevokeRole', { name, role });
-    tellChange(t.done, () =>
-      call('UserGrantRole', { user: name, role }).then(() => tellChange(t.done)),
-    );
-  };
+  const load = useLoad((stop) => call('UserGet', { name }, stop), [name], POLL_MS);
+  const subject = t.userNamed(visible(name));
+  const revoke = (role: string): ActionList => [
+    !(isProtected(name) && role === 'root') && {
+      label: t.revokeRole,
+      icon: UserMinus,
+      isDanger: true,
+      run: () => askToRevokeRole(name, role),
+    },
+  ];
+  const more: ActionList = [
+    { label: t.changePassword, icon: KeyRound, run: () => askForPassword(name) },
+    !isProtected(name) && {
+      label: t.deleteUser,
+      icon: Trash,
+      isDanger: true,
+      run: () => askToDelete('user', name),
+    },
+  ];
   return (
-    <>
-      <div class="head bar">
-        <h2>{t.userNamed(visible(name))}</h2>
-        {mayAdminister() && (
-          <>
-            <Button act={() => askForRole(name, allRoles)}>{t.grantRole}</Button>
-            <Button act={() => askForPassword(name)}>{t.changePassword}</Button>
-            {!isNeeded && <Button act={() => askToDelete('user', name)}>{t.delete}</Button>}
-          </>
-        )}
-      </div>
-      <Loaded of={load}>
-        {({ roles }) =>
-          roles.length === 0 ? (
-            <p class="box">{t.noRoles}</p>
-          ) : (
-            roles.map((role) => (
-              <Role key={role} role={role}>
-                {mayAdminister() && !(isNeeded && role === 'root') && (
-                  <Button act={() => revoke(role)}>{t.takeRole}</Button>
-                )}
-              </Role>
-            ))
-          )
-        }
-      </Loaded>
-    </>
+    <Loaded of={load}>
+      {({ roles }) => (
+        <>
+          <div class="head">
+            <h2>{subject}</h2>
+            <Buttons
+              subject={subject}
+              of={[
+                mayAdminister() && {
+                  label: t.grantRole,
+                  icon: Plus,
+                  run: () => askForRole(name, allRoles, roles),
+                },
+              ]}
+            />
+            <Menu subject={subject} of={mayAdminister() ? more : []} />
+          </div>
+          {roles.length === 0 && <p class="box">{t.noRoles}</p>}
+          {roles.map((role) => (
+            <Role key={role} role={role} more={revoke(role)} />
+          ))}
+        </>
+      )}
+    </Loaded>
   );
 }
 
-function Question({ users }: { users: readonly string[] }) {
+function PermissionCheck({ users }: { users: readonly string[] }) {
   const [asked, setAsked] = useState<{ given: (name: string) => string }>();
   const load = useLoad(
     async () =>
@@ -112,7 +142,7 @@ function Question({ users }: { users: readonly string[] }) {
       onSubmit={(event) => setAsked({ given: submitted(event) })}
       onInput={() => setAsked(undefined)}
     >
-      <h2>{t.question}</h2>
+      <h2>{t.checkPermission}</h2>
       <div class="bar">
         <Choice
           key={users.length}
@@ -120,9 +150,13 @@ function Question({ users }: { users: readonly string[] }) {
           name="user"
           options={Object.fromEntries(users.map((user) => [user, visible(user)]))}
         />
-        <Choice label={t.right} name="right" options={{ 0: t.rights[0], 1: t.rights[1] }} />
+        <Choice
+          label={t.permission}
+          name="right"
+          options={{ 0: t.permissionTypes[0], 1: t.permissionTypes[1] }}
+        />
         <Field label={t.key} name="key" data-key="/" required />
-        <button type="submit">{t.ask}</button>
+        <button type="submit">{t.check}</button>
       </div>
       <div role="status">
         <Loaded of={load}>
@@ -152,14 +186,9 @@ function Names({
     <section class="box">
       <div class="head bar">
         <h2>{t.holders[kind]}</h2>
-        {mayAdminister() && <Button act={() => askToAdd(kind)}>{t.add[kind]}</Button>}
+        <Buttons of={[addAction(kind)]} />
       </div>
-      {names.length === 0 && (
-        <>
-          <p class="quiet">{t.noneYet}</p>
-          <Command line={`etcdctl ${kind} add NAME`} />
-        </>
-      )}
+      {names.length === 0 && <p class="quiet">{t.noneYet}</p>}
       {names.map((name) => (
         <a
           class="line"
@@ -173,22 +202,19 @@ function Names({
   );
 }
 
-function Everybody({ users, roles }: { users: readonly string[]; roles: readonly string[] }) {
+function UsersAndRoles({ users, roles }: { users: readonly string[]; roles: readonly string[] }) {
   const { isAuthEnabled } = session();
   const chosen = route.value.item || itemOf('user', users[0] ?? '');
   const [, kind, name = ''] = /^(user|role)\/(.+)$/s.exec(textOf(chosen) ?? '') ?? [];
   return (
     <>
-      <div class={`box head bar ${isAuthEnabled ? 'good' : 'warn'}`}>
-        <p>{isAuthEnabled ? t.authIsOn : t.authIsOff}</p>
-        {mayAdminister() &&
-          (isAuthEnabled ? (
-            <Button act={askToDisable}>{t.authOff}</Button>
-          ) : (
-            <Button act={() => askToEnable(users)}>{t.authOn}</Button>
-          ))}
-      </div>
-      {users.length > 0 && <Question users={users} />}
+      <Callout
+        severity={isAuthEnabled ? 'good' : 'warn'}
+        title={isAuthEnabled ? t.authIsOn : t.authIsOff}
+        actions={<Buttons of={[authAction()]} />}
+      >
+        <p>{isAuthEnabled ? t.authOnMeans : t.authOffMeans}</p>
+      </Callout>
       <div class="columns">
         <div class="stack">
           <Names kind="user" names={users} chosen={chosen} />
@@ -197,10 +223,19 @@ function Everybody({ users, roles }: { users: readonly string[]; roles: readonly
         <div class="stack">
           {kind === 'user' && <User name={name} allRoles={roles} />}
           {kind === 'role' && (
-            <Role role={name}>
-              {mayAdminister() && <Button act={() => askToDelete('role', name)}>{t.delete}</Button>}
-            </Role>
+            <Role
+              role={name}
+              more={[
+                !isProtected(name) && {
+                  label: t.deleteRole,
+                  icon: Trash,
+                  isDanger: true,
+                  run: () => askToDelete('role', name),
+                },
+              ]}
+            />
           )}
+          {users.length > 0 && <PermissionCheck users={users} />}
         </div>
       </div>
     </>
@@ -209,24 +244,28 @@ function Everybody({ users, roles }: { users: readonly string[]; roles: readonly
 
 function Lists() {
   const load = useLoad(
-    async (stop) => {
-      if (!hasLeader.value) throw new Objection(t.accessNeedsLeader);
-      return Promise.all([call('UserList', {}, stop), call('RoleList', {}, stop)]);
-    },
-    [hasLeader.value],
+    (stop) => Promise.all([call('UserList', {}, stop), call('RoleList', {}, stop)]),
+    [],
+    POLL_MS,
   );
   return (
     <Loaded of={load}>
-      {([{ users }, { roles }]) => <Everybody users={users} roles={roles} />}
+      {([{ users }, { roles }]) => <UsersAndRoles users={users} roles={roles} />}
     </Loaded>
   );
 }
 
 export function AccessPage() {
   const { isRoot, roles } = session();
+  if (!hasLeader.value)
+    return (
+      <section class="box">
+        <Empty icon={Shield} text={t.accessNeedsLeader} />
+      </section>
+    );
   return (
     <>
-      <ForRoot what={t.holders.user}>
+      <ForRoot what={t.managingAccess}>
         <Lists />
       </ForRoot>
       {!isRoot && roles.map((role) => <Role role={role} />)}

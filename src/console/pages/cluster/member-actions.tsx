@@ -1,62 +1,154 @@
-/** The things that root can do to a member. */
+/** The actions on a member, and on alarms. */
+import { ArrowUp, ChartLine, Crown, Replace, Stethoscope, Trash, Wrench } from 'lucide';
 import { call } from '../../api/calls.ts';
+import { etcdctl, etcdutl } from '../../api/commands.ts';
+import { mayAdminister, session } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
 import { idText } from '../../bytes/text.ts';
-import { Button, More } from '../../parts/controls.tsx';
+import { go } from '../../frame/route.ts';
+import type { ActionList } from '../../parts/actions.ts';
+import { Command } from '../../parts/command.tsx';
 import { ask } from '../../parts/dialog.tsx';
-import { tell, tellChange } from '../../parts/notice.tsx';
+import { notify } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
+import { quorumOf } from './quorum.ts';
 
 export type ClusterFacts = Answered<'Members'>;
 export type ShownMember = ClusterFacts['members'][number];
+
+const DEACTIVATE = 2;
+const ALARM_TYPES = { NOSPACE: 1, CORRUPT: 2 } as const;
+type AlarmName = keyof typeof ALARM_TYPES;
 
 export function nameOf({ name, id }: ShownMember): string {
   return name || idText(id);
 }
 
-export function askToLead(member: ShownMember): void {
+export async function disarm(name: AlarmName): Promise<void> {
+  const { alarms } = await call('Members', {});
+  for (const { member } of alarms.filter((alarm) => alarm.name === name))
+    await call('Alarm', { action: DEACTIVATE, memberID: member, alarm: ALARM_TYPES[name] });
+}
+
+/** `etcdctl alarm disarm` clears every alarm, so it is equivalent only if there is no other kind. */
+export function disarmCommand(name: AlarmName, { alarms }: ClusterFacts): string | undefined {
+  return alarms.every((alarm) => alarm.name === name) ? etcdctl('alarm disarm') : undefined;
+}
+
+function askToLead(member: ShownMember, { members, leader }: ClusterFacts): void {
+  const leaderUrls = members.find(({ id }) => id === leader)?.clientUrls ?? [];
   ask({
     title: t.makeLeaderTitle(nameOf(member)),
     body: <p>{t.makeLeaderMeans}</p>,
     action: t.makeLeader,
-    command: `etcdctl move-leader ${idText(member.id)}`,
+    command: etcdctl('move-leader', [idText(member.id)], leaderUrls),
     run: () => call('MakeLeader', member),
   });
 }
 
-export function askToRemove(member: ShownMember, { members }: ClusterFacts): void {
+function askToPromote(member: ShownMember): void {
+  ask({
+    title: t.promoteTitle(nameOf(member)),
+    body: <p>{t.promoteMeans}</p>,
+    action: t.promote,
+    command: etcdctl('member promote', [idText(member.id)]),
+    run: () => call('MemberPromote', { ID: member.id }),
+  });
+}
+
+function askToDefragment(member: ShownMember): void {
+  ask({
+    title: t.defragmentTitle(nameOf(member)),
+    body: <p>{t.defragmentMeans}</p>,
+    action: t.defragment,
+    command: etcdctl('defrag', [], member.clientUrls.slice(0, 1)),
+    run: () => call('DefragmentMember', member).then(() => notify(t.defragmented(nameOf(member)))),
+  });
+}
+
+function askToRemove(member: ShownMember, { members }: ClusterFacts): void {
   const title = t.removeTitle(nameOf(member));
-  const voters = members.filter(({ id, isLearner }) => id !== member.id && !isLearner);
-  const working = voters.filter(({ isConnected }) => isConnected).length;
-  if (2 * working <= voters.length)
-    return ask({ title, body: <p class="box bad">{t.removeRefused(working, voters.length)}</p> });
+  const after = quorumOf(members.filter(({ id }) => id !== member.id));
+  if (after.spare < 0)
+    return ask({ title, body: <p class="box bad">{t.removeRefused(after.up, after.voters)}</p> });
   ask({
     title,
-    body: <p>{t.removeMeans}</p>,
+    body: (
+      <>
+        <p>{t.removeMeans}</p>
+        {!member.isLearner && <p>{t.afterRemoval(after.voters, after.spare)}</p>}
+        {member.id === session().member && <p class="box warn">{t.removesSelf}</p>}
+      </>
+    ),
     word: nameOf(member),
     action: t.remove,
-    command: `etcdctl member remove ${idText(member.id)}`,
+    isDanger: true,
+    command: etcdctl('member remove', [idText(member.id)]),
     run: () => call('MemberRemove', { ID: member.id }),
   });
 }
 
-export function MemberActions({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }) {
-  const { id, isLearner, isConnected, facts } = member;
-  const done = (): void => tellChange(t.done);
-  const defragment = (): Promise<void> => {
-    tell(t.working);
-    return call('DefragmentMember', { id }).then(done);
-  };
-  return (
-    <More label={t.moreOf(nameOf(member))}>
-      {facts !== undefined && <Button act={defragment}>{t.defragment}</Button>}
-      {isConnected && !isLearner && id !== cluster.leader && (
-        <Button act={() => askToLead(member)}>{t.makeLeader}</Button>
-      )}
-      {isConnected && isLearner && (
-        <Button act={() => call('MemberPromote', { ID: id }).then(done)}>{t.promote}</Button>
-      )}
-      <Button act={() => askToRemove(member, cluster)}>{t.remove}</Button>
-    </More>
+export function showTroubleshooting(member: ShownMember): void {
+  const { clientUrls, peerUrls } = member;
+  const body = (
+    <>
+      <dl>
+        <dt>{t.memberId}</dt>
+        <dd>
+          <code>{idText(member.id)}</code>
+        </dd>
+        <dt>{t.peerUrls}</dt>
+        <dd>
+          <code>{peerUrls.join(' ')}</code>
+        </dd>
+      </dl>
+      <ol>
+        {t.troubleshootSteps.map((step) => (
+          <li>{step}</li>
+        ))}
+      </ol>
+      <Command line={etcdctl('endpoint status', [], clientUrls)} />
+    </>
   );
+  ask({ title: t.troubleshootTitle(nameOf(member)), body });
+}
+
+function showReplacement(member: ShownMember): void {
+  const command = etcdutl('member replace', [idText(member.id)]);
+  ask({ title: t.replaceTitle(nameOf(member)), body: <p>{t.replaceMeans}</p>, command });
+}
+
+export function memberActions(member: ShownMember, cluster: ClusterFacts): ActionList {
+  const { id, isLearner, isConnected, facts } = member;
+  const administration: ActionList = [
+    facts !== undefined && {
+      label: t.defragment,
+      icon: Wrench,
+      run: () => askToDefragment(member),
+    },
+    isConnected &&
+      !isLearner &&
+      id !== cluster.leader && {
+        label: t.makeLeader,
+        icon: Crown,
+        run: () => askToLead(member, cluster),
+      },
+    isConnected &&
+      isLearner && { label: t.promote, icon: ArrowUp, run: () => askToPromote(member) },
+    !isConnected && { label: t.replace, icon: Replace, run: () => showReplacement(member) },
+    { label: t.remove, icon: Trash, isDanger: true, run: () => askToRemove(member, cluster) },
+  ];
+  return [
+    !isConnected && {
+      label: t.troubleshoot,
+      icon: Stethoscope,
+      run: () => showTroubleshooting(member),
+    },
+    facts !== undefined && {
+      label: t.seeCharts,
+      icon: ChartLine,
+      run: () => go('charts', { item: idText(id) }),
+    },
+    ...(mayAdminister() ? administration : []),
+  ];
 }

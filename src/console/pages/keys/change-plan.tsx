@@ -1,58 +1,130 @@
-/** Shows what an import, or a way back to an earlier state, would change; then changes what is ticked. */
+/** Previews the changes of an import, a restore or an undo, and applies those that are ticked. */
 import { useState } from 'preact/hooks';
-import { call, Objection } from '../../api/calls.ts';
-import { BULK, type KeyChange, readBelow, readKeys, type StoredKey } from '../../api/keys.ts';
+import { endedLeases, type KeyChange, type StoredKey } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
-import { type KeyAndValue, readKeyFile } from '../../bytes/key-file.ts';
-import { type Bytes, shown } from '../../bytes/text.ts';
-import { Button, Field } from '../../parts/controls.tsx';
-import { ask, Dialog, Form, openDialog } from '../../parts/dialog.tsx';
-import { chosenRevision, MomentFields } from '../../parts/moment.tsx';
+import type { KeyRecord } from '../../bytes/key-file.ts';
+import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
+import { idText, shown } from '../../bytes/text.ts';
+import { Button } from '../../parts/controls.tsx';
+import { Dialog, Form } from '../../parts/dialog.tsx';
 import { Diff } from '../../parts/value-view.tsx';
 import { t } from '../../texts/texts.ts';
-import { carryOut } from './key-actions.tsx';
 
-function puts(
-  wanted: readonly (KeyAndValue & { lease?: bigint })[],
+export interface PlannedChange extends KeyChange {
+  /** A change with a warning is not ticked at first. */
+  readonly warning?: string | undefined;
+}
+
+/** The puts that turn `present` into `wanted`. A key that has a lease keeps it. */
+export function putsFor(
+  wanted: readonly (KeyRecord & Pick<PlannedChange, 'warning'>)[],
   present: readonly StoredKey[],
-): KeyChange[] {
+): PlannedChange[] {
   const byKey = new Map(present.map((row) => [row.key, row]));
   return wanted
-    .map(({ key, value, lease }) => ({
-      key,
-      value,
-      was: byKey.get(key),
-      lease: byKey.get(key)?.lease ?? lease ?? 0n,
-    }))
+    .map(({ key, value, lease, warning }) => {
+      const was = byKey.get(key);
+      return { key, value, was, warning, lease: (was?.lease ?? 0n) || lease };
+    })
     .filter(({ was, value }) => was?.value !== value);
+}
+
+/** Drops the leases that have ended, with a warning: such a key would never expire. */
+export async function checkLeases(changes: readonly PlannedChange[]): Promise<PlannedChange[]> {
+  const puts = changes.filter(
+    ({ value, was, lease }) => value !== undefined && lease !== was?.lease,
+  );
+  const ended = await endedLeases(puts.map(({ lease }) => lease));
+  return changes.map((one) =>
+    one.value !== undefined && ended.has(one.lease)
+      ? { ...one, lease: 0n, warning: t.leaseIsGone(idText(one.lease)) }
+      : one,
+  );
+}
+
+/** Why a change cannot be made. The server enforces both rules; this only says so in advance. */
+function obstacleOf({ key, was, value }: KeyChange): string | undefined {
+  if (isKubernetes(key, was?.value ?? '') || isKubernetes(key, value ?? ''))
+    return t.managedByKubernetes;
+  return mayWrite(key) ? undefined : t.notWritable;
+}
+
+function Row({
+  change,
+  isTicked,
+  toggle,
+}: {
+  change: PlannedChange;
+  isTicked: boolean;
+  toggle: () => void;
+}) {
+  const { key, was, value, warning } = change;
+  const [isOpen, setOpen] = useState(false);
+  const obstacle = obstacleOf(change);
+  const effect = (value === undefined && 'delete') || (was === undefined && 'create') || 'change';
+  return (
+    <div class="planned">
+      <div class="head">
+        <label class="check">
+          <input
+            type="checkbox"
+            disabled={obstacle !== undefined}
+            checked={isTicked}
+            onChange={toggle}
+          />{' '}
+          <code>{shown(key)}</code>
+        </label>
+        <span
+          class={`tag ${obstacle === undefined ? { delete: 'bad', create: 'good', change: '' }[effect] : ''}`}
+        >
+          {obstacle ?? t.would[effect]}
+        </span>
+        <Button isPressed={isOpen} act={() => setOpen(!isOpen)}>
+          {t.changes}
+        </Button>
+      </div>
+      {warning !== undefined && <p class="warn-text">{warning}</p>}
+      {isOpen && <Diff name={key} before={was?.value} after={value} />}
+    </div>
+  );
 }
 
 interface PlanProps {
   title: string;
-  changes: readonly KeyChange[];
-  /** Keys whose lease has ended: they would come back for ever. */
-  orphans?: ReadonlySet<Bytes>;
+  note?: string | undefined;
+  changes: readonly PlannedChange[];
+  apply: (changes: readonly KeyChange[]) => Promise<void>;
 }
 
-function Plan({ title, changes, orphans = new Set() }: PlanProps) {
-  const [allowed] = useState(() => changes.filter(({ key }) => mayWrite(key)));
+export function Plan({ title, note, changes, apply }: PlanProps) {
+  const [{ allowed, sorted }] = useState(() => ({
+    allowed: changes.filter((one) => obstacleOf(one) === undefined),
+    // Warnings come first, since only the first rows are shown.
+    sorted: changes.toSorted(
+      (a, b) => Number(a.warning === undefined) - Number(b.warning === undefined),
+    ),
+  }));
   const [ticked, setTicked] = useState(
-    () => new Set(allowed.filter(({ key, value }) => value !== undefined && !orphans.has(key))),
+    () =>
+      new Set(allowed.filter(({ value, warning }) => value !== undefined && warning === undefined)),
   );
-  const [opened, setOpened] = useState<KeyChange>();
   const [rows, setRows] = useState(100);
-  const toggle = (one: KeyChange): void =>
+  const toggle = (one: PlannedChange): void =>
     setTicked(new Set(ticked.delete(one) ? ticked : ticked.add(one)));
   const deletes = [...ticked].filter(({ value }) => value === undefined).length;
   return (
     <Dialog title={title}>
       <Form
         action={ticked.size === 0 ? undefined : t.changeKeys(ticked.size)}
+        isDanger
         word={deletes > 1 ? String(deletes) : undefined}
-        run={() => carryOut([...ticked])}
+        run={() => apply([...ticked])}
       >
+        {note !== undefined && <p class="box warn">{note}</p>}
         <div class="head">
-          <p>{t.differing(changes.length)}</p>
+          <p>
+            {t.differing(changes.length)} {changes.length > 0 && t.selected(ticked.size)}
+          </p>
           {allowed.length > 1 && (
             <>
               <Button act={() => setTicked(new Set(allowed))}>{t.selectAll}</Button>
@@ -61,37 +133,8 @@ function Plan({ title, changes, orphans = new Set() }: PlanProps) {
           )}
         </div>
         <div class="options">
-          {changes.slice(0, rows).map((one) => (
-            <>
-              <div class="head">
-                <label class="check">
-                  <input
-                    type="checkbox"
-                    disabled={!mayWrite(one.key)}
-                    checked={ticked.has(one)}
-                    onChange={() => toggle(one)}
-                  />{' '}
-                  <code>{shown(one.key)}</code>
-                </label>
-                <small>
-                  {
-                    t.would[
-                      (one.value === undefined && 'delete') ||
-                        (orphans.has(one.key) && 'orphan') ||
-                        (one.was === undefined && 'create') ||
-                        'change'
-                    ]
-                  }
-                </small>
-                <Button
-                  isPressed={opened === one}
-                  act={() => setOpened(opened === one ? undefined : one)}
-                >
-                  {t.changes}
-                </Button>
-              </div>
-              {opened === one && <Diff name={one.key} before={one.was?.value} after={one.value} />}
-            </>
+          {sorted.slice(0, rows).map((one) => (
+            <Row change={one} isTicked={ticked.has(one)} toggle={() => toggle(one)} />
           ))}
           {changes.length > rows && (
             <Button act={() => setRows(rows + 500)}>{t.andMore(changes.length - rows)}</Button>
@@ -100,68 +143,4 @@ function Plan({ title, changes, orphans = new Set() }: PlanProps) {
       </Form>
     </Dialog>
   );
-}
-
-export async function showAsOf(prefix: Bytes, revision: number): Promise<void> {
-  const [then, now] = await Promise.all([readBelow(prefix, revision), readBelow(prefix)]);
-  const former = new Set(then.map(({ key }) => key));
-  const back = puts(then, now);
-  const ended = new Set<bigint>();
-  for (const ID of new Set(back.map(({ lease }) => lease))) {
-    if (ID !== 0n && (await call('LeaseTimeToLive', { ID })).TTL < 0) ended.add(ID);
-  }
-  const changes = [
-    ...back.map((one) => (ended.has(one.lease) ? { ...one, lease: 0n } : one)),
-    ...now
-      .filter(({ key }) => !former.has(key))
-      .map((was) => ({ key: was.key, was, value: undefined, lease: 0n })),
-  ];
-  const orphans = new Set(back.filter(({ lease }) => ended.has(lease)).map(({ key }) => key));
-  openDialog(
-    <Plan
-      title={t.asOfTitle(shown(prefix) || t.allKeys, revision)}
-      changes={changes}
-      orphans={orphans}
-    />,
-  );
-}
-
-export function askAsOf(prefix: Bytes): void {
-  ask({
-    title: t.asOf,
-    action: t.compare,
-    body: <MomentFields label={t.compareWith} ageMs={60_000} />,
-    run: async (given) => showAsOf(prefix, await chosenRevision(given)),
-  });
-}
-
-export function askToImport(): void {
-  let file: File | undefined;
-  ask({
-    title: t.import,
-    action: t.compare,
-    body: (
-      <>
-        <Field
-          label={t.file}
-          type="file"
-          required
-          onChange={({ currentTarget }) => {
-            file = currentTarget.files?.[0];
-          }}
-        />
-        <p>{t.importMeans}</p>
-      </>
-    ),
-    run: async () => {
-      const tooMuch = new Objection(t.tooMuch(BULK.keys, BULK.bytes));
-      if (file === undefined || file.size > 1.5 * BULK.bytes) throw tooMuch;
-      const rows = readKeyFile(new Uint8Array(await file.arrayBuffer()));
-      if (rows === undefined) throw new Objection(t.badFile);
-      if (rows.length > BULK.keys) throw tooMuch;
-      openDialog(
-        <Plan title={t.import} changes={puts(rows, await readKeys(rows.map(({ key }) => key)))} />,
-      );
-    },
-  });
 }

@@ -1,44 +1,75 @@
-/** Edits a key. A save holds only if the key is still as it was opened; otherwise both versions are shown. */
-import { useEffect, useState } from 'preact/hooks';
+/** The key editor. A save succeeds only if the key is unchanged since it was opened. */
+import { Braces, Plus } from 'lucide';
+import { useState } from 'preact/hooks';
 import { latin1 } from '../../../base/bytes.ts';
-import { call, Objection } from '../../api/calls.ts';
-import { change, type KeyChange } from '../../api/keys.ts';
-import { nowMs, session } from '../../api/session.ts';
-import type { Answered } from '../../api/wire.ts';
-import { merged } from '../../bytes/changes.ts';
-import { type Bytes, bytesOf, shown, typed, visible } from '../../bytes/text.ts';
-import { FORMATTED_BYTES, indented, isJson, kindOf, readable } from '../../bytes/value.ts';
+import { call, UserError } from '../../api/calls.ts';
+import { change, endedLeases, type KeyChange } from '../../api/keys.ts';
+import { mayWriteBelow, session } from '../../api/session.ts';
+import { hasConflictMarkers } from '../../bytes/changes.ts';
+import { syntaxErrorIn } from '../../bytes/json-syntax.ts';
+import { type Bytes, bytesOf, shown, typed } from '../../bytes/text.ts';
+import {
+  FORMATTED_BYTES,
+  indented,
+  isJson,
+  kindOf,
+  readable,
+  type ValueKind,
+} from '../../bytes/value.ts';
 import { go, route } from '../../frame/route.ts';
+import type { Action } from '../../parts/actions.ts';
 import { Button, Field } from '../../parts/controls.tsx';
 import { closeDialog, Dialog, Form, openDialog } from '../../parts/dialog.tsx';
 import { Editor } from '../../parts/editor.tsx';
+import { useUnsaved } from '../../parts/use-unsaved.ts';
 import { Diff } from '../../parts/value-view.tsx';
 import { t } from '../../texts/texts.ts';
-import { tellOfChanges } from './key-actions.tsx';
+import { Conflict, type Draft } from './conflict-dialog.tsx';
+import { reportChanges } from './key-actions.tsx';
 
-type Seen = KeyChange['was'];
-
-interface Draft {
-  readonly name: Bytes;
-  readonly was: Seen;
-  readonly value: Bytes;
+function edit(draft: Draft): void {
+  openDialog(<Edit draft={draft} />);
 }
 
-/** For a new key, `name` is how its name begins. */
-export function editKey(name: Bytes, was: Seen, value = was?.value ?? ''): void {
-  openDialog(<Edit name={name} was={was} value={value} />);
+/** For a new key, `name` is the initial text of the name field. */
+export function editKey(name: Bytes, was: KeyChange['was']): void {
+  edit({ name, was, value: was?.value ?? '', lease: was?.lease ?? 0n });
+}
+
+export function newKeyAction(folder: Bytes): Action | false {
+  return (
+    mayWriteBelow(folder) && {
+      label: t.newKey,
+      icon: Plus,
+      isMain: true,
+      shortcut: 'n',
+      run: () => editKey(folder, undefined),
+    }
+  );
 }
 
 async function save(draft: Draft): Promise<void> {
-  const { name: key, was, value } = draft;
-  const undoing = await change([{ key, was, value, lease: was?.lease ?? 0n }]);
-  if (undoing === undefined)
+  const { name: key, was, value, lease } = draft;
+  const reverts = await change([{ key, was, value, lease }]);
+  if (reverts === undefined) {
+    const [{ versions }, ended] = await Promise.all([
+      call('History', { key }),
+      endedLeases([lease]),
+    ]);
     return openDialog(
-      <Conflict draft={draft} theirs={(await call('History', { key })).versions[0]} />,
+      <Conflict
+        draft={draft}
+        theirs={versions[0]}
+        hasLeaseEnded={ended.size > 0}
+        edit={edit}
+        save={save}
+      />,
     );
-  tellOfChanges(undoing);
+  }
   const { folder } = route.value;
+  closeDialog();
   go('keys', { item: key, folder: key.startsWith(folder ?? '') ? folder : undefined });
+  reportChanges(reverts);
 }
 
 function fromBase64(text: string): Bytes | undefined {
@@ -49,129 +80,106 @@ function fromBase64(text: string): Bytes | undefined {
   }
 }
 
-/** Has the browser ask before the page is left. */
-function useUnsaved(isUnsaved: boolean): void {
-  useEffect(() => {
-    const hold = (event: Event): void => event.preventDefault();
-    if (isUnsaved) addEventListener('beforeunload', hold);
-    return () => removeEventListener('beforeunload', hold);
-  }, [isUnsaved]);
+/** Text that is being typed counts as JSON before it is valid. */
+function syntaxOf(text: string): ValueKind {
+  return /^\s*(?:\{|\[\s*[[{"\d\]])/.test(text) ? 'json' : kindOf('', bytesOf(text.slice(0, 1000)));
 }
 
-function Hint({ text, was }: { text: string; was: Seen }) {
-  if (/^<{7}$/m.test(text)) return <p class="box warn">{t.marksLeft}</p>;
-  return isJson(was?.value ?? '') && !isJson(text) && <p class="box warn">{t.noJsonAnyMore}</p>;
+function Hint({ text, draft }: { text: string; draft: Draft }) {
+  if (draft.isMerged === true && hasConflictMarkers(text))
+    return <p class="box warn">{t.conflictMarkers}</p>;
+  if (isJson(text) || !(isJson(draft.was?.value ?? '') || syntaxOf(text) === 'json')) return null;
+  const { line, column } = syntaxErrorIn(text);
+  return <p class="box warn">{t.invalidJson(line, column)}</p>;
 }
 
-function Edit({ name, was, value: first }: Draft) {
+/** In the name field, Enter moves to the value: `n`, a stray word and Enter must not create a key. */
+function onKeyDown(event: KeyboardEvent): void {
+  const form = (event.currentTarget as Element).closest('form');
+  if (event.key !== 'Enter' || event.isComposing) return;
+  if (event.ctrlKey || event.metaKey) {
+    event.preventDefault();
+    form?.requestSubmit();
+  } else if ((event.target as Element).matches('input')) {
+    event.preventDefault();
+    form?.querySelector<HTMLElement>('.editor')?.focus();
+  }
+}
+
+function FileField({ onValue }: { onValue: (value: Bytes) => void }) {
+  const load = async (input: HTMLInputElement): Promise<void> => {
+    const [file] = input.files ?? [];
+    if (file === undefined) return;
+    input.setCustomValidity(file.size > session().requestBytesMax ? t.errors.tooLarge : '');
+    if (input.reportValidity()) onValue(latin1(new Uint8Array(await file.arrayBuffer())));
+    else setTimeout(() => input.setCustomValidity(''), 3000);
+  };
+  return (
+    <Field
+      label={t.fromFile}
+      type="file"
+      onChange={({ currentTarget }) => void load(currentTarget)}
+    />
+  );
+}
+
+function Edit({ draft }: { draft: Draft }) {
+  const { name, was, value: first } = draft;
   const [isBinary] = useState(() => readable(first) === undefined);
   const [text, setText] = useState(() => readable(first) ?? btoa(first));
+  const [replacements, setReplacements] = useState(0);
   const [key, setKey] = useState(shown(name));
   const value = isBinary ? fromBase64(text) : bytesOf(text);
   const isChanged = value !== (was?.value ?? '');
   useUnsaved(isChanged);
-  const upload = async (input: HTMLInputElement): Promise<void> => {
-    const [file] = input.files ?? [];
-    if (file === undefined) return;
-    input.setCustomValidity(file.size > session().requestBytesMax ? t.errors.tooLarge : '');
-    if (input.reportValidity())
-      editKey(typed(key), was, latin1(new Uint8Array(await file.arrayBuffer())));
-    else setTimeout(() => input.setCustomValidity(''), 3000);
-  };
   const run = (): Promise<void> => {
-    if (value === undefined) throw new Objection(t.noBase64);
-    return save({ name: typed(key), was, value });
+    if (value === undefined) throw new UserError(t.noBase64);
+    if (draft.isMerged === true && hasConflictMarkers(text))
+      throw new UserError(t.resolveConflicts);
+    return save({ ...draft, name: typed(key), value });
   };
-  const onKeyDown = ({ key: pressed, ctrlKey, metaKey, currentTarget }: KeyboardEvent): void => {
-    if (pressed === 'Enter' && (ctrlKey || metaKey))
-      (currentTarget as Element).closest('form')?.requestSubmit();
+  const format = (): void => {
+    setText(indented(text));
+    setReplacements(replacements + 1);
   };
   const [label, isNew] = [isBinary ? t.valueAsBase64 : t.value, was === undefined];
   return (
     <Dialog title={isNew ? t.newKey : shown(name)} stays={isChanged}>
       <Form action={t.save} run={run}>
-        {isNew && (
-          <Field
-            label={t.key}
-            value={key}
-            required
-            onInput={({ currentTarget }) => setKey(currentTarget.value)}
-          />
-        )}
-        <div class="field" onKeyDown={onKeyDown}>
-          {label}
-          <Editor
-            text={text}
-            kind={kindOf('', first)}
-            label={label}
-            hasFocus={!isNew}
-            onText={setText}
-          />
+        <div class="stack" onKeyDown={onKeyDown}>
+          {isNew && (
+            <Field
+              label={t.key}
+              value={key}
+              required
+              onInput={({ currentTarget }) => setKey(currentTarget.value)}
+            />
+          )}
+          <div class="field">
+            {label}
+            <Editor
+              text={text}
+              replacements={replacements}
+              kind={syntaxOf(text)}
+              label={label}
+              hasFocus={!isNew}
+              onText={setText}
+            />
+          </div>
         </div>
-        <Field
-          label={t.fromFile}
-          type="file"
-          onChange={({ currentTarget }) => void upload(currentTarget)}
-        />
-        <Hint text={text} was={was} />
+        <div class="bar">
+          <FileField onValue={(loaded) => edit({ ...draft, name: typed(key), value: loaded })} />
+          <span class="spacer" />
+          {isJson(text) && (
+            <Button icon={Braces} act={format}>
+              {t.format}
+            </Button>
+          )}
+        </div>
+        <Hint text={text} draft={draft} />
         {was !== undefined && isChanged && text.length < FORMATTED_BYTES && (
           <Diff name={name} before={was.value} after={value} />
         )}
-      </Form>
-    </Dialog>
-  );
-}
-
-/** Undefined if one of them is no text. JSON on one line is merged field by field. */
-function mergeOf(values: readonly Bytes[]): Bytes | undefined {
-  const texts = values.map(readable).filter((text) => text !== undefined);
-  const isDense = texts.every((text) => isJson(text) && !text.trim().includes('\n'));
-  const [base = '', mine = '', theirs] = isDense ? texts.map(indented) : texts;
-  return theirs === undefined ? undefined : bytesOf(merged(base, mine, theirs));
-}
-
-function Conflict({
-  draft,
-  theirs,
-}: {
-  draft: Draft;
-  theirs: Answered<'History'>['versions'][number] | undefined;
-}) {
-  const { name, was, value } = draft;
-  const { revision = 0, author, isDelete } = theirs ?? {};
-  const now =
-    theirs === undefined || isDelete === true ? undefined : { ...theirs, modRevision: revision };
-  const before = was?.value;
-  const both = now && mergeOf([before ?? '', value, now.value]);
-  useUnsaved(true);
-  const buttons = (
-    <>
-      <Button act={closeDialog}>{t.useTheirs}</Button>
-      {both !== undefined && <Button act={() => editKey(name, now, both)}>{t.merge}</Button>}
-    </>
-  );
-  return (
-    <Dialog title={t.savedFirst} stays>
-      <Form
-        action={t.saveOver(revision)}
-        run={() => save({ ...draft, was: now })}
-        buttons={buttons}
-      >
-        {author !== undefined && (
-          <p>
-            {t.changedBy(nowMs() - author.timeMs, visible(author.user) || t.noLogin, author.member)}
-          </p>
-        )}
-        <div class="sides">
-          <div>
-            <h3>{t.yours}</h3>
-            <Diff name={name} before={before} after={value} />
-          </div>
-          <div>
-            <h3>{t.theirs}</h3>
-            <Diff name={name} before={before} after={now?.value} />
-          </div>
-        </div>
       </Form>
     </Dialog>
   );

@@ -1,43 +1,77 @@
-import { call, Objection } from '../../api/calls.ts';
-import { BY_MOD_REVISION } from '../../api/keys.ts';
-import { session } from '../../api/session.ts';
+/** Deletes a folder in one transaction, and promises an undo only if the browser can do it. */
+import { call, UserError } from '../../api/calls.ts';
+import { etcdctl, etcdutl } from '../../api/commands.ts';
+import { BULK, BY_MOD_REVISION } from '../../api/keys.ts';
+import { mayReadAllBelow, session } from '../../api/session.ts';
 import { partsOf } from '../../bytes/ranges.ts';
-import { type Bytes, shellWord, shown } from '../../bytes/text.ts';
+import { type Bytes, shown } from '../../bytes/text.ts';
 import { ask } from '../../parts/dialog.tsx';
-import { tellChange } from '../../parts/notice.tsx';
+import { notify, notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
-import { showAsOf } from './change-plan.tsx';
-import { Restorable, SomeKeys } from './key-actions.tsx';
+import { showAsOf } from './as-of.tsx';
+import { SomeKeys, showKubernetesRefusal, UndoConditions } from './key-actions.tsx';
 
 const LESS = 2;
+/** A scan of more keys than this takes long enough to be announced. */
+const SLOW_SCAN_KEYS = 10_000;
 
-/** Deletes the keys that were counted for the question, or none if any was written since. */
-export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
-  const { rows, total, revision } = await call('Page', { prefix });
+/** Resolves to the revision of the deletion. Deletes nothing if a key was written after `revision`. */
+async function deleteFolder(prefix: Bytes, revision: number): Promise<number> {
   const ranges = partsOf(prefix, session().readable);
+  const { succeeded, header } = await call('Txn', {
+    compare: ranges.map((range) => ({
+      ...range,
+      target: BY_MOD_REVISION,
+      result: LESS,
+      modRevision: revision + 1,
+    })),
+    success: ranges.map((requestDeleteRange) => ({ requestDeleteRange })),
+  });
+  if (!succeeded) throw new UserError(t.changedMeanwhile(0));
+  return header?.revision ?? 0;
+}
+
+function undoCommand(prefix: Bytes, revision: number): string | undefined {
+  if (!mayReadAllBelow(prefix)) return undefined;
+  return etcdutl(`undo --from-revision=${revision} --to-revision=${revision - 1} --apply`, [
+    prefix,
+  ]);
+}
+
+export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
+  const { rows, total } = await call('Page', { prefix });
+  if (total > SLOW_SCAN_KEYS) notify(t.scanning(total));
+  const { revision, keys, bytes, leasedKeys, kubernetesKey } = await call('Summary', { prefix });
+  if (kubernetesKey !== '') return showKubernetesRefusal(t.deleteFolder, kubernetesKey);
+  if (keys === 0) throw new UserError(t.nothingToDelete);
+  const canUndo = keys <= BULK.keys && bytes <= BULK.bytes;
+  const hasUndoCommand = undoCommand(prefix, revision) !== undefined;
   ask({
-    title: t.deleteTitle(total),
+    title: t.deleteTitle(keys),
     action: t.delete,
-    word: shown(prefix) || String(total),
+    isDanger: true,
+    word: shown(prefix) || String(keys),
     body: (
       <>
-        <SomeKeys keys={rows.map(({ key }) => key)} total={total} />
-        <Restorable />
+        <SomeKeys keys={rows.map(({ key }) => key)} total={keys} />
+        {canUndo ? (
+          <UndoConditions leasedKeys={leasedKeys} />
+        ) : (
+          <p class="box warn">
+            {t.tooLargeToUndo(BULK.keys, BULK.bytes)} {hasUndoCommand && t.undoCommandFollows}
+          </p>
+        )}
       </>
     ),
-    command: `etcdctl del --prefix -- ${shellWord(prefix)}`,
+    command: mayReadAllBelow(prefix) ? etcdctl('del --prefix', [prefix]) : undefined,
     run: async () => {
-      const { succeeded } = await call('Txn', {
-        compare: ranges.map((range) => ({
-          ...range,
-          target: BY_MOD_REVISION,
-          result: LESS,
-          modRevision: revision + 1,
-        })),
-        success: ranges.map((requestDeleteRange) => ({ requestDeleteRange })),
-      });
-      if (!succeeded) throw new Objection(t.changedMeanwhile(0));
-      tellChange(t.keysChanged(total), () => showAsOf(prefix, revision));
+      const deletedAt = await deleteFolder(prefix, revision);
+      const text = t.folderDeleted(keys, shown(prefix) || t.allKeys, deletedAt);
+      if (canUndo) notifyChange(text, { undo: () => showAsOf(prefix, deletedAt - 1) });
+      else
+        notifyChange(`${text} ${hasUndoCommand ? t.undoWith : ''}`, {
+          command: undoCommand(prefix, deletedAt),
+        });
     },
   });
 }

@@ -1,10 +1,13 @@
-/** Folders with their counts. They exist only as beginnings of keys: nothing is ever written for one. */
-import { useEffect, useState } from 'preact/hooks';
+/** The folder tree, with key counts. A folder is only a key prefix, and is not stored. */
+import { ChevronDown, ChevronRight, Database, Folder as FolderIcon } from 'lucide';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
+import { isDisconnected } from '../../api/freshness.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
 import { moved } from '../../frame/shortcuts.ts';
+import { Icon } from '../../parts/icon.tsx';
 import { Failure } from '../../parts/states.tsx';
 import { count } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
@@ -13,6 +16,8 @@ interface TreeProps {
   /** The folder that is open. */
   folder: Bytes;
   separator: Bytes;
+  /** On a narrow screen, the tree is hidden until the user asks for it. */
+  isRequested: boolean;
 }
 
 interface LevelProps extends TreeProps {
@@ -26,7 +31,7 @@ function Level({
   onEmpty,
   ...props
 }: LevelProps & { from?: Bytes; onEmpty?: (isEmpty: boolean) => void }) {
-  const { parent, separator, level, onFailure } = props;
+  const { folder, parent, separator, level, onFailure } = props;
   const { result, error } = useLoad(
     (stop) => call('Children', { prefix: parent, separator, from }, stop),
     [from],
@@ -35,7 +40,7 @@ function Level({
   const [goesOn, setGoesOn] = useState(false);
   const { folders = [], next = '' } = result?.data ?? {};
   useEffect(() => {
-    if (error !== undefined) onFailure(error);
+    onFailure(error);
     onEmpty?.(result !== undefined && folders.length === 0 && next === '');
   }, [result, error]);
   return (
@@ -44,7 +49,7 @@ function Level({
         <Folder key={one.prefix} {...props} {...one} />
       ))}
       {next !== '' &&
-        (goesOn ? (
+        (goesOn || (folder.startsWith(parent) && folder >= next) ? (
           <Level {...props} from={next} />
         ) : (
           <div
@@ -63,7 +68,13 @@ function Level({
 }
 
 function Folder({ prefix, keys, ...props }: LevelProps & { prefix: Bytes; keys: number }) {
-  const { folder, parent, level } = props;
+  const { folder, parent, level, isRequested } = props;
+  // A row may stand for several nested folders, such as `/services/web/` for `/services/`.
+  const isSelected = prefix.startsWith(folder) && folder.length > parent.length;
+  const row = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (isSelected) row.current?.scrollIntoView({ block: 'nearest' });
+  }, [isSelected, isRequested]);
   const [isOpen, setOpen] = useState(false);
   const [isLeaf, setLeaf] = useState(false);
   useEffect(() => setOpen(isOpen || folder.startsWith(prefix)), [folder]);
@@ -71,20 +82,22 @@ function Folder({ prefix, keys, ...props }: LevelProps & { prefix: Bytes; keys: 
     if (key === 'ArrowRight' || key === 'ArrowLeft') setOpen(key === 'ArrowRight');
   };
   const onClick = ({ target }: MouseEvent): void =>
-    (target as Element).tagName === 'I' ? setOpen(!isOpen) : go('keys', { folder: prefix });
+    (target as Element).closest('i') !== null ? setOpen(!isOpen) : go('keys', { folder: prefix });
   return (
     <>
       <div
+        ref={row}
         role="treeitem"
         aria-level={level}
         aria-expanded={isLeaf ? undefined : isOpen}
-        aria-selected={prefix === folder}
+        aria-selected={isSelected}
         tabIndex={-1}
         style={{ '--level': level }}
         onClick={onClick}
         onKeyDown={onKeyDown}
       >
-        <i aria-hidden="true" />
+        <i aria-hidden="true">{!isLeaf && <Icon of={isOpen ? ChevronDown : ChevronRight} />}</i>
+        <Icon of={FolderIcon} />
         <code>{shown(prefix.slice(parent.length))}</code> <small>{count(keys)}</small>
       </div>
       {isOpen && <Level {...props} parent={prefix} level={level + 1} onEmpty={setLeaf} />}
@@ -106,7 +119,7 @@ export function FolderTree(props: TreeProps) {
   return (
     <>
       <Failure
-        error={error}
+        error={isDisconnected.value ? undefined : error}
         retry={() => {
           setError(undefined);
           setTries(tries + 1);
@@ -121,6 +134,7 @@ export function FolderTree(props: TreeProps) {
           style={{ '--level': 2.5 }}
           onClick={() => go('keys', { folder: '' })}
         >
+          <Icon of={Database} />
           {t.allKeys}
         </div>
         <Level key={tries} {...props} parent="" level={2} onFailure={setError} />

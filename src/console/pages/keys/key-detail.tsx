@@ -1,25 +1,19 @@
-/** One key: its value, its past, and who made it so. */
+/** One key: its value, its history and the author of each version. */
+import { ChevronDown, ChevronUp, X } from 'lucide';
 import { useState } from 'preact/hooks';
-import { fromLatin1 } from '../../../base/bytes.ts';
 import { call } from '../../api/calls.ts';
-import type { KeyChange } from '../../api/keys.ts';
 import { mayWrite, nowMs, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import type { Answered } from '../../api/wire.ts';
 import { type Bytes, idText, shown, visible } from '../../bytes/text.ts';
-import { isKubernetes } from '../../bytes/value.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { moved } from '../../frame/shortcuts.ts';
-import { Button, copy, download, More } from '../../parts/controls.tsx';
-import { ask } from '../../parts/dialog.tsx';
+import { Button, IconButton } from '../../parts/controls.tsx';
 import { Loaded } from '../../parts/states.tsx';
 import { Diff, ValueView } from '../../parts/value-view.tsx';
-import { count } from '../../texts/numbers.ts';
+import { count, dateTime } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { editKey } from './edit-dialog.tsx';
-import { askToDeleteKeys, carryOut } from './key-actions.tsx';
-
-type Version = Answered<'History'>['versions'][number];
+import { type Version, VersionActions } from './version-actions.tsx';
 
 interface KeyProps {
   name: Bytes;
@@ -31,7 +25,7 @@ interface Past {
   readonly newest: Version | undefined;
   readonly versions: readonly Version[];
   readonly more: boolean;
-  /** The revision of the version behind the first of them; 0 for none. */
+  /** The revision of the next newer version after these; 0 for none. */
   readonly newer: number;
 }
 
@@ -57,25 +51,31 @@ async function pastOf(key: Bytes, wanted: number, stop: AbortSignal): Promise<Pa
 
 function authorship({ author, isDelete }: Version, before?: Version): string {
   if (author === undefined) return isDelete ? t.deletedUnknown : t.authorUnknown;
-  const ageMs = nowMs() - author.timeMs;
-  if (author.isLeaseEnd)
-    return t.endedWithLease(ageMs, before === undefined ? '' : idText(before.lease));
-  return (isDelete ? t.deletedBy : t.changedBy)(
-    ageMs,
-    visible(author.user) || t.noLogin,
+  const [ageMs, user, member] = [
+    nowMs() - author.timeMs,
+    visible(author.user) || t.anonymous,
     author.member || '?',
-  );
+  ];
+  if (!author.isLeaseEnd) return (isDelete ? t.deletedBy : t.changedBy)(ageMs, user, member);
+  const lease = before === undefined ? '' : idText(before.lease);
+  if (author.isRevocation) return t.leaseRevoked(ageMs, lease, user, member);
+  return author.isExpiry ? t.leaseExpired(ageMs, lease) : t.leaseEnded(ageMs, lease, user);
 }
 
 export function KeyDetail({ name, folder }: KeyProps) {
   const { revision } = route.value;
   const [anchor, setAnchor] = useState(revision);
-  const [held] = useState<{ past?: Past; anchor?: number; seen?: number | undefined }>({});
-  // A list of names tells for a fraction of the price whether there is anything new.
+  const [held] = useState<{ past?: Past; anchor?: number; seen?: string }>({});
+  // A keys-only Range is much cheaper than History, and shows whether the key has changed.
   const load = useLoad(
     async (stop) => {
-      const seen = (await call('Range', { key: name, keysOnly: true, serializable: true }, stop))
-        .kvs[0]?.modRevision;
+      const { kvs, header } = await call(
+        'Range',
+        { key: name, keysOnly: true, serializable: true },
+        stop,
+      );
+      // A missing key may have been created and deleted in the meantime, and a compaction drops versions.
+      const seen = `${kvs[0]?.modRevision ?? `-${header?.revision}`} ${session().compactRevision}`;
       if (held.past === undefined || seen !== held.seen || anchor !== held.anchor)
         Object.assign(held, { seen, anchor, past: await pastOf(name, anchor, stop) });
       return held.past as Past;
@@ -91,11 +91,11 @@ export function KeyDetail({ name, folder }: KeyProps) {
         <h2>
           <code>{shown(name.slice(0, 2000))}</code>
         </h2>
-        <Button letter="Escape" act={() => go('keys', { folder })}>
-          {t.close}
-        </Button>
+        <IconButton icon={X} label={t.close} letter="Escape" act={() => go('keys', { folder })} />
       </div>
-      <Loaded of={{ ...load, result: past && { data: past } }}>
+      <Loaded
+        of={{ ...load, result: past && { data: past, timeMs: load.result?.timeMs ?? Date.now() } }}
+      >
         {(data) => <Versions name={name} folder={folder} past={data} />}
       </Loaded>
     </>
@@ -137,7 +137,7 @@ function Versions({ past, ...props }: KeyProps & { past: Past }) {
           {t.oldVersion(version.revision)} {toNewest}
         </p>
       )}
-      <Actions name={name} newest={newest} version={version.isDelete ? before : version} />
+      <VersionActions name={name} newest={newest} version={version.isDelete ? before : version} />
       {version.isDelete ? (
         <p class="box">{authorship(version, before)}</p>
       ) : (
@@ -154,65 +154,15 @@ function Versions({ past, ...props }: KeyProps & { past: Past }) {
         </>
       )}
       <History {...props} past={past} at={at} />
-      {session().isRoot && <Origin revision={version.revision} />}
+      {session().isRoot && (
+        <Origin revision={version.revision} lease={version.isDelete ? before?.lease : 0n} />
+      )}
       {before === undefined ? (
         <p class="quiet">{t.oldestVersion}</p>
       ) : (
         <Diff name={name} before={valueIn(before)} after={valueIn(version)} />
       )}
     </>
-  );
-}
-
-function Actions({
-  name,
-  newest,
-  version,
-}: {
-  name: Bytes;
-  newest: Version;
-  version: Version | undefined;
-}) {
-  const was: KeyChange['was'] = newest.isDelete
-    ? undefined
-    : { ...newest, modRevision: newest.revision };
-  const { value = '', revision = 0 } = version ?? {};
-  const isOpen = version !== undefined && mayWrite(name) && !isKubernetes(name, value);
-  const restore = (): void =>
-    ask({
-      title: t.restoreTitle(revision),
-      action: t.restore,
-      body: <Diff name={name} before={was?.value} after={value} />,
-      run: () =>
-        carryOut([{ key: name, was, value, lease: was?.lease ?? 0n }]).then(() =>
-          go('keys', { ...route.value, revision: 0 }),
-        ),
-    });
-  return (
-    <div class="bar">
-      {isOpen &&
-        (revision === newest.revision ? (
-          <Button letter="e" act={() => editKey(name, was)}>
-            {t.edit}
-          </Button>
-        ) : (
-          <Button letter="r" act={restore}>
-            {t.restore}
-          </Button>
-        ))}
-      <Button letter="w" act={() => go('live', { item: name })}>
-        {t.watch}
-      </Button>
-      {isOpen && was !== undefined && (
-        <Button act={() => askToDeleteKeys([{ ...was, key: name }])}>{t.delete}</Button>
-      )}
-      <More>
-        <Button act={() => download(`${shown(name).split('/').at(-1)}.bin`, fromLatin1(value))}>
-          {t.download}
-        </Button>
-        <Button act={() => copy(btoa(value))}>{t.copyBase64}</Button>
-      </More>
-    </div>
   );
 }
 
@@ -234,12 +184,8 @@ function History({
         <h3>{t.history}</h3>
         {versions.length > 1 && (
           <>
-            <Button letter="[" act={() => show(at + 1)}>
-              {t.older}
-            </Button>
-            <Button letter="]" act={() => show(at - 1)}>
-              {t.newer}
-            </Button>
+            <IconButton icon={ChevronDown} label={t.older} letter="[" act={() => show(at + 1)} />
+            <IconButton icon={ChevronUp} label={t.newer} letter="]" act={() => show(at - 1)} />
           </>
         )}
       </div>
@@ -258,7 +204,7 @@ function History({
             role="option"
             aria-selected={number === at}
             onClick={() => show(number)}
-            title={version.author && new Date(version.author.timeMs).toLocaleString()}
+            title={version.author && dateTime(version.author.timeMs)}
           >
             <data>{count(version.revision)}</data>{' '}
             <small>
@@ -273,14 +219,15 @@ function History({
 }
 
 /** The line of an audit log about a revision, if any member has one. */
-function Origin({ revision }: { revision: number }) {
-  const found = useLoad((stop) => call('Origin', { revision }, stop), [revision]).result?.data;
+function Origin({ revision, lease = 0n }: { revision: number; lease: bigint | undefined }) {
+  const found = useLoad((stop) => call('Origin', { revision, lease }, stop), [revision]).result
+    ?.data;
   if (found === undefined || found.timeMs === 0) return null;
   return (
     <p class="quiet">
       {t.audited(
         nowMs() - found.timeMs,
-        visible(found.user) || t.noLogin,
+        visible(found.user) || t.anonymous,
         found.address,
         found.member,
       )}

@@ -1,12 +1,14 @@
 /** All keys below a folder, with an exact scrollbar. Only the rows on the screen exist. */
+import { KeyRound, Plus, Timer } from 'lucide';
 import { useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks';
 import { mayWriteBelow } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import { type Bytes, shellWord, shown } from '../../bytes/text.ts';
+import { type Bytes, shown } from '../../bytes/text.ts';
 import { go, route } from '../../frame/route.ts';
 import { moved } from '../../frame/shortcuts.ts';
-import { Button, Command } from '../../parts/controls.tsx';
-import { Loaded } from '../../parts/states.tsx';
+import { Button } from '../../parts/controls.tsx';
+import { Icon } from '../../parts/icon.tsx';
+import { Empty, Loaded } from '../../parts/states.tsx';
 import { count, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { editKey } from './edit-dialog.tsx';
@@ -28,18 +30,24 @@ export function KeyList(props: ListProps) {
     3000,
   );
   return (
-    <Loaded of={{ result: list.page && { data: list.total }, error: list.error, reload }}>
+    <Loaded
+      of={{
+        result: list.page && { data: list.total, timeMs: list.loadedMs },
+        error: list.error,
+        reload,
+      }}
+    >
       {(total) =>
         total > 0 ? (
           <Grid {...props} list={list} />
         ) : (
-          <div class="hits">
-            <p>{t.noKeys}</p>
+          <Empty icon={KeyRound} text={t.noKeys}>
             {mayWriteBelow(folder) && (
-              <Button act={() => editKey(folder, undefined)}>{t.firstKey}</Button>
+              <Button icon={Plus} act={() => editKey(folder, undefined)}>
+                {t.firstKey}
+              </Button>
             )}
-            <Command line={`etcdctl put ${shellWord(`${folder}greeting`)} hello`} />
-          </div>
+          </Empty>
         )
       }
     </Loaded>
@@ -140,7 +148,7 @@ function Row({
   const { key } = row;
   const onClick = ({ target }: MouseEvent): void => {
     list.cursor = position;
-    if ((target as Element).tagName === 'I') toggle(key);
+    if ((target as Element).closest('i') !== null) toggle(key);
     else go('keys', { item: key, folder });
   };
   return (
@@ -155,7 +163,11 @@ function Row({
         <code>
           <bdo dir="ltr">{shown((key.slice(folder.length) || key).slice(-500))}</bdo>
         </code>
-        {row.lease !== 0n && <small>{t.lease}</small>}
+        {row.lease !== 0n && (
+          <small role="img" aria-label={t.lease} title={t.lease}>
+            <Icon of={Timer} />
+          </small>
+        )}
       </span>
       <data role="gridcell">{row.size < 0 ? '–' : size(row.size)}</data>
       <data role="gridcell">{count(row.revision)}</data>

@@ -1,19 +1,23 @@
-/** Keys: folders, the keys below one, and one key. On a narrow screen, one of them at a time. */
+/** The Keys page: folders, the keys in one, and one key. A narrow screen shows one pane at a time. */
+import { Download, History, KeyRound, Radio, Trash, FolderTree as TreeIcon, X } from 'lucide';
 import { useEffect, useState } from 'preact/hooks';
 import { readBelow, readKeys } from '../../api/keys.ts';
-import { mayWrite, mayWriteBelow } from '../../api/session.ts';
+import { loadSession, mayWrite, mayWriteAllBelow, session } from '../../api/session.ts';
 import { foldersOf } from '../../bytes/ranges.ts';
 import { type Bytes, shown, typed } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { settings } from '../../frame/settings.ts';
-import { Button, More } from '../../parts/controls.tsx';
-import { Loaded } from '../../parts/states.tsx';
+import type { ActionList } from '../../parts/actions.ts';
+import { IconButton } from '../../parts/controls.tsx';
+import { Buttons, Menu } from '../../parts/menu.tsx';
+import { Empty, Loaded } from '../../parts/states.tsx';
 import { useSearch } from '../../parts/use-search.ts';
 import { t } from '../../texts/texts.ts';
-import { askAsOf, askToImport } from './change-plan.tsx';
-import { editKey } from './edit-dialog.tsx';
+import { askAsOf } from './as-of.tsx';
+import { newKeyAction } from './edit-dialog.tsx';
 import { askToDeleteFolder } from './folder-deletion.tsx';
 import { FolderTree } from './folder-tree.tsx';
+import { importAction } from './import-dialog.tsx';
 import { askToDeleteKeys, exportKeys } from './key-actions.tsx';
 import { KeyDetail } from './key-detail.tsx';
 import { KeyList } from './key-list.tsx';
@@ -44,19 +48,22 @@ function Selectable({ folder }: { folder: Bytes }) {
   const [chosen, setChosen] = useState<readonly Bytes[]>([]);
   const toggle = (key: Bytes): void =>
     setChosen(chosen.includes(key) ? chosen.filter((one) => one !== key) : [...chosen, key]);
+  const exportChosen = async (): Promise<void> =>
+    exportKeys(await readKeys(chosen), folder, (await loadSession()).revision);
+  const deleteChosen = async (): Promise<void> =>
+    askToDeleteKeys(await readKeys(chosen), () => setChosen([]));
+  const actions: ActionList = [
+    { label: t.export, icon: Download, run: exportChosen },
+    chosen.every(mayWrite) && { label: t.delete, icon: Trash, isDanger: true, run: deleteChosen },
+    { label: t.selectNone, icon: X, run: () => setChosen([]) },
+  ];
   return (
     <>
       <KeyList folder={folder} chosen={chosen} toggle={toggle} />
       {chosen.length > 0 && (
         <div class="bar">
-          {t.selected(chosen.length)}
-          <Button act={async () => exportKeys(await readKeys(chosen))}>{t.export}</Button>
-          {chosen.every(mayWrite) && (
-            <Button act={async () => askToDeleteKeys(await readKeys(chosen), () => setChosen([]))}>
-              {t.delete}
-            </Button>
-          )}
-          <Button act={() => setChosen([])}>{t.selectNone}</Button>
+          <strong class="spacer">{t.selected(chosen.length)}</strong>
+          <Buttons of={actions} subject={t.selected(chosen.length)} />
         </div>
       )}
     </>
@@ -76,20 +83,47 @@ function Path({ folder, separator }: { folder: Bytes; separator: Bytes }) {
   );
 }
 
+function folderActions(folder: Bytes): ActionList {
+  const exportFolder = async (): Promise<void> => {
+    const { revision } = await loadSession();
+    exportKeys(await readBelow(folder, revision), folder, revision);
+  };
+  return [
+    { label: t.asOf, icon: History, run: () => askAsOf(folder) },
+    { label: t.exportFolder, icon: Download, run: exportFolder },
+    importAction(folder),
+    mayWriteAllBelow(folder) && {
+      label: t.deleteFolder,
+      icon: Trash,
+      isDanger: true,
+      run: () => askToDeleteFolder(folder),
+    },
+  ];
+}
+
 export function KeysPage() {
   const separator = typed(settings.value.separator);
   const { item, folder = foldersOf(item, separator).at(-1) ?? '' } = route.value;
   const [text, setText] = useState('');
   const [showsTree, setShowsTree] = useState(false);
   useEffect(() => setShowsTree(false), [folder, item]);
-  const mayPut = mayWriteBelow(folder);
+  const subject = shown(folder) || t.allKeys;
+  if (session().readable.length === 0)
+    return (
+      <section class="box">
+        <Empty icon={KeyRound} text={t.noReadableKeys} />
+      </section>
+    );
   return (
     <>
       <div class="bar">
         <span class="narrow">
-          <Button isPressed={showsTree} act={() => setShowsTree(!showsTree)}>
-            {t.folders}
-          </Button>
+          <IconButton
+            icon={TreeIcon}
+            label={t.folders}
+            isPressed={showsTree}
+            act={() => setShowsTree(!showsTree)}
+          />
         </span>
         <Path folder={folder} separator={separator} />
         <input
@@ -100,28 +134,23 @@ export function KeysPage() {
           value={text}
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
-        {mayPut && (
-          <Button isMain letter="n" act={() => editKey(folder, undefined)}>
-            {t.newKey}
-          </Button>
-        )}
-        <Button letter="w" act={() => go('live', { folder })}>
-          {t.watchFolder}
-        </Button>
-        <More label={t.moreOf(shown(folder) || t.allKeys)}>
-          <Button act={() => askAsOf(folder)}>{t.asOf}</Button>
-          <Button act={async () => exportKeys(await readBelow(folder))}>{t.exportFolder}</Button>
-          {mayPut && (
-            <>
-              <Button act={askToImport}>{t.import}</Button>
-              <Button act={() => askToDeleteFolder(folder)}>{t.deleteFolder}</Button>
-            </>
-          )}
-        </More>
+        <Buttons
+          subject={subject}
+          of={[
+            { label: t.watchFolder, icon: Radio, shortcut: 'w', run: () => go('live', { folder }) },
+            newKeyAction(folder),
+          ]}
+        />
+        <Menu subject={subject} of={folderActions(folder)} />
       </div>
       <div class="panes" data-shows={(showsTree && 'tree') || (item === '' ? 'list' : 'detail')}>
         <section class="tree">
-          <FolderTree key={separator} folder={folder} separator={separator} />
+          <FolderTree
+            key={separator}
+            folder={folder}
+            separator={separator}
+            isRequested={showsTree}
+          />
         </section>
         <section class="list">
           {text === '' ? (
@@ -132,7 +161,7 @@ export function KeysPage() {
         </section>
         <section class="detail">
           {item === '' ? (
-            <p class="quiet">{t.chooseKey}</p>
+            <Empty icon={KeyRound} text={t.chooseKey} />
           ) : (
             <KeyDetail key={item} name={item} folder={folder} />
           )}

@@ -10,6 +10,7 @@ const LEAD = 60;
 
 export class ListWindow {
   page: Answered<'Page'> | undefined;
+  loadedMs = 0;
   error: unknown;
   /** Position of the top of the screen, in rows; and of the row that has the focus. */
   top = 0;
@@ -92,6 +93,7 @@ export class ListWindow {
         from,
         position: (from === '' ? first : 0) - LEAD,
       });
+      this.loadedMs = Date.now();
       this.error = undefined;
       hasMoved = Math.floor(this.top) !== first;
       const shift = from === '' ? 0 : this.page.fromPosition - first;

@@ -1,20 +1,20 @@
-/** Users and roles, and what they come to. */
+/** Reads and describes the permissions of roles. */
 import { call } from '../../api/calls.ts';
 import type { Answered } from '../../api/wire.ts';
 import { below, holds } from '../../bytes/ranges.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
 import { t } from '../../texts/texts.ts';
 
-export type Right = Answered<'RoleGet'>['perm'][number];
+export type Permission = Answered<'RoleGet'>['perm'][number];
 const READ_WRITE = 2;
 
-/** Role root may be held without having been made. */
-export async function rightsOf(role: string, stop?: AbortSignal): Promise<Right[]> {
+/** The root role can be granted without having been created. */
+export async function permissionsOf(role: string, stop?: AbortSignal): Promise<Permission[]> {
   if (role === 'root') return [{ permType: READ_WRITE, ...below('') }];
   return (await call('RoleGet', { role }, stop)).perm;
 }
 
-export function rangeInWords({ key, rangeEnd }: Right): string {
+export function rangeInWords({ key, rangeEnd }: Permission): string {
   if (rangeEnd === '') return t.ranges.one(shown(key));
   if (rangeEnd === '\0') return key <= '\0' ? t.allKeys : t.ranges.from(shown(key));
   return rangeEnd === below(key).rangeEnd
@@ -25,10 +25,10 @@ export function rangeInWords({ key, rangeEnd }: Right): string {
 /** Yes or no, with the role that decides. `wanted` is 0 to read, 1 to write. */
 export async function mayUser(name: string, wanted: number, key: Bytes): Promise<string> {
   for (const role of (await call('UserGet', { name })).roles) {
-    const right = (await rightsOf(role)).find(
+    const permission = (await permissionsOf(role)).find(
       (one) => [wanted, READ_WRITE].includes(one.permType) && holds(one, key),
     );
-    if (right !== undefined) return t.yesBy(role, rangeInWords(right));
+    if (permission !== undefined) return t.yesBy(role, rangeInWords(permission));
   }
   return t.noRoleAllows(name);
 }

@@ -1,18 +1,20 @@
-/** The changes that a watch brings, as many as a person can follow. */
+/** Buffers the events of a watch, at a rate that a person can follow. */
 import type { Answered } from '../../api/wire.ts';
 import type { Bytes } from '../../bytes/text.ts';
 
 export const FEED_CHANGES_MAX = 5000;
 const FEED_BYTES = 24_000_000;
-/** Of more changes than this in a second, the others are only counted. */
+/** Events beyond this many per second are only counted. */
 const PER_SECOND = 50;
 
 export interface SeenChange {
   readonly number: number;
   readonly key: Bytes;
   readonly revision: number;
-  /** Undefined for a change of the past. */
+  /** Undefined for an event that was replayed from history. */
   readonly timeMs: number | undefined;
+  readonly isCreate: boolean;
+  /** Undefined for a new key, or if the previous value was compacted. */
   readonly before: Bytes | undefined;
   readonly after: Bytes | undefined;
 }
@@ -27,9 +29,12 @@ export class Feed {
   skipped = 0;
   /** Only changes of keys that contain it are taken. */
   filter: Bytes = '';
-  /** By watcher: the revision that it would go on from. */
-  readonly next = new Map<bigint, number>();
-  /** The revision at the start of the watch: what is older is played, and none of it skipped. */
+  /** Events before this revision were compacted before the watch could receive them; 0 for none. */
+  compactedTo = 0;
+  /** The watched ranges, by watch ID, and the revision from which each would resume. */
+  #ranges: readonly string[] = [];
+  readonly #next = new Map<string, number>();
+  /** The revision at which the watch was opened. Older events are replayed, and never skipped. */
   #present = 0;
   #bytes = 0;
   #second = 0;
@@ -42,12 +47,31 @@ export class Feed {
     this.from = from;
   }
 
-  take({ created, header, watchId, events }: Answered<'Watch'>, nowMs: number): void {
-    if (created) this.#present = header?.revision ?? 0;
-    if (!this.next.has(watchId)) this.next.set(watchId, this.from || this.#present + 1);
+  /** To be called for each connection, with a name for the range of each watcher. */
+  startRevisions(ranges: readonly string[]): number[] {
+    this.#ranges = ranges;
+    return ranges.map((range) => this.#next.get(range) ?? this.from);
+  }
+
+  take(
+    { created, header, watchId, events, compactRevision }: Answered<'Watch'>,
+    nowMs: number,
+  ): void {
+    const range = this.#ranges[Number(watchId)] ?? '';
+    const current = header?.revision ?? 0;
+    if (created) {
+      this.#present = current;
+      if (!this.#next.has(range)) this.#next.set(range, this.from || current + 1);
+    } else if (compactRevision > 0) {
+      this.compactedTo = compactRevision;
+      this.#next.set(range, compactRevision);
+    } else if (watchId < 0n) {
+      // A progress notification: all watchers have received everything up to its revision.
+      for (const [one, next] of this.#next) this.#next.set(one, Math.max(next, current + 1));
+    }
     for (const { type, kv, prevKv } of events) {
       const { key, modRevision: revision } = kv;
-      this.next.set(watchId, revision + 1);
+      this.#next.set(range, revision + 1);
       if (!key.includes(this.filter)) continue;
       const timeMs = revision > this.#present ? nowMs : undefined;
       this.#add({
@@ -55,6 +79,7 @@ export class Feed {
         key,
         revision,
         timeMs,
+        isCreate: kv.version === 1,
         before: prevKv?.value,
         after: type === 0 ? kv.value : undefined,
       });

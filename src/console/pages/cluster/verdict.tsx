@@ -1,0 +1,147 @@
+/** One verdict on the cluster, followed by any further findings. Each says what to do next. */
+import { isStale } from '../../api/freshness.ts';
+import { mayAdminister } from '../../api/session.ts';
+import { idText } from '../../bytes/text.ts';
+import { go } from '../../frame/route.ts';
+import { Callout, type Severity } from '../../parts/callout.tsx';
+import { Button } from '../../parts/controls.tsx';
+import { ask } from '../../parts/dialog.tsx';
+import { t } from '../../texts/texts.ts';
+import {
+  type ClusterFacts,
+  disarm,
+  disarmCommand,
+  nameOf,
+  type ShownMember,
+  showTroubleshooting,
+} from './member-actions.tsx';
+import { quorumOf } from './quorum.ts';
+
+const SLOW_SYNC_US = 25_000;
+const FAR_BEHIND = 1000;
+const NEARLY_FULL = 0.8;
+
+interface Finding {
+  readonly severity: Severity;
+  /** The title, then paragraphs. */
+  readonly words: readonly string[];
+  readonly steps?: readonly string[];
+  readonly remedy?: readonly [label: string, act: () => void] | false;
+}
+
+const reclaim = (): NonNullable<Finding['remedy']> =>
+  mayAdminister() && [t.reclaim, () => go('care')];
+
+function availability({ members, leader }: ClusterFacts): Finding | false {
+  const { voters, up, needed, spare } = quorumOf(members);
+  const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
+  const [first] = down;
+  const detail = `${first === undefined ? '' : t.membersDown(down.map(nameOf).sort())} ${t.votersReached(up, voters, needed)}`;
+  if (spare < 0 && leader === 0n)
+    return { severity: 'bad', words: [t.verdicts.noQuorum, detail], steps: t.noQuorumSteps };
+  if (leader === 0n)
+    return { severity: 'bad', words: [t.verdicts.election, detail], steps: t.electionSteps };
+  if (first === undefined) return false;
+  // With a leader but no reachable majority, either this member is partly cut off or the leader is about to step down.
+  const verdict =
+    (spare < 0 && t.verdicts.cutOff) ||
+    (spare === 0 && t.verdicts.lastFailure) ||
+    t.verdicts.reduced(spare);
+  return {
+    severity: spare < 0 ? 'bad' : 'warn',
+    words: [verdict, detail],
+    remedy: [t.troubleshoot, () => showTroubleshooting(first)],
+  };
+}
+
+function alarmFindings(cluster: ClusterFacts): (Finding | false)[] {
+  const has = (name: string): boolean => cluster.alarms.some((alarm) => alarm.name === name);
+  const askToDisarm = (): void =>
+    ask({
+      title: t.disarmCorrupt,
+      body: <p>{t.disarmMeans}</p>,
+      word: 'CORRUPT',
+      action: t.disarmCorrupt,
+      isDanger: true,
+      command: disarmCommand('CORRUPT', cluster),
+      run: () => disarm('CORRUPT'),
+    });
+  return [
+    has('CORRUPT') && {
+      severity: 'bad',
+      words: t.findings.corrupt,
+      remedy: mayAdminister() && [t.disarmCorrupt, askToDisarm],
+    },
+    has('NOSPACE') && { severity: 'bad', words: t.findings.noSpace, remedy: reclaim() },
+  ];
+}
+
+function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding | false)[] {
+  const name = nameOf(member);
+  const warn = (words: readonly string[], remedy: Finding['remedy'] = false): Finding => ({
+    severity: 'warn',
+    words,
+    remedy,
+  });
+  if (!member.isConnected)
+    return [
+      member.isLearner &&
+        warn(t.findings.learnerDown(name), [t.troubleshoot, () => showTroubleshooting(member)]),
+    ];
+  const charts = [t.seeCharts, () => go('charts', { item: idText(member.id) })] as const;
+  const behind = member.behind > FAR_BEHIND && warn(t.findings.behind(name, member.behind), charts);
+  if (member.facts === undefined) return [behind];
+  const { size, quota, syncP99Us, isRepairing, isBackupFailing, backupError } = member.facts;
+  return [
+    size / quota > NEARLY_FULL &&
+      alarms.length === 0 &&
+      warn(t.findings.nearlyFull(name, size / quota), reclaim()),
+    isRepairing && warn(t.findings.repairing(name)),
+    isBackupFailing && warn([...t.findings.noBackup(name), backupError]),
+    behind,
+    syncP99Us > SLOW_SYNC_US && warn(t.findings.slowDisk(name, syncP99Us / 1000), charts),
+  ];
+}
+
+function healthy({ members, leader, ledMs }: ClusterFacts): Finding {
+  const [name = ''] = members.filter(({ id }) => id === leader).map(nameOf);
+  const summary = `${t.ledBy(members.length, name, ledMs)} ${t.tolerates(quorumOf(members).spare)}`;
+  return { severity: 'good', words: [t.verdicts.healthy, summary] };
+}
+
+/** `isCurrent` is false if the last request for `cluster` has failed. */
+export function Verdict({ cluster, isCurrent }: { cluster: ClusterFacts; isCurrent: boolean }) {
+  if (!isCurrent || isStale.value)
+    return (
+      <Callout severity="unknown" title={t.verdicts.unknown}>
+        <p>{t.lastKnown}</p>
+      </Callout>
+    );
+  const findings = [
+    availability(cluster),
+    ...alarmFindings(cluster),
+    ...cluster.members.flatMap((member) => memberFindings(member, cluster)),
+  ]
+    .filter((finding) => finding !== false)
+    .sort((a, b) => Number(b.severity === 'bad') - Number(a.severity === 'bad'));
+  return (findings.length === 0 ? [healthy(cluster)] : findings).map(
+    ({ severity, words: [title = '', ...paragraphs], steps, remedy = false }) => (
+      <Callout
+        severity={severity}
+        title={title}
+        actions={remedy === false ? undefined : <Button act={remedy[1]}>{remedy[0]}</Button>}
+      >
+        {paragraphs.map((text) => (
+          <p>{text}</p>
+        ))}
+        {steps !== undefined && (
+          <ol>
+            {steps.map((step) => (
+              <li>{step}</li>
+            ))}
+          </ol>
+        )}
+      </Callout>
+    ),
+  );
+}

@@ -1,0 +1,76 @@
+/** Imports keys from a file, after a preview. */
+import { Upload } from 'lucide';
+import { UserError } from '../../api/calls.ts';
+import { BULK, readKeys } from '../../api/keys.ts';
+import { mayWriteBelow } from '../../api/session.ts';
+import {
+  type ImportedRecord,
+  KeyFileError,
+  type KeyFileFault,
+  readKeyFile,
+} from '../../bytes/key-file.ts';
+import type { Bytes } from '../../bytes/text.ts';
+import type { Action } from '../../parts/actions.ts';
+import { Field } from '../../parts/controls.tsx';
+import { ask, openDialog } from '../../parts/dialog.tsx';
+import { t } from '../../texts/texts.ts';
+import { checkLeases, Plan, putsFor } from './change-plan.tsx';
+import { applyChanges } from './key-actions.tsx';
+
+function faultText(fault: KeyFileFault): string {
+  if (fault.kind === 'syntax') return t.invalidJson(fault.line, fault.column);
+  if (fault.kind === 'truncated') return t.importFaults.truncated(fault.keys, fault.total);
+  return fault.kind === 'noKeys' ? t.importFaults.noKeys : t.importFaults[fault.kind](fault.path);
+}
+
+function warningOf({ doubt }: ImportedRecord): string | undefined {
+  if (doubt === undefined) return undefined;
+  return doubt.kind === 'noValues'
+    ? t.importFaults.noValues
+    : t.importFaults.plainText(doubt.path, doubt.text);
+}
+
+async function readRecords(file: File): Promise<ImportedRecord[]> {
+  const tooMuch = new UserError(t.tooMuch(BULK.keys, BULK.bytes));
+  if (file.size > 1.5 * BULK.bytes) throw tooMuch;
+  try {
+    const records = readKeyFile(new Uint8Array(await file.arrayBuffer()));
+    if (records.length > BULK.keys) throw tooMuch;
+    return records;
+  } catch (error) {
+    throw error instanceof KeyFileError ? new UserError(faultText(error.fault)) : error;
+  }
+}
+
+function askToImport(): void {
+  let file: File | undefined;
+  ask({
+    title: t.import,
+    action: t.preview,
+    body: (
+      <>
+        <Field
+          label={t.file}
+          type="file"
+          required
+          onChange={({ currentTarget }) => {
+            file = currentTarget.files?.[0];
+          }}
+        />
+        <p>{t.importMeans}</p>
+      </>
+    ),
+    run: async () => {
+      const records = await readRecords(file as File);
+      const wanted = records.map((record) => ({ ...record, warning: warningOf(record) }));
+      const changes = await checkLeases(
+        putsFor(wanted, await readKeys(records.map(({ key }) => key))),
+      );
+      openDialog(<Plan title={t.import} changes={changes} apply={applyChanges} />);
+    },
+  });
+}
+
+export function importAction(folder: Bytes): Action | false {
+  return mayWriteBelow(folder) && { label: t.import, icon: Upload, run: askToImport };
+}

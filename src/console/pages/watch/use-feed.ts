@@ -1,0 +1,65 @@
+/** Keeps a watch open. After a pause or a lost connection, it resumes where it stopped. */
+import { useEffect, useState } from 'preact/hooks';
+import { watch } from '../../api/calls.ts';
+import { isDisconnected, isIdle } from '../../api/freshness.ts';
+import { isLoginNeeded } from '../../api/login.ts';
+import { nowMs, session } from '../../api/session.ts';
+import { CallError } from '../../api/transport.ts';
+import { partsOf } from '../../bytes/ranges.ts';
+import type { Place } from '../../frame/route.ts';
+import { Feed } from './feed.ts';
+
+const DRAW_MS = 250;
+const RETRY_MS = { first: 250, longest: 5000 };
+
+export type WatchState = 'connecting' | 'live' | 'reconnecting' | 'paused' | 'failed';
+
+export function useFeed({ item, folder = '', revision }: Place, isPaused: boolean) {
+  const [feed] = useState(() => new Feed(revision));
+  const [error, setError] = useState<Error>();
+  const [connection, setConnection] = useState<WatchState>('connecting');
+  const [, setDrawn] = useState(0);
+  const isWanted = !isPaused && !isIdle.value && !isLoginNeeded.value;
+  const isOn = isWanted && error === undefined && !isDisconnected.value;
+  const ranges = item === '' ? partsOf(folder, session().readable) : [{ key: item, rangeEnd: '' }];
+  useEffect(() => {
+    if (!isOn) return undefined;
+    if (ranges.length === 0) return setError(new CallError('permission denied'));
+    let [close, timer, waitMs] = [(): void => undefined, 0, RETRY_MS.first];
+    const onEnd = (failure: CallError): void => {
+      if (failure.message.includes('permission denied')) return setError(failure);
+      setConnection('reconnecting');
+      timer = setTimeout(connect, waitMs);
+      waitMs = Math.min(2 * waitMs, RETRY_MS.longest);
+    };
+    const connect = (): void => {
+      const starts = feed.startRevisions(ranges.map((range) => JSON.stringify(range)));
+      const requests = ranges.map((range, at) => ({
+        createRequest: { ...range, prevKv: true, startRevision: starts[at] ?? 0 },
+      }));
+      close = watch(
+        requests,
+        (response) => {
+          feed.take(response, nowMs());
+          setConnection('live');
+          if (!response.created && !response.canceled) waitMs = RETRY_MS.first;
+        },
+        onEnd,
+      );
+    };
+    connect();
+    const draws = setInterval(() => setDrawn(feed.seen + feed.compactedTo), DRAW_MS);
+    return () => {
+      close();
+      clearTimeout(timer);
+      clearInterval(draws);
+      setConnection('reconnecting');
+    };
+  }, [isOn, JSON.stringify(ranges)]);
+  const state =
+    (error !== undefined && 'failed') ||
+    (!isWanted && 'paused') ||
+    (!isOn && 'reconnecting') ||
+    connection;
+  return { feed, state, error, retry: () => setError(undefined) };
+}

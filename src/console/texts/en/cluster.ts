@@ -1,0 +1,207 @@
+/** Texts of the Cluster, Maintenance and Charts pages. */
+import { ago, clockTime, count, dateTime, duration, millis, percent, size } from '../numbers.ts';
+import { some } from './plural.ts';
+
+export const cluster = {
+  verdicts: {
+    healthy: 'The cluster is healthy',
+    unknown: 'Cluster status unknown',
+    noQuorum: 'No leader: quorum is lost, and all writes fail',
+    election: 'No leader: writes wait for an election',
+    cutOff: 'This member cannot reach a quorum',
+    lastFailure: 'One more failure stops all writes',
+    reduced: (spare: number) => `Fault tolerance is reduced to ${some(spare, 'more failure')}`,
+  },
+  lastKnown: 'Below is the last known state, which may have changed.',
+  ledBy: (members: number, leader: string, ms: number) =>
+    `${some(members, 'member')}. ${leader} has been the leader for at least ${duration(ms)}.`,
+  tolerates: (spare: number) =>
+    spare === 0
+      ? 'It has no fault tolerance, which takes at least 3 voting members.'
+      : `It tolerates ${some(spare, 'member failure')}.`,
+  membersDown: (names: readonly string[]) =>
+    `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable.`,
+  votersReached: (up: number, voters: number, needed: number) =>
+    `This member reaches ${up} of ${some(voters, 'voting member')}, including itself. A quorum is ${needed}.`,
+  noQuorumSteps: [
+    'Check another member. If it has a leader, only this member is cut off.',
+    'Start the members that are down with their data directories, and check the network between the peer URLs. The cluster then recovers by itself.',
+    'Only if a majority is lost for good, restore from a backup or a snapshot (etcdutl-ts restore).',
+  ],
+  electionSteps: [
+    'An election normally takes a few seconds. This page updates by itself.',
+    'If it takes longer, check the server logs for slow disks and network errors.',
+  ],
+  findings: {
+    corrupt: [
+      'Data corruption detected (CORRUPT)',
+      'Writes are rejected. Replace the member that has diverged, then clear the alarm.',
+    ],
+    noSpace: [
+      'The database quota is exceeded (NOSPACE)',
+      'Reads and deletes still work. Other writes are rejected until you reclaim space and clear the alarm.',
+    ],
+    learnerDown: (name: string) => [
+      `Learner ${name} is unreachable`,
+      'A learner does not vote, so quorum and fault tolerance are not affected.',
+    ],
+    nearlyFull: (name: string, share: number) => [
+      `${name} has used ${percent(share)} of its quota`,
+      'When it reaches the quota, the whole cluster rejects writes.',
+    ],
+    behind: (name: string, n: number) => [
+      `${name} is ${count(n)} raft entries behind`,
+      'Its clients wait, or read stale data. Check its disk and its network.',
+    ],
+    repairing: (name: string) => [
+      `${name} is repairing diverged data`,
+      'It rejects clients until the repair is complete.',
+    ],
+    noBackup: (name: string) => [
+      `The backup is failing on ${name}`,
+      'Recent writes may not be restorable.',
+    ],
+    slowDisk: (name: string, ms: number) => [
+      `Slow disk on ${name}: WAL fsync p99 is ${millis(ms)}`,
+      'This delays writes, and can cause elections. Give the member a dedicated SSD.',
+    ],
+  },
+  seeCharts: 'View charts',
+  member: 'Member',
+  members: 'Members',
+  allMembers: 'All members',
+  thisOne: 'this member',
+  status: 'Status',
+  up: 'Up',
+  down: 'Unreachable',
+  notStarted: 'Not started',
+  notKnown: 'Unknown',
+  downSince: (timeMs: number, ms: number) =>
+    `since ${ms < 86_400_000 ? clockTime(timeMs) : dateTime(timeMs)} (${duration(ms)})`,
+  downAtLeast: (ms: number) => `for at least ${duration(ms)}`,
+  role: 'Role',
+  memberRoles: { leader: 'Leader', follower: 'Follower', learner: 'Learner', voter: 'Voter' },
+  behind: 'Raft lag',
+  sizeOfQuota: 'Database size',
+  partOf: (part: number, whole: number) => `${size(part)} of ${size(whole)}`,
+  diskP99: 'WAL fsync p99',
+  version: 'Version',
+  runsEtcd: 'etcd (no statistics)',
+  memberId: 'Member ID',
+  peerUrls: 'Peer URLs',
+  troubleshoot: 'Troubleshoot',
+  troubleshootTitle: (name: string) => `Troubleshoot ${name}`,
+  troubleshootSteps: [
+    'Check that its process is running, and read its log. If it restarts with its data directory, it catches up by itself.',
+    'Check that the other members can connect to its peer URLs. If the command below succeeds, the fault is in the network or the peer certificates.',
+    'If its host or its data is lost for good, replace the member.',
+  ],
+  replace: 'Replace…',
+  replaceTitle: (name: string) => `Replace ${name}`,
+  replaceMeans:
+    'This command removes the member, adds a new one with the same name and peer URLs, and prints the settings with which to start it on an empty data directory. For another host, add --peer-urls.',
+  space: 'Space usage',
+  measured: (ms: number) => `Checked ${ago(ms)}`,
+  what: 'Content',
+  share: 'Share',
+  otherKeys: (prefix: string) => (prefix === '' ? 'Other keys' : `Other keys under ${prefix}`),
+  otherData: 'Other data and overhead',
+  freeable: 'Reclaimable by defragmentation',
+  backups: 'Backups',
+  noBackupUrl:
+    'Continuous backup is not configured on this member.\nSet --backup-url for point-in-time restore.',
+  location: 'Location',
+  encrypted: 'encrypted',
+  restorableFrom: 'Restorable from',
+  restorableTo: 'Restorable to',
+  restorePoint: (ms: number, revision: number) => `${dateTime(ms)}, revision ${count(revision)}`,
+  newestSnapshot: 'Newest snapshot',
+  noRestorePoint: 'Nothing can be restored yet: the backup has no snapshot of this cluster.',
+  backupUnverified:
+    'The newest point may not be restorable: a snapshot is not verified yet, or a log segment is missing.',
+  backupUnreadable: (reason: string) => `Failed to list the backup location: ${reason}`,
+  makeLeader: 'Make leader',
+  makeLeaderTitle: (name: string) => `Transfer leadership to ${name}?`,
+  makeLeaderMeans: 'Writes pause briefly during the transfer.',
+  promote: 'Promote',
+  promoteTitle: (name: string) => `Promote ${name} to a voting member?`,
+  promoteMeans: 'It then counts towards the quorum, and cannot become a learner again.',
+  remove: 'Remove',
+  removeTitle: (name: string) => `Remove ${name} from the cluster?`,
+  removeMeans: 'The member stops, and cannot rejoin with its data. This cannot be undone.',
+  afterRemoval: (voters: number, spare: number) =>
+    `The cluster will have ${some(voters, 'voting member')}, and tolerate ${some(spare, 'failure')}.`,
+  removesSelf: 'This member serves the console that you are using, so this page will stop working.',
+  removeRefused: (up: number, voters: number) =>
+    `This member cannot be removed: only ${up} of the remaining ${some(voters, 'voting member')} would be up, which is no quorum.`,
+  disarmCorrupt: 'Clear CORRUPT alarm',
+  disarmMeans:
+    'The cluster accepts writes again. If a member has still diverged, its clients keep reading incorrect data.',
+  diskSpace: 'Disk space',
+  reclaim: 'Reclaim space',
+  reclaimMeans:
+    'Reclaiming space runs these steps in order. Keep this tab open until they are done.',
+  compaction: 'Compaction',
+  compactHistory: 'Compact history',
+  compactBefore: 'Discard history older than',
+  compactMeans:
+    'Current values are kept. Older versions and deleted keys can no longer be read or restored, and watches that are further behind are cancelled. This cannot be undone.',
+  historyKept: (from: number, to: number) => `Revisions ${count(from)} to ${count(to)} are kept.`,
+  defragmentation: 'Defragmentation',
+  defragment: 'Defragment',
+  defragmentAll: 'Defragment all members',
+  defragmentTitle: (name: string) => `Defragment ${name}?`,
+  defragmentMeans:
+    'This returns the space of compacted history to the file system, one member at a time. It adds disk load while it runs.',
+  defragmented: (name: string) => `Defragmented ${name}.`,
+  wouldFree: (all: number, free: number) => `${size(all)}, of which ${size(free)} is reclaimable`,
+  skipped: { down: 'is unreachable, and is skipped', etcd: 'runs etcd: use etcdctl defrag' },
+  nospaceAlarm: 'NOSPACE alarm',
+  clearNospace: 'Clear NOSPACE alarm',
+  clearNospaceMeans: 'The cluster accepts writes again, until a member exceeds its quota.',
+  stillFull: (name: string, used: number, quota: number) =>
+    `The alarm was not cleared: ${name} still uses ${size(used)} of its ${size(quota)} quota. Delete keys and reclaim space, or raise --quota-backend-bytes.`,
+  noAlarm: 'There is no NOSPACE alarm.',
+  snapshot: 'Snapshot',
+  downloadSnapshot: 'Download snapshot',
+  snapshotMeans:
+    'A snapshot holds this member’s keys, history, leases and users, including password hashes. Store it securely.',
+  noSnapshot:
+    'A read-only console offers no snapshot while authentication is disabled, because a snapshot holds password hashes. Use etcdctl snapshot save.',
+  period: 'Period',
+  periods: { hour: 'Last hour', day: 'Last 24 hours' },
+  nothingRecorded:
+    'No samples yet. A member that has the console enabled records every 5 seconds for an hour, and every minute for a day.',
+  noSamplesOf: (names: readonly string[]) => `No data from ${names.join(', ')}`,
+  asTable: 'Show as table',
+  asChart: 'Show as chart',
+  copyQuery: 'Copy Prometheus query',
+  charts: {
+    writes: 'Writes',
+    reads: 'Reads',
+    latency: 'Request latency',
+    disk: 'Disk latency',
+    size: 'Database size',
+    memory: 'Memory',
+    connections: 'Clients',
+    raft: 'Raft',
+  },
+  measures: {
+    puts: 'Puts/s',
+    deletes: 'Deletes/s',
+    reads: 'Reads/s',
+    events: 'Watch events/s',
+    slow: 'Slow requests/s',
+    p50: 'Median',
+    p99: 'p99',
+    sync: 'WAL fsync p99',
+    commit: 'Backend commit p99',
+    size: 'On disk',
+    inUse: 'In use',
+    memory: 'Resident',
+    connections: 'Connections',
+    watchers: 'Watchers',
+    pending: 'Pending proposals',
+    elections: 'Leader changes',
+  },
+};
