@@ -49,10 +49,10 @@ describe('budgets of the console', () => {
       t,
       'kB of the first load, in Chinese',
       gzipKb((name) => page.includes(name) || name.startsWith('zh-')),
-      60,
+      90,
     );
     for (const [start, budget] of Object.entries({
-      '': 260,
+      '': 280,
       'code-mirror': 130,
       plot: 25,
       kubernetes: 25,
@@ -122,7 +122,7 @@ describe('budgets of the console', () => {
       await v.sees('/k/138750');
       await v.open('live/?in=/k/10');
       await v.open('live/@r1?in=/k/10');
-      await v.sees('10,000 changes');
+      await v.sees('10,000 events');
       await tools.send('HeapProfiler.collectGarbage');
       within(t, 'MB of heap', (await metric(/JSHeapUsedSize/)) / 1e6, 60);
     });

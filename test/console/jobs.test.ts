@@ -28,12 +28,21 @@ function walk(
   });
 }
 
-async function downloaded(visitor: Visitor, button: string): Promise<Buffer> {
-  const [download] = await Promise.all([
-    visitor.page.waitForEvent('download'),
-    visitor.press(button),
-  ]);
+async function downloaded(visitor: Visitor, start: () => Promise<void>): Promise<Buffer> {
+  const [download] = await Promise.all([visitor.page.waitForEvent('download'), start()]);
   return readFileSync(await download.path());
+}
+
+/** Takes `/many/` from 99,000 keys to one more than the console can undo. */
+async function promisesNoUndo(v: Visitor, member: ConsoleMember): Promise<void> {
+  await putAll(
+    member.api,
+    Array.from({ length: 1001 }, (_, at) => ({ key: `/many/more/${at}`, value: '' })),
+  );
+  await v.open('keys/?in=/many/');
+  await v.menu('/many/', 'Delete folder');
+  await v.sees('Delete 100,001 keys?');
+  await v.sees('The console cannot undo this');
 }
 
 for (const hands of ['mouse', 'keyboard'] as const) {
@@ -43,8 +52,8 @@ for (const hands of ['mouse', 'keyboard'] as const) {
 
     walk(hands, '1: look at a key and its past', async (v, member) => {
       await v.open();
-      await v.press(/Find or do/, 'Control+k');
-      await v.type('Find or do…', 'ts/te');
+      await v.press(/Search or run/, 'Control+k');
+      await v.type('Search or run…', 'ts/te');
       await v.sees(TEA);
       await audited(v);
       await v.press(v.role('option', /tea/), 'Enter');
@@ -62,40 +71,44 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await member.api('lease/revoke', { ID: lease });
       await v.open('keys');
       await v.logIn('root');
-      await v.type('Find in names', 'tea');
+      await v.type('Search keys', 'tea');
       await v.press(v.role('link', /tea deleted/));
-      await v.sees(/Deleted .*, checkout, through m1/);
-      await v.sees(/Audit log of m1: .* checkout, from 127\.0\.0\.1:\d+/);
-      await v.type('Find in names', 'web/1');
+      await v.sees(/Deleted .* by checkout via m1/);
+      await v.sees(/Audit log of m1: .* by checkout from 127\.0\.0\.1:\d+/);
+      await v.type('Search keys', 'web/1');
       await v.press(v.role('link', /web\/1/));
-      await v.sees(`with lease ${BigInt(lease).toString(16)}, which ended`);
+      await v.sees(`lease ${BigInt(lease).toString(16)} was revoked by root via m1`);
+      await v.sees(/Audit log of m1: .* by root from/);
     });
 
     walk(hands, '3: browse by prefix', async (v, member) => {
+      // Only scrolling by pixels depends on the length of the list.
+      const thousands = hands === 'mouse' ? 100 : 5;
       await putAll(
         member.api,
-        Array.from({ length: 100_000 }, (_, at) => ({
+        Array.from({ length: 1000 * thousands }, (_, at) => ({
           key: `/many/a:b/k${100_000 + at}`,
           value: '',
         })),
       );
       await v.open();
       await v.press(v.role('link', 'Keys'), 'g k');
-      await v.pick('treeitem', /^\/many\/a:b\/ 100,000/);
-      await v.sees('100,000 keys');
+      await v.pick('treeitem', new RegExp(`^/many/a:b/ ${thousands},000`));
+      await v.sees(`${thousands},000 keys`);
       await v.pick('row', /^k100003/);
       await v.sees('The value is empty.');
       if (hands === 'keyboard') await v.page.keyboard.press('End');
       else await v.page.mouse.wheel(0, 28 * 50_000);
-      const far = hands === 'keyboard' ? 'k199999' : 'k150001';
+      const far = hands === 'keyboard' ? 'k104999' : 'k150001';
       await v.sees(far);
       await member.api('kv/deleterange', { key: '/many/a:b/k101', range_end: '/many/a:b/k102' });
-      await v.sees('99,000 keys');
+      await v.sees(`${thousands - 1},000 keys`);
       await v.sees(far);
       await v.press('Settings');
-      await v.type('Separator of folders', ':');
+      await v.type('Folder separator', ':');
       await v.confirm('Save');
-      await v.role('treeitem', /^\/many\/a: 99,000/).waitFor();
+      await v.role('treeitem', new RegExp(`^/many/a: ${thousands - 1},000`)).waitFor();
+      if (hands === 'mouse') await promisesNoUndo(v, member);
     });
 
     walk(hands, "4: edit without losing anybody's change", async (v, member) => {
@@ -106,14 +119,14 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await audited(v);
       await member.api('kv/put', { key: TEA, value: tea(12, 39) });
       await v.press('Save', 'Control+Enter');
-      await v.sees('Somebody saved first');
+      await v.sees('The key was changed while you were editing');
       await audited(v);
       assert.equal(await member.stored(TEA), tea(12, 39));
       await v.confirm('Merge');
       await v.role('textbox', 'Value').waitFor();
       await v.confirm('Save');
-      assert.equal((await member.stored(TEA))?.replace(/\s/g, ''), tea(13, 39));
-      await v.press('Undo', 'u');
+      assert.equal(await member.stored(TEA), tea(13, 39));
+      await v.press('Undo');
       await v.sees(/−\s+"price": 13/);
       assert.equal(await member.stored(TEA), tea(12, 39));
     });
@@ -126,38 +139,38 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await v.sees(/\+\s+"price": 20/);
       await v.press('Pause', 'p');
       await member.api('kv/put', { key: TEA, value: tea(21) });
-      await v.press('Go on', 'p');
-      await v.sees('2 changes');
+      await v.press('Resume', 'p');
+      await v.sees('2 events');
       await putAll(
         member.api,
         Array.from({ length: 1000 }, (_, at) => ({ key: `/shop/flood/${at}`, value: 'x' })),
       );
-      await v.sees('1,002 changes');
-      await v.sees('were only counted');
-      await v.type('Keys that contain', 'tea');
+      await v.sees('1,002 events');
+      await v.sees('counted but not shown');
+      await v.type('Filter', 'tea');
       await v.sees(/\+\s+"price": 21/);
       await v.type('Prefix', TEA);
       await v.type('From revision', '3');
       await v.press('Watch');
-      await v.sees('5 changes');
+      await v.sees('5 events');
     });
 
     walk(hands, '6: leases and what hangs on them', async (v, member) => {
       await v.open('keys//services/web/1');
       await v.press(v.role('link', /^Lease \w+/));
       await v.sees('/services/web/2');
-      await v.press('New lease', 'n');
+      await v.press('New lease');
       await v.confirm('Grant');
       await v.sees('0:01:00');
-      await v.press('Attach a key');
+      await v.menu(/^More actions/, 'Attach key');
       await v.type('Key', TEA);
-      await v.confirm('Attach a key');
+      await v.confirm('Attach key');
       await v.sees(TEA);
-      await v.press('Keep alive once');
-      await v.sees('Done');
-      await v.press('Revoke');
+      await v.menu(/^More actions/, 'Renew once');
+      await v.sees('Renewed lease');
+      await v.menu(/^More actions/, 'Revoke lease');
       await v.sees('This deletes 1 key.');
-      await v.confirm('Revoke');
+      await v.confirm('Revoke lease');
       assert.equal(await member.stored(TEA), undefined);
     });
 
@@ -171,68 +184,69 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await Visitor.visit(t, { url: member.url, hands }, async (v) => {
         await v.open();
         await v.sees('(NOSPACE)');
-        await v.press('Make room');
-        await v.press('Do all steps');
-        await v.choose('Give up history from before', 'now');
-        await v.confirm('Make room');
+        await v.role('row', /^History/).waitFor();
+        await v.press('Reclaim space');
+        await v.sees('Compaction');
+        await v.press('Reclaim space');
+        await v.confirm('Reclaim space');
         await v.sees('There is no NOSPACE alarm.');
         await member.api('kv/put', { key: 'k', value: 'fits' });
         await v.press(v.role('link', 'Cluster'), 'g c');
-        await v.sees(/All is well|disk of m. is slow/);
+        await v.sees(/is healthy|Slow disk on/);
         const { members, leader } = await member.call('Members', {});
         const next = members.find(({ id, name }) => id !== leader && name !== 'm3');
-        await v.press(`More for ${next?.name}`);
-        await v.press('Make leader');
+        await v.menu(next?.name ?? '', 'Make leader');
         await v.confirm('Make leader');
-        await v.role('row', new RegExp(`^${next?.name} (this one )?leader`)).waitFor();
+        await v.role('row', new RegExp(`^${next?.name} (this member )?Up Leader`)).waitFor();
         await third.kill();
-        await v.sees('m3 does not answer.');
-        await v.press(v.page.locator('td').getByRole('button', { name: 'Remove' }));
-        await v.sees('That is no majority.');
+        await v.sees('m3 is unreachable.');
+        await v.menu(next?.name ?? '', 'Remove');
+        await v.sees('which is no quorum.');
         await v.confirm('Close');
-        await v.press('Remove');
+        await v.menu('m3', 'Remove');
         await v.type(/^Type m3/, 'm3');
         await v.confirm('Remove');
-        await v.seesNo('m3 does not answer.');
+        await v.seesNo('m3 is unreachable.');
       });
     });
 
     walk(hands, '8: who may do what', async (v, member) => {
       await v.open('access');
-      await v.sees('All below /shop/');
-      await v.choose('Right', 'write');
+      await v.sees('Prefix /shop/');
+      await v.choose('Permission', 'write');
       await v.type('Key', '/config/x');
-      await v.press('Ask');
-      await v.sees('No: no role of checkout allows it.');
-      await v.press('Allow keys');
+      await v.press('Check');
+      await v.sees('Denied: no role of checkout allows it.');
+      await v.press('Grant permission');
       await v.type('Key', '/config/');
-      await v.choose('Right', 'write');
+      await v.choose('Permission', 'write');
       await v.confirm('Grant');
-      await v.sees('Yes, by role shop: All below /config/');
-      await v.press('Turn auth on');
-      await v.press('Turn auth on');
+      await v.sees('Allowed by role shop: Prefix /config/');
+      await v.press('Enable authentication');
+      await v.sees('I have saved');
+      await v.press('Enable authentication');
       assert.equal((await member.call('Session', {})).isAuthEnabled, false);
-      for (const label of ['New password of root', 'Once more']) await v.type(label, 'secret');
-      for (const check of [/I have kept/, /Every client/])
+      for (const label of ['New password for root', 'Confirm password'])
+        await v.type(label, 'secret');
+      for (const check of [/I have saved/, /Every client/])
         await v.press(v.role('checkbox', check), 'Space');
       await audited(v);
-      await v.confirm('Turn auth on');
-      await v.sees('Auth is on');
+      await v.confirm('Enable authentication');
+      await v.sees('Authentication is enabled');
       await (await member.apiOf('checkout'))('kv/put', { key: '/config/x' });
     });
 
     walk(hands, '9: compact, defragment, take a backup', async (v) => {
       await v.open('care');
-      await v.press('Compact');
-      await v.press('Compact');
-      await v.sees('knows times only since its start');
-      await v.choose('Give up history from before', 'a revision…');
+      await v.press('Compact history');
+      await v.choose('Discard history older than', 'a revision…');
       await v.type('Revision', '4');
-      await v.confirm('Compact');
+      await v.confirm('Compact history');
       await v.sees('Revisions 4 to 7 are kept.');
-      await v.press('Defragment');
-      await v.sees(/can be freed\s+Done/);
-      const file = await downloaded(v, 'Download a snapshot');
+      await v.press('Defragment all members');
+      await v.confirm('Defragment');
+      await v.sees(/reclaimable\s+Done/);
+      const file = await downloaded(v, () => v.press('Download snapshot'));
       assert.deepEqual(
         createHash('sha256').update(file.subarray(0, -32)).digest(),
         file.subarray(-32),
@@ -250,9 +264,9 @@ for (const hands of ['mouse', 'keyboard'] as const) {
         await v.sees(text);
       assert.equal(await v.role('button', 'Edit').count(), 0);
       await v.pick('row', /^secrets/);
-      await v.sees('This is a Kubernetes secret.');
+      await v.sees('This is a Kubernetes Secret.');
       assert.doesNotMatch(await v.page.content(), /made-up|bWFkZS11cA/);
-      await v.press('Show it');
+      await v.press('Reveal');
       await v.sees('bWFkZS11cA==');
     });
   });
@@ -268,29 +282,28 @@ describe('beyond the jobs', () => {
         await v.press('Delete');
       };
       await v.open('keys/?in=/shop/');
-      await v.press(/^More for/);
-      const file = await downloaded(v, 'Export folder');
-      await v.press('Delete folder');
+      const file = await downloaded(v, () => v.menu('/shop/', 'Export folder'));
+      await v.menu('/shop/', 'Delete folder');
       await remove('/shop');
-      await v.sees('Nothing was done.');
+      await v.sees('Nothing was changed.');
       await member.api('kv/put', { key: TEA, value: tea(1) });
       await remove('/shop/');
-      await v.sees('somebody has written meanwhile');
+      await v.sees('another client has written');
       await v.confirm('Cancel');
-      await v.press('Delete folder');
+      await v.menu('/shop/', 'Delete folder');
       await remove('/shop/');
-      await v.sees('No keys here yet.');
+      await v.sees('No keys under this prefix.');
       await v.press('Undo');
-      await v.sees('Different from now: 67 keys.');
+      await v.sees('67 keys differ');
       await v.isAccessible();
-      await v.confirm('Change 67 keys');
+      await v.confirm('Apply 67 changes');
       assert.equal(await member.stored(TEA), tea(1));
-      await v.press('Import');
+      await v.menu('/shop/', 'Import');
       await v.page
         .getByLabel('File')
         .setInputFiles({ name: 'keys.json', mimeType: 'application/json', buffer: file });
-      await v.confirm('Compare');
-      await v.confirm('Change 1 key');
+      await v.confirm('Preview');
+      await v.confirm('Apply 1 change');
       assert.equal(await member.stored(TEA), tea(12));
     },
   );
@@ -306,8 +319,8 @@ describe('beyond the jobs', () => {
       await v.press('Edit');
       await v.role('textbox', 'Value').press('Control+End');
       await v.page.keyboard.type('c\n');
-      await member.api('auth/user/changepw', { name: 'checkout', password: 'checkout' });
-      await v.logIn('checkout');
+      await member.api('auth/user/changepw', { name: 'checkout', password: 'new' });
+      await v.logIn('checkout', 'new');
       await v.confirm('Save');
       assert.equal(await member.stored(TEA), '\ufeffa\r\nb\r\nc\r\n');
       assert.match(
@@ -340,13 +353,15 @@ describe('beyond the jobs', () => {
     await v.confirm('Save');
     await v.sees('Role 审计');
     await v.press('New user');
-    for (const label of ['Name', 'Password', 'Once more']) await v.type(label, 'batch');
+    for (const label of ['Name', 'Password', 'Confirm password']) await v.type(label, 'batch');
     await v.confirm('Save');
-    await v.press('Give a role');
+    await v.press('Grant role');
+    await v.choose('Role', 'shop');
     await v.confirm('Grant');
-    await v.press('Take from this user');
+    await v.menu('Role shop', 'Revoke role');
+    await v.confirm('Revoke role');
     await v.sees('This user has no role');
-    await v.press('Delete');
+    await v.menu('User batch', 'Delete user');
     await v.type(/^Type/, 'batch');
     await v.confirm('Delete');
     assert.deepEqual((await member.call('UserList', {})).users, ['checkout', 'monitor', 'root']);

@@ -42,7 +42,7 @@ const MADE_UP = `
     : typeof one === 'function' ? (...parts) => stretched(one(...parts))
     : Array.isArray(one) ? one.map(stretched)
     : Object.fromEntries(Object.entries(one).map(([name, inner]) => [name, stretched(inner)]));
-  export const zh = { ...stretched(en), moreOf: (what) => stretched(en.more) + ' ' + stretched(what) };`;
+  export const zh = { ...stretched(en), moreOf: (what) => stretched(en.actions) + ' ' + stretched(what) };`;
 
 /** Words that are neither data nor from the catalogue, texts that are cut, and a page that is too wide. */
 const FLAWS = `[...document.querySelectorAll('body *')]
@@ -59,11 +59,11 @@ describe('the states of all pages', () => {
     const member = await ConsoleMember.start(t, ['--console-label=production']);
     await Visitor.visit(t, member, async (v) => {
       await tour(v, {
-        charts: /Nothing is recorded yet|As table/,
-        cluster: /No keys here yet|Free after/,
-        keys: 'Put the first one',
+        charts: /No samples yet|Puts.s/,
+        cluster: 'Continuous backup is not configured',
+        keys: 'Create a key',
         live: 'Watching.',
-        leases: 'No leases yet.',
+        leases: 'No leases.',
         access: 'None yet.',
         care: 'Revisions 1 to 1',
       });
@@ -79,14 +79,14 @@ describe('the states of all pages', () => {
         await v.isAccessible();
       }
       await v.page.keyboard.press('Escape');
-      await v.sees('Loading was stopped.');
+      await v.sees('Loading was cancelled.');
       isFailing = true;
-      await tour(v, everywhere('The member cannot be reached.'));
+      await tour(v, everywhere(/The member is not responding|Reconnecting/));
       await v.open('access');
       await v.role('heading', 'Access').waitFor();
-      await v.sees('cannot be reached');
+      await v.sees('is not responding');
       await v.page.unrouteAll();
-      await v.press('Try again');
+      await v.press('Retry');
       await v.sees('None yet.');
     });
   });
@@ -100,8 +100,8 @@ describe('the states of all pages', () => {
         await v.settled();
         await v.isAccessible();
       }
-      await v.press('As table');
-      await v.role('columnheader', 'Puts a second').waitFor();
+      await v.menu('Writes', 'Show as table');
+      await v.role('columnheader', 'Puts/s').waitFor();
       await v.isAccessible();
       await member.enableAuth();
       await v.sees('Password');
@@ -109,10 +109,10 @@ describe('the states of all pages', () => {
       await v.logIn('monitor');
       const who = 'You are monitor (roles: viewer).';
       await tour(v, {
-        cluster: who,
+        cluster: 'this member',
         'keys//shop/x': who,
         'live/?in=/shop/': who,
-        leases: who,
+        leases: 'are not listed',
         access: who,
         care: who,
         keys: '2 keys',
@@ -126,7 +126,7 @@ describe('the states of all pages', () => {
     await member.api('kv/put', { key: 'k', value: 'still here' });
     await Promise.all(others.map((other) => other.kill()));
     await Visitor.visit(t, member, async (v) => {
-      await tour(v, { ...everywhere('No leader:'), 'keys/k': 'still here' });
+      await tour(v, { ...everywhere('No leader'), 'keys/k': 'still here' });
       assert.equal(await v.role('button', /Edit|New key|Delete/).count(), 0);
     });
   });
@@ -135,7 +135,7 @@ describe('the states of all pages', () => {
     const member = await ConsoleMember.start(t, ['--backup-url=/dev/null/backups']);
     await Visitor.visit(t, { url: member.url }, async (v) => {
       await v.open('cluster');
-      await v.sees('The backup fails on m1.');
+      await v.sees('The backup is failing on m1');
     });
   });
 

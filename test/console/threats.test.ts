@@ -132,7 +132,7 @@ describe('the console against what went wrong elsewhere', () => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);
     for (const name of METHODS.filter((one) => one !== 'Session'))
-      await assert.rejects(member.call(name, {}, STRANGER), /closed to you/, name);
+      await assert.rejects(member.call(name, {}, STRANGER), /access denied/, name);
     await member.enableAuth();
     const own = METHODS.filter(
       (name) => name !== 'Session' && SCHEMA.methods[name]?.[0].includes('console') === true,
@@ -149,6 +149,7 @@ describe('the console against what went wrong elsewhere', () => {
     for (const name of [
       'History',
       'Sizes',
+      'Backup',
       'Origin',
       'Ticket',
       'DefragmentMember',
@@ -168,7 +169,7 @@ describe('the console against what went wrong elsewhere', () => {
     socket.send(JSON.stringify({ create_request: { key: btoa('/config/x') } }));
     assert.match(String((await messages.next()).value), /user name is empty/);
     await member.api('auth/disable');
-    assert.match(String((await messages.next()).value), /closed to you/);
+    assert.match(String((await messages.next()).value), /access denied/);
   });
 
   it('client ports ask for certificates -> this machine is a stranger, and a certificate is its user', async (t) => {
@@ -189,7 +190,7 @@ describe('the console against what went wrong elsewhere', () => {
       usages: ['client'],
     });
     const ca = authority.certificate;
-    await assert.rejects(member.call('Page', {}), /closed to you/);
+    await assert.rejects(member.call('Page', {}), /access denied/);
     await assert.rejects(member.call('Page', {}, { ca }));
     assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 74);
     await member.enableAuth();
@@ -199,7 +200,7 @@ describe('the console against what went wrong elsewhere', () => {
   it('nginx in front, with its defaults -> no data, not even with made-up headers', async (t) => {
     const [member, port] = [await ConsoleMember.start(t), await freePort()];
     await nginx(t, member, port, '');
-    assert.match((await member.ask('etcd/v3/console/page', { port }, {})).text, /closed to you/);
+    assert.match((await member.ask('etcd/v3/console/page', { port }, {})).text, /access denied/);
     await Visitor.visit(t, { url: `http://ops.test:${port}/etcd` }, async (v) => {
       await v.open();
       await v.sees('--console-origins');
@@ -220,7 +221,7 @@ describe('the console against what went wrong elsewhere', () => {
     );
     await Visitor.visit(t, { url: `http://ops.test:${port}/etcd` }, async (v) => {
       await v.open('live/@r5');
-      await v.sees('This console shows you no data');
+      await v.sees('Access denied');
       await v.isAccessible();
       await member.enableAuth();
       await v.sees('This connection is not encrypted');
@@ -236,10 +237,18 @@ describe('the console against what went wrong elsewhere', () => {
     for (const path of ['kv/put', 'lock/lock'])
       assert.equal((await member.ask(`v3/${path}`, {}, {})).status, 404);
     assert.equal((await member.call('Page', {}, STRANGER)).total, 0);
+    for (const name of ['Ticket', 'Snapshot'] as const)
+      assert.match(
+        (await member.ask(SCHEMA.methods[name]?.[0] ?? '', {}, {})).text,
+        /snapshot denied/,
+      );
     await Visitor.visit(t, member, async (v) => {
       await v.open('keys');
       await v.sees('read-only');
       assert.equal(await v.role('button', 'New key').count(), 0);
+      await v.open('care');
+      await v.sees('offers no snapshot');
+      assert.equal(await v.role('button', 'Download snapshot').count(), 0);
     });
   });
 
@@ -277,7 +286,8 @@ describe('the console against what went wrong elsewhere', () => {
         await v.settled();
         await isHarmless();
       }
-      for (const { key } of rows) {
+      // The first 64 rows are every pair of a key and a value.
+      for (const { key } of rows.slice(0, 64)) {
         await v.page.evaluate(`location.hash = "#/keys/${encodeURIComponent(key)}"`);
         await v.page
           .locator('.detail', { hasText: shown(Buffer.from(key).toString('latin1')) })
@@ -309,7 +319,7 @@ describe('the console against what went wrong elsewhere', () => {
       await v.press('Delete');
       await v.type(/^Type/, '256');
       await v.confirm('Delete');
-      await v.sees('No keys here yet.');
+      await v.sees('No keys under this prefix.');
       await v.press('Undo');
       await v.role('columnheader', '256 keys').waitFor();
     });

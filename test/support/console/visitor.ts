@@ -112,6 +112,15 @@ export class Visitor {
     for (const key of (shortcut ?? 'Enter').split(' ')) await this.page.keyboard.press(key);
   }
 
+  /** Opens the menu for `subject`, and runs one of its items. */
+  async menu(subject: string | RegExp, name: string): Promise<void> {
+    await this.press(typeof subject === 'string' ? `More actions for ${subject}` : subject);
+    const item = this.role('menuitem', name);
+    if (this.#hands === 'mouse') return item.click();
+    await this.#reach(item, 'ArrowDown');
+    await this.page.keyboard.press('Enter');
+  }
+
   /** Presses the button of a dialog, and waits until that is gone. */
   async confirm(name: string | RegExp): Promise<void> {
     const dialog = await this.page.locator('dialog[open]').last().elementHandle();
@@ -149,10 +158,10 @@ export class Visitor {
     await this.page.keyboard.type(label);
   }
 
-  async logIn(user: string): Promise<void> {
+  async logIn(user: string, password = user): Promise<void> {
     await this.role('button', 'Log in').waitFor();
     await this.type('User', user);
-    await this.type('Password', user);
+    await this.type('Password', password);
     await this.confirm('Log in');
   }
 
