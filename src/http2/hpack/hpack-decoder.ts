@@ -72,7 +72,9 @@ export class HpackDecoder {
       if (updates > SIZE_UPDATES_MAX || bytesMax > TABLE_BYTES_MAX) {
         throw new HpackError(
           'HPACK_TABLE_SIZE',
-          `invalid dynamic table size update: size ${bytesMax}, update number ${updates}`,
+          bytesMax > TABLE_BYTES_MAX
+            ? `dynamic table size of ${bytesMax} bytes exceeds the limit of ${TABLE_BYTES_MAX}`
+            : `more than ${SIZE_UPDATES_MAX} dynamic table size updates in one header block`,
         );
       }
       this.#table.resize(bytesMax);

@@ -74,7 +74,7 @@ export async function chooseSeries(
       ? `the cluster was restored from ${own.restoredFrom.ancestor.series}`
       : newest === undefined
         ? 'the backup has no series of this cluster yet'
-        : `this member's raft log does not continue ${newest.name}`;
+        : `could not match this member's raft log to the end of backup series ${newest.name}`;
   return {
     kind: 'begin',
     manifest: withPresentEnd(own.restoredFrom, all),
@@ -108,7 +108,7 @@ async function afterFailover(
   const { endIndex, revision } = manifest.ancestor;
   if (link === 'differs' || endIndex > own.appliedIndex || revision > own.revision)
     return undefined;
-  const reason = `this member's raft log does not continue ${series.name}`;
+  const reason = `could not match this member's raft log to the end of backup series ${series.name}`;
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 
@@ -137,7 +137,7 @@ async function afterStart(
     return { kind: 'begin', manifest: descendantOf(series, 'restart'), link, reason };
   }
   const manifest = descendantOf(series, 'copy', link.segment.revision);
-  const reason = `this member's raft log does not continue ${series.name}`;
+  const reason = `could not match this member's raft log to the end of backup series ${series.name}`;
   return { kind: 'begin', manifest, link: undefined, reason };
 }
 

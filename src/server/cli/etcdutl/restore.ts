@@ -89,7 +89,7 @@ export const restoreCommand: Command = {
       name: 'if-missing',
       type: 'bool',
       about:
-        'Do nothing, and exit with 0, if --data-dir already holds a member. For init containers',
+        "Do nothing, and exit with 0, if --data-dir already contains a member's data. For init containers",
     },
     ...NEW_MEMBER_FLAGS,
     ...BRING_BACK_FLAGS,
@@ -118,7 +118,9 @@ async function run(call: CommandCall): Promise<void> {
     );
   }
   if (flags.isSet('if-missing') && hasMember(call)) {
-    return print(`${flags.text('data-dir')} already holds a member; nothing was restored.\n`);
+    return print(
+      `${flags.text('data-dir')} already contains a member's data; nothing was restored.\n`,
+    );
   }
   const nowMs = ports.clock.wallMs();
   const request = { target: targetOf(flags, nowMs), series: flags.text('series'), nowMs };

@@ -58,7 +58,7 @@ export const SELF_HEALING_FLAGS = {
   'auto-reclaim-retention': flag(
     longDuration,
     300_000,
-    'Key history that --auto-reclaim-space keeps when it compacts.',
+    'Age of the oldest key history that --auto-reclaim-space keeps when it compacts.',
   ),
   'auto-promote-learners': flag(
     bool,
