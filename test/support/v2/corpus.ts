@@ -1,4 +1,4 @@
-/** Requests to etcd's first API with the answers of real members (`test/golden/v2`). */
+/** Requests to the v2 API, with responses recorded from etcd (`test/golden/v2`). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../processes.ts';

@@ -1,4 +1,4 @@
-/** Keys and users of etcd's first API over HTTP, on a tree that no cluster has to agree to. */
+/** Keys and users of the v2 API over HTTP, on a tree that no cluster has to agree to. */
 import assert from 'node:assert/strict';
 import type { Passwords } from '../../../src/server/authn/passwords.ts';
 import { Cluster } from '../../../src/server/cluster/cluster.ts';

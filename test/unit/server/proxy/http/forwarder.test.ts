@@ -1,4 +1,4 @@
-/** What passes through a proxy for the first API, between clients and members of node:http. */
+/** What passes through a proxy for the v2 API, between clients and members of node:http. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import {
