@@ -21,7 +21,7 @@ import {
   type RangeRequest,
   ResponseHeader,
   type TxnRequest,
-  TxnResponse,
+  type TxnResponse,
 } from '../pb/index.ts';
 import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';

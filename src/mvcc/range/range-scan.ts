@@ -44,6 +44,8 @@ export interface RangePart {
   readonly rowsMax: number;
   /** The slice that reaches so many bytes of rows is the last one. */
   readonly bytesMax: number;
+  /** Replaces {@link PART_FETCH_ROWS}. */
+  readonly fetchRows?: number;
 }
 
 /** A range request, resolved to the revision it reads. */
@@ -124,7 +126,8 @@ export class RangeScan {
     this.#sliceKeysMax = sliceKeysMax;
     this.#rowsMax = part?.rowsMax ?? rowsToFetch(request);
     this.#bytesMax = part?.bytesMax ?? Infinity;
-    this.#missBytes = part === undefined ? 0 : SLICE_BYTES_MAX / PART_FETCH_ROWS;
+    this.#missBytes =
+      part === undefined ? 0 : SLICE_BYTES_MAX / (part.fetchRows ?? PART_FETCH_ROWS);
     this.#hasFilter = hasRevisionFilter(request);
     this.#isOfIndex = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
     this.#unsorted = needsSort(request) ? [] : undefined;
