@@ -138,7 +138,15 @@ const CASES: Cases = {
     const { ID } = await member.call('LeaseGrant', { TTL: 600 });
     await member.api('kv/put', { key: '/custom/event', value: 'k8s\0', lease: String(ID) });
     await assert.rejects(member.call('LeaseRevoke', { ID }), /read-only in the console/);
+    const customResources = [
+      { key: '/registry/a.io/late', value: '{"allowHostPorts":false,"apiVersion":"a.io/v1"}' },
+      { key: '/registry/a.io/cbor', value: Buffer.from('d9d9f7a0', 'hex') },
+      { key: '/kubernetes.io/a.io/json', value: '{"apiVersion":"a.io/v1"}' },
+    ];
+    for (const row of customResources) await member.api('kv/put', row);
+    await member.call('Txn', { success: [{ requestPut: { key: '/registry/app', value: '{}' } }] });
     for (const op of [
+      ...customResources.map(({ key }) => ({ requestDeleteRange: { key } })),
       { requestPut: { key: SECRET } },
       { requestPut: { key: '/new', value: 'k8s\0' } },
       { requestDeleteRange: below('') },

@@ -1,6 +1,10 @@
 /** Reads the values of many keys in slices, to find their size and any Kubernetes object. */
 import { EMPTY_BYTES, keySuccessor, latin1 } from '../../base/bytes.ts';
-import { isKubernetes, SIGNATURE_BYTES } from '../../console/bytes/kubernetes-signature.ts';
+import {
+  hasStoragePrefix,
+  isKubernetes,
+  SIGNATURE_BYTES,
+} from '../../console/bytes/kubernetes-signature.ts';
 import { clipped, type KeySpan } from '../../mvcc/index.ts';
 import { SummaryResponse } from '../../pb/generated/console.ts';
 import { KeyValue } from '../../pb/index.ts';
@@ -11,11 +15,10 @@ const SLICE_KEYS = 64;
 
 export function holdsKubernetes({ key, value }: Pick<KeyValue, 'key' | 'value'>): boolean {
   // Decoding every value would dominate the scan.
-  if (value[0] !== 0x6b && value[0] !== 0x7b) return false;
-  return isKubernetes(
-    latin1(key.subarray(0, SIGNATURE_BYTES)),
-    latin1(value.subarray(0, SIGNATURE_BYTES)),
-  );
+  if (value[0] !== 0x6b && value[0] !== 0x7b && value[0] !== 0xd9) return false;
+  const name = latin1(key.subarray(0, SIGNATURE_BYTES));
+  if (isKubernetes(name, latin1(value.subarray(0, SIGNATURE_BYTES)))) return true;
+  return hasStoragePrefix(name) && isKubernetes(name, latin1(value));
 }
 
 /** The current values of those `keys` that exist. */
