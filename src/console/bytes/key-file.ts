@@ -64,12 +64,15 @@ function decodeBase64(field: unknown, path: string): Bytes {
   throw new KeyFileError({ kind: 'base64', path });
 }
 
+/** `info`, `INFO`, `readOnly` or `admin123`; a number; a path. A run of `A` encodes zeros. */
+const WORD = /^(?:(?:[A-Z]?[a-z]+(?:[A-Z][a-z]{2,})*|(?!AA)[A-Z]+)\d*|\d+|(?:\/[a-z\d]+)+\/?)$/;
+
 /**
  * Text such as `true` or `/app/cfg` is also valid base64, for binary data. A generated file may have
  * been edited, so there only words and numbers are doubted.
  */
 function looksPlain(text: string, bytes: Bytes, isGenerated: boolean): boolean {
-  const pattern = isGenerated ? /^(?:[A-Z]?[a-z]+|\d+|(?:\/[a-z\d]+)+\/?)$/ : /^[^=]{1,256}$/;
+  const pattern = isGenerated ? WORD : /^[^=]{1,256}$/;
   return pattern.test(text) && readable(bytes) === undefined;
 }
 

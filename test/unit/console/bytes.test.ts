@@ -95,6 +95,15 @@ describe('console: bytes', () => {
       assert.deepEqual(readKeyFile(file), rows);
   });
 
+  it('an export with words typed into it -> those are doubted, and encoded values are not', () => {
+    const isDoubted = (value: string): boolean => {
+      const file = JSON.stringify({ header: {}, kvs: [{ key: 'YQ==', value }] });
+      return readKeyFile(Buffer.from(file))[0]?.doubt !== undefined;
+    };
+    const words = ['prod', 'INFO', 'TRUE', 'admin123', 'readOnly', '8080', '/var/lib'];
+    assert.deepEqual([...words, 'AAAA', btoa('abc'), 'q7Zx0+Lm'].filter(isDoubted), words);
+  });
+
   it('a malformed file of keys -> the fault and its position', () => {
     for (const [text, fault] of [
       ['{"kvs":[\n {"key":x}]}', { kind: 'syntax', line: 2, column: 9 }],
