@@ -41,6 +41,16 @@ const CASES: Cases = {
     await v.role('button', 'New key').waitFor();
     await v.page.keyboard.type('nginx\n');
     await v.confirm('Cancel');
+    await v.open('leases');
+    await v.role('button', 'New lease').focus();
+    await v.page.keyboard.down('Enter');
+    await v.role('button', 'Grant').waitFor();
+    await v.page.keyboard.down('Enter');
+    await v.page.keyboard.up('Enter');
+    // Fails if the held Enter has submitted the form.
+    await v.type('TTL (seconds)', '5');
+    await v.confirm('Cancel');
+    assert.doesNotMatch(v.page.url(), /leases\/\w/);
     assert.deepEqual([await member.stored('/k'), await revisionOf(member)], ['new', revision]);
   },
 

@@ -35,6 +35,16 @@ export function Label() {
   );
 }
 
+/** The Enter that opened a dialog repeats if it is held, and would then submit that dialog. */
+function ignoreHeldEnter(event: KeyboardEvent): void {
+  if (
+    event.key === 'Enter' &&
+    event.repeat &&
+    (event.target as Element).matches('input, select, button')
+  )
+    event.preventDefault();
+}
+
 /** With `stays`, Escape does not close the dialog, because input would be lost. */
 export function Dialog({
   title,
@@ -62,6 +72,7 @@ export function Dialog({
       ref={ref}
       aria-label={title}
       onClose={onClose}
+      onKeyDown={ignoreHeldEnter}
       onCancel={(event) => stays && event.preventDefault()}
     >
       <div class="head">
