@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Identity } from '../../auth/index.ts';
 import { printableBytes } from '../../base/printable-bytes.ts';
-import type { ServiceTable, UnaryCall } from '../../grpc/index.ts';
+import { RpcError, type ServiceTable, type UnaryCall } from '../../grpc/index.ts';
 import type { KeySpan } from '../../mvcc/index.ts';
 import {
   type DeleteRangeRequest,
@@ -34,19 +34,29 @@ export interface KubernetesGuardPorts {
 /** Resolves to a key that must not be changed, if there is one. */
 type Finding = Promise<Uint8Array | undefined>;
 
+/** Awaited between slices. It rejects once the call is cancelled, which stops the scan. */
+type Pause = () => Promise<void>;
+
+function pauseFor(call: UnaryCall): Pause {
+  return async () => {
+    await nextTurn();
+    if (call.cancelled) throw new RpcError('Canceled', 'context canceled');
+  };
+}
+
 /** Replacements for the entries of `table` that change keys. */
 export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts): ServiceEntry[] {
   const guard = <Request extends object>(
     { path, request: codec }: Pick<MethodDescriptor<Request, object>, 'path' | 'request'>,
     describe: (request: Request) => KeyRequest,
-    find: (request: Request) => Finding,
+    find: (request: Request, pause: Pause) => Finding,
   ): ServiceEntry => {
     const handler = unaryHandler(table, path);
     const check = async (call: UnaryCall, request: Request, identity: Identity): Promise<void> => {
       // Permissions come first: the error below names a key, and the scan is expensive.
       const denial = keyRefusal(describe(request), identity, member);
       if (denial !== undefined) return call.fail(rpcFailure(denial));
-      const key = await find(request);
+      const key = await find(request, pauseFor(call));
       if (call.cancelled) return;
       if (key === undefined) return handler(call, codec.encode(request));
       const message = `Kubernetes objects are read-only in the console: ${printableBytes(key)}`;
@@ -62,13 +72,17 @@ export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts
     guard(
       KVService.methods.Txn,
       (request) => ({ kind: 'txn', request }),
-      (request) => findInTxn(member, request),
+      (request, pause) => findInTxn(member, request, pause),
     ),
     guard(
       LeaseService.methods.LeaseRevoke,
       (request) => ({ kind: 'leaseRevoke', request }),
-      ({ ID }) =>
-        findInKeys(member, member.lessor.exists(ID) ? [...member.lessor.unsortedKeys(ID)] : []),
+      ({ ID }, pause) =>
+        findInKeys(
+          member,
+          member.lessor.exists(ID) ? [...member.lessor.unsortedKeys(ID)] : [],
+          pause,
+        ),
     ),
   ];
 }
@@ -80,25 +94,25 @@ function operationsOf({ success, failure }: TxnRequest): RequestOp[] {
   );
 }
 
-async function findInTxn(member: MemberView, request: TxnRequest): Finding {
+async function findInTxn(member: MemberView, request: TxnRequest, pause: Pause): Finding {
   const operations = operationsOf(request);
   const puts = operations.flatMap(({ requestPut }) => requestPut ?? []);
   const deletes = operations.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []);
   const keys = [...puts, ...deletes.filter(({ rangeEnd }) => rangeEnd.length === 0)].map(
     ({ key }) => key,
   );
-  const found = puts.find(holdsKubernetes)?.key ?? (await findInKeys(member, keys));
+  const found = puts.find(holdsKubernetes)?.key ?? (await findInKeys(member, keys, pause));
   if (found !== undefined) return found;
   for (const range of deletes.filter(({ rangeEnd }) => rangeEnd.length > 0)) {
-    const { kubernetesKey } = await summarize(member, [spanOf(range)], nextTurn);
+    const { kubernetesKey } = await summarize(member, [spanOf(range)], pause);
     if (kubernetesKey.length > 0) return kubernetesKey;
   }
   return undefined;
 }
 
-async function findInKeys(member: MemberView, keys: readonly Uint8Array[]): Finding {
+async function findInKeys(member: MemberView, keys: readonly Uint8Array[], pause: Pause): Finding {
   for (let at = 0; at < keys.length; at += SLICE_KEYS) {
-    if (at > 0) await nextTurn();
+    if (at > 0) await pause();
     const rows = await currentValues(member, keys.slice(at, at + SLICE_KEYS));
     const found = rows.find(holdsKubernetes);
     if (found !== undefined) return found.key;
