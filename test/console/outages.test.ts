@@ -57,6 +57,27 @@ describe('the console during outages', () => {
     });
   });
 
+  it('its member is a learner -> the pages that a learner cannot serve say so', async (t) => {
+    const [voterPort, peerPort] = [await freePort(), await freePort()];
+    const voter = await ConsoleMember.start(t, [], { peerPort: voterPort });
+    const peerUrl = `http://127.0.0.1:${peerPort}`;
+    await voter.api('cluster/member/add', { peerURLs: [peerUrl], isLearner: true });
+    const learner = await ConsoleMember.start(t, ['--initial-cluster-state=existing'], {
+      name: 'm2',
+      peerPort,
+      initialCluster: `m1=http://127.0.0.1:${voterPort},m2=${peerUrl}`,
+    });
+    await Visitor.visit(t, learner, async (v) => {
+      for (const page of ['live', 'leases', 'access']) {
+        await v.open(page);
+        await v.page
+          .locator(`main.${page}`)
+          .getByText('A learner cannot serve this page')
+          .waitFor();
+      }
+    });
+  });
+
   it('a learner, then one voter, then the quorum is lost -> one verdict each, also before login', async (t) => {
     const [member, second, third] = await ConsoleMember.startThree(t, [
       '--strict-reconfig-check=false',

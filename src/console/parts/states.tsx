@@ -121,3 +121,12 @@ export function ForRoot({ what, children }: { what: string; children: ComponentC
   const { isRoot, user, roles } = session();
   return isRoot ? children : <p class="box">{t.forRoot(what, user, roles)}</p>;
 }
+
+/** Replaces a page whose requests a learner rejects. */
+export function NotOnLearner({ icon }: { icon: IconNode }) {
+  return (
+    <section class="box">
+      <Empty icon={icon} text={t.needsVoter} />
+    </section>
+  );
+}

@@ -10,7 +10,7 @@ import type { ActionList } from '../../parts/actions.ts';
 import { Callout } from '../../parts/callout.tsx';
 import { Choice, Field, submitted } from '../../parts/controls.tsx';
 import { Buttons, Menu } from '../../parts/menu.tsx';
-import { Empty, ForRoot, Loaded } from '../../parts/states.tsx';
+import { Empty, ForRoot, Loaded, NotOnLearner } from '../../parts/states.tsx';
 import { t } from '../../texts/texts.ts';
 import {
   addAction,
@@ -256,6 +256,7 @@ function Lists() {
 }
 
 export function AccessPage() {
+  if (session().isLearner) return <NotOnLearner icon={Shield} />;
   const { isRoot, roles } = session();
   if (!hasLeader.value)
     return (

@@ -9,7 +9,7 @@ import { type Bytes, idText, leaseOf, shown, typed } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { Button, Field, submitted, Table } from '../../parts/controls.tsx';
 import { Buttons, Menu } from '../../parts/menu.tsx';
-import { Empty, Loaded } from '../../parts/states.tsx';
+import { Empty, Loaded, NotOnLearner } from '../../parts/states.tsx';
 import { countdown } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { grantLeaseAction, leaseActions } from './lease-actions.tsx';
@@ -139,6 +139,7 @@ function Leases({ query }: { query: Bytes }) {
 }
 
 export function LeasesPage() {
+  if (session().isLearner) return <NotOnLearner icon={Timer} />;
   const { item } = route.value;
   return (
     <>

@@ -2,13 +2,13 @@
 import { Pause, Play, Radio } from 'lucide';
 import { useEffect, useState } from 'preact/hooks';
 import { etcdctl } from '../../api/commands.ts';
-import { hasLeader, mayReadAllBelow } from '../../api/session.ts';
+import { hasLeader, mayReadAllBelow, session } from '../../api/session.ts';
 import { shown, typed } from '../../bytes/text.ts';
 import { go, href, type Place, route } from '../../frame/route.ts';
 import { Command } from '../../parts/command.tsx';
 import { Button, Field, submitted } from '../../parts/controls.tsx';
 import { Buttons } from '../../parts/menu.tsx';
-import { Empty, Failure, Spinner } from '../../parts/states.tsx';
+import { Empty, Failure, NotOnLearner, Spinner } from '../../parts/states.tsx';
 import { Diff, ValueView } from '../../parts/value-view.tsx';
 import { clockTime } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
@@ -135,6 +135,7 @@ function Watching({ place }: { place: Place }) {
 }
 
 export function WatchPage() {
+  if (session().isLearner) return <NotOnLearner icon={Radio} />;
   const place = route.value;
   const isOne = place.item !== '';
   const onSubmit = (event: Event): void => {

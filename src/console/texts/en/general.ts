@@ -79,6 +79,7 @@ export const general = {
   noLeaderLogin: 'No leader: logins and writes are unavailable',
   loginNeedsLeader:
     'Your password was not sent, because there is no leader to accept a login. Try again when this warning is gone.',
+  needsVoter: 'A learner cannot serve this page. Use the console of a voting member.',
   onLearner: 'This member is a learner. To make changes, use the console of a voting member.',
   seeCluster: 'View cluster status',
   loading: 'Loading',

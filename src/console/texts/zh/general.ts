@@ -74,6 +74,7 @@ export const general: typeof english = {
   noLeaderBanner: '无法写入。本页显示的是此成员的本地数据，可能已过时。',
   noLeaderLogin: '没有领导者：无法登录和写入',
   loginNeedsLeader: '当前没有领导者，无法登录，密码未发送。请在警告消失后重试。',
+  needsVoter: '学习者无法提供此页面，请使用投票成员的控制台。',
   onLearner: '此成员是学习者。如需修改，请使用投票成员的控制台。',
   seeCluster: '查看集群状态',
   loading: '正在加载',
