@@ -98,10 +98,12 @@ export function ChartsPage() {
   const members =
     useLoad((stop) => call('Members', {}, stop), [], 30_000).result?.data.members ?? [];
   const load = useLoad((stop) => readSeries(who, span === 'day', stop), [who, span], 5000);
-  const names = {
-    [idText(session().member)]: session().memberName,
-    ...Object.fromEntries(members.map((one) => [idText(one.id), nameOf(one)])),
-  };
+  const names = Object.fromEntries(
+    [
+      [idText(session().member), session().memberName] as const,
+      ...members.map((one) => [idText(one.id), nameOf(one)] as const),
+    ].sort(([, a], [, b]) => a.localeCompare(b)),
+  );
   const all = load.result?.data ?? [];
   const sampled = all.filter((one) => valuesOf(one, 'puts').length > 1);
   const missing = all.filter((one) => !sampled.includes(one)).map(({ name }) => name);
@@ -162,8 +164,9 @@ function Chart({ chart, lines }: { chart: ChartKind; lines: Lines }) {
   const [isTable, setTable] = useState(false);
   const [cursor, setCursor] = useState<number>();
   const title = t.charts[chart.name];
+  // A latency of zero means that nothing completed in that interval.
   const textOf = (value: number | null | undefined): string =>
-    typeof value === 'number' ? chart.format(value) : '–';
+    typeof value === 'number' && (value > 0 || chart.format !== millis) ? chart.format(value) : '–';
   const row = (timeMs: number, at: number) => (
     <tr>
       <td>

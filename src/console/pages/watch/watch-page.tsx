@@ -111,7 +111,10 @@ function Watching({ place }: { place: Place }) {
       {feed.compactedTo > 0 && <p class="box warn">{t.watchGap(feed.compactedTo)}</p>}
       {state === 'connecting' && <Spinner />}
       {changes.length === 0 && state !== 'connecting' && state !== 'failed' && (
-        <Empty icon={Radio} text={state === 'live' ? t.noChanges : t.notWatching}>
+        <Empty
+          icon={Radio}
+          text={state === 'live' && hasLeader.value ? t.noChanges : t.notWatching}
+        >
           <Command line={watchCommand(place)} />
         </Empty>
       )}
