@@ -10,6 +10,10 @@ import type { Revision } from '../../base/ids.ts';
 import type { HistoryRow } from '../ports.ts';
 
 const ROWS_INITIAL = 16;
+/** Columns double up to a page. Further rows get new pages, since copying would block too long. */
+const PAGE_SHIFT = 16;
+export const PAGE_ROWS: number = 2 ** PAGE_SHIFT;
+const ROW_MASK = PAGE_ROWS - 1;
 const SLAB_BYTES_INITIAL = 1024;
 /** Slabs double up to this size; a value that is longer gets a slab of its own length. */
 const SLAB_BYTES_MAX = 1024 * 1024;
@@ -18,15 +22,34 @@ const ROW_BYTES = 8 + 4 + 1 + 4 + 4 + 4;
 /** Rough size of the objects of one run, beside columns and slabs. */
 const RUN_BYTES = 1024;
 
+class Columns {
+  readonly mains: Float64Array;
+  readonly subs: Uint32Array;
+  readonly tombstones: Uint8Array;
+  /** Where a row's value is: slab, offset in it, length. */
+  readonly slabs: Uint32Array;
+  readonly offsets: Uint32Array;
+  readonly sizes: Uint32Array;
+
+  /** The first rows are copies of those in `smaller`. */
+  constructor(rows: number, smaller?: Columns) {
+    this.mains = new Float64Array(rows);
+    this.subs = new Uint32Array(rows);
+    this.tombstones = new Uint8Array(rows);
+    this.slabs = new Uint32Array(rows);
+    this.offsets = new Uint32Array(rows);
+    this.sizes = new Uint32Array(rows);
+    if (smaller === undefined) return;
+    for (const name of ['mains', 'subs', 'tombstones', 'slabs', 'offsets', 'sizes'] as const) {
+      this[name].set(smaller[name]);
+    }
+  }
+}
+
 export class RevisionRows {
   #length = 0;
-  #mains = new Float64Array(ROWS_INITIAL);
-  #subs = new Uint32Array(ROWS_INITIAL);
-  #tombstones = new Uint8Array(ROWS_INITIAL);
-  /** Where a row's value is: slab, offset in it, length. */
-  #slabOf = new Uint32Array(ROWS_INITIAL);
-  #offsets = new Uint32Array(ROWS_INITIAL);
-  #sizes = new Uint32Array(ROWS_INITIAL);
+  #capacity = ROWS_INITIAL;
+  readonly #pages = [new Columns(ROWS_INITIAL)];
 
   readonly #slabs: Uint8Array[] = [];
   #slabBytes = 0;
@@ -39,28 +62,30 @@ export class RevisionRows {
 
   /** Bytes held, capacity included. */
   get bytesUsed(): number {
-    return RUN_BYTES + this.#mains.length * ROW_BYTES + this.#slabBytes;
+    return RUN_BYTES + this.#capacity * ROW_BYTES + this.#slabBytes;
   }
 
   /** Main revision of the row at `index`, in [0, length). */
   mainAt(index: number): Revision {
     assert(index >= 0 && index < this.#length, 'row index out of range');
-    return this.#mains[index] as number;
+    return this.#pageOf(index).mains[index & ROW_MASK] as number;
   }
 
   /** Adds a row greater than all before it; copies `kv`, unless that `lasts` as it is. */
   append(row: HistoryRow, lasts = false): void {
     const index = this.#length;
     assert(index === 0 || this.#compare(index - 1, row.main, row.sub) < 0, 'rows must ascend');
-    if (index === this.#mains.length) this.#growColumns();
+    if (index === this.#capacity) this.#growColumns();
     if (lasts) this.#addSlab(row.kv);
     else this.#slabWithRoomFor(row.kv.length).set(row.kv, this.#slabUsed);
-    this.#mains[index] = row.main;
-    this.#subs[index] = row.sub;
-    this.#tombstones[index] = row.tombstone ? 1 : 0;
-    this.#slabOf[index] = this.#slabs.length - 1;
-    this.#offsets[index] = this.#slabUsed;
-    this.#sizes[index] = row.kv.length;
+    const page = this.#pageOf(index);
+    const at = index & ROW_MASK;
+    page.mains[at] = row.main;
+    page.subs[at] = row.sub;
+    page.tombstones[at] = row.tombstone ? 1 : 0;
+    page.slabs[at] = this.#slabs.length - 1;
+    page.offsets[at] = this.#slabUsed;
+    page.sizes[at] = row.kv.length;
     this.#slabUsed += row.kv.length;
     this.#length = index + 1;
   }
@@ -87,18 +112,26 @@ export class RevisionRows {
   /** The row at `index`; `kv` is a view of memory that never changes (but keeps a slab alive). */
   rowAt(index: number): HistoryRow {
     const main = this.mainAt(index);
-    const slab = defined(this.#slabs[this.#slabOf[index] as number], 'a row has a slab');
-    const start = this.#offsets[index] as number;
+    const page = this.#pageOf(index);
+    const at = index & ROW_MASK;
+    const slab = defined(this.#slabs[page.slabs[at] as number], 'a row has a slab');
+    const start = page.offsets[at] as number;
     return {
       main,
-      sub: this.#subs[index] as number,
-      tombstone: this.#tombstones[index] === 1,
-      kv: slab.subarray(start, start + (this.#sizes[index] as number)),
+      sub: page.subs[at] as number,
+      tombstone: page.tombstones[at] === 1,
+      kv: slab.subarray(start, start + (page.sizes[at] as number)),
     };
   }
 
+  #pageOf(index: number): Columns {
+    return this.#pages[index >>> PAGE_SHIFT] as Columns;
+  }
+
   #compare(index: number, main: Revision, sub: number): number {
-    return (this.#mains[index] as number) - main || (this.#subs[index] as number) - sub;
+    const { mains, subs } = this.#pageOf(index);
+    const at = index & ROW_MASK;
+    return (mains[at] as number) - main || (subs[at] as number) - sub;
   }
 
   #slabWithRoomFor(bytes: number): Uint8Array {
@@ -116,17 +149,13 @@ export class RevisionRows {
   }
 
   #growColumns(): void {
-    const capacity = this.#mains.length * 2;
-    const mains = new Float64Array(capacity);
-    mains.set(this.#mains);
-    this.#mains = mains;
-    const tombstones = new Uint8Array(capacity);
-    tombstones.set(this.#tombstones);
-    this.#tombstones = tombstones;
-    this.#subs = grown(this.#subs, capacity);
-    this.#slabOf = grown(this.#slabOf, capacity);
-    this.#offsets = grown(this.#offsets, capacity);
-    this.#sizes = grown(this.#sizes, capacity);
+    if (this.#capacity < PAGE_ROWS) {
+      this.#capacity *= 2;
+      this.#pages[0] = new Columns(this.#capacity, this.#pages[0]);
+    } else {
+      this.#capacity += PAGE_ROWS;
+      this.#pages.push(new Columns(PAGE_ROWS));
+    }
   }
 
   checkInvariants(): void {
@@ -138,10 +167,4 @@ export class RevisionRows {
       assert(index === 0 || this.#compare(index - 1, main, sub) < 0, 'rows ascend');
     }
   }
-}
-
-function grown(column: Uint32Array, capacity: number): Uint32Array<ArrayBuffer> {
-  const larger = new Uint32Array(capacity);
-  larger.set(column);
-  return larger;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { RevisionRows } from '../../../../src/mvcc/backend/revision-rows.ts';
+import { PAGE_ROWS, RevisionRows } from '../../../../src/mvcc/backend/revision-rows.ts';
 import type { HistoryRow } from '../../../../src/mvcc/ports.ts';
 
 function row(main: number, sub: number, bytes: number): HistoryRow {
@@ -29,6 +29,14 @@ describe('revision rows', () => {
     );
     for (const { main, sub } of expected) assert.equal(rows.find(main, sub)?.main, main);
     assert.ok(rows.bytesUsed > expected.reduce((sum, { kv }) => sum + kv.length, 0));
+  });
+
+  test('rows on both sides of a page boundary are found', () => {
+    const rows = new RevisionRows();
+    for (let sub = 0; sub <= 2 * PAGE_ROWS; sub++) rows.append(row(7, sub, sub % 5));
+    for (const sub of [0, PAGE_ROWS - 1, PAGE_ROWS, PAGE_ROWS + 1, 2 * PAGE_ROWS]) {
+      assert.deepEqual(rows.find(7, sub), row(7, sub, sub % 5));
+    }
   });
 
   test('lowerBound and find: before, between and after the rows', () => {
