@@ -51,7 +51,8 @@ export class HttpChannel implements ClientChannel {
 
   /** Begins to read the request, for `user`. */
   attach(user: ChannelUser): void {
-    this.#response.on('drain', () => user.drained());
+    // For a fast client, Node emits 'drain' within the same turn, and a long response would never yield.
+    this.#response.on('drain', () => setImmediate(() => user.drained()));
     this.#response.on('close', () => user.closed());
     this.#request.on('data', ({ buffer, byteOffset, length }: Buffer) =>
       user.take(new Uint8Array(buffer, byteOffset, length)),

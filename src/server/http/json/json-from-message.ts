@@ -7,7 +7,7 @@ import { type FieldDescriptor, type MessageCodec, Reader } from '../../../pb/ind
 import { fieldTable } from './field-table.ts';
 
 /**
- * A piece is handed out as soon as it has so many characters. A single longer value stays whole.
+ * A piece ends after the element of a list that brings it to this many characters.
  */
 export const JSON_PIECE_CHARACTERS = 65_536;
 
@@ -60,6 +60,9 @@ class JsonWriting {
       if (field.kind === 'message') yield* this.#embedded(field);
       else if (isPacked(field, tag)) this.#run(field);
       else this.text += this.#scalar(field);
+      if (list === undefined || this.text.length < JSON_PIECE_CHARACTERS) continue;
+      yield this.text;
+      this.text = '';
     }
     if (list !== undefined) this.text += ']';
     this.text += separator === '{' ? '{}' : '}';
@@ -69,9 +72,6 @@ class JsonWriting {
     const outerEnd = this.#reader.enter();
     yield* this.message(defined(field.message, 'a message field knows its type')());
     this.#reader.leave(outerEnd);
-    if (this.text.length < JSON_PIECE_CHARACTERS) return;
-    yield this.text;
-    this.text = '';
   }
 
   #run(field: FieldDescriptor): void {

@@ -126,6 +126,7 @@ export class WebSocketChannel implements ClientChannel {
   #sent(): void {
     if (!this.#isFull || this.#socket.bufferedAmount > 0) return;
     this.#isFull = false;
-    this.#user?.drained();
+    // In the next turn, for the same reason as in `HttpChannel`.
+    setImmediate(() => this.#user?.drained());
   }
 }
