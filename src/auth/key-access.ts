@@ -3,10 +3,13 @@ import { type Permission, PermissionType, type Role } from '../pb/index.ts';
 import type { AuthError } from './errors.ts';
 import { type KeyRange, KeyRanges } from './key-ranges.ts';
 
-/** The rights of one request on keys. Each answer is the error to refuse it with, or undefined. */
+/**
+ * A user's permissions on keys. Each function returns the error that denies the access, or undefined.
+ * It is immutable: a change of permissions creates new functions.
+ */
 export interface KeyAccess {
-  refusalToRead(range: KeyRange): AuthError | undefined;
-  refusalToWrite(range: KeyRange): AuthError | undefined;
+  readonly refusalToRead: (range: KeyRange) => AuthError | undefined;
+  readonly refusalToWrite: (range: KeyRange) => AuthError | undefined;
 }
 
 /** The rights of root, and of anyone while auth is off: everything. */

@@ -6,6 +6,7 @@
  * cancellation, the deadline or an abort. What comes after it is ignored, so that a handler need
  * not know whether somebody still waits.
  */
+import type { MaybeChunked } from '../base/chunks.ts';
 import type { MessageBatch } from './message-batch.ts';
 import type { RpcFailure } from './status.ts';
 
@@ -52,7 +53,7 @@ export interface UnaryCall extends Call {
    * Ends the call with its one answer, which may be in pieces: a long one then is never put
    * together. The bytes must not change afterwards.
    */
-  reply(response: Uint8Array | readonly Uint8Array[]): void;
+  reply(response: MaybeChunked): void;
 }
 
 /** A call that is answered by any number of messages. */
@@ -62,7 +63,7 @@ export interface StreamCall extends Call {
    * or more wait for a slow client, or somewhat later for a bidi call. Pause then until `onDrain`:
    * what is sent meanwhile is buffered without bound.
    */
-  send(message: Uint8Array): boolean;
+  readonly send: (message: MaybeChunked) => boolean;
   /** As `send` for each message. Calls that the member makes to itself lack it. */
   sendMany?(run: MessageBatch): boolean;
   /** Calls `listener` each time there is room again after `send` returned false. One per call. */

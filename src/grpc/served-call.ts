@@ -1,6 +1,7 @@
 /** The common part of calls of all kinds: how they end, and how their answer goes out. */
 
 import { concatBytes } from '../base/bytes.ts';
+import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import { ErrorCode, type Http2Stream, type RequestField } from '../http2/index.ts';
 import { type AnswerFormat, failureTrailers, OK_TRAILERS } from './answer-format.ts';
 import type { Call } from './call.ts';
@@ -35,6 +36,12 @@ export interface CallRequest {
   readonly timeoutMs: number | undefined;
 }
 
+/**
+ * A longer message is sent uncompressed, which gRPC allows for any message. Compressing it would
+ * block the thread, and with it the heartbeats.
+ */
+export const GZIP_BYTES_MAX: number = 2 * 1024 * 1024;
+
 const TIMED_OUT: RpcFailure = { code: 'DeadlineExceeded', message: 'context deadline exceeded' };
 const LOST: RpcFailure = { code: 'Canceled', message: 'context canceled' };
 
@@ -50,7 +57,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   failure: RpcFailure | undefined = undefined;
   protected readonly scope: MethodScope;
   readonly #request: CallRequest;
-  #answer: Uint8Array | readonly Uint8Array[] | undefined = undefined;
+  #answer: MaybeChunked | undefined = undefined;
   #state: 'open' | 'ended' | 'cancelled' = 'open';
   /** Whether the call was counted; one whose request is unreadable may end before. */
   #isStarted = false;
@@ -174,7 +181,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     const { server } = this.scope;
     this.#beginMessage(message.length);
     const hasRoom =
-      format.isGzip && message.length > 0
+      format.isGzip && message.length > 0 && message.length <= GZIP_BYTES_MAX
         ? stream.send(framedMessage(1, server.gzip.compress(message)))
         : stream.sendMessage(message);
     this.#isBlocked = !hasRoom;
@@ -183,8 +190,8 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   protected sendMessagePieces(pieces: readonly Uint8Array[]): boolean {
     const { stream, format } = this.#request;
-    if (format.isGzip) return this.sendMessage(concatBytes(pieces));
-    const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    const bytes = lengthOf(pieces);
+    if (format.isGzip && bytes <= GZIP_BYTES_MAX) return this.sendMessage(concatBytes(pieces));
     this.#beginMessage(bytes);
     const hasRoom = stream.sendPieces([messagePrefix(0, bytes), ...pieces]);
     this.#isBlocked = !hasRoom;
@@ -216,7 +223,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   }
 
   /** Ends the call well, after `last` if there is one: a message, or its pieces. */
-  protected finish(last?: Uint8Array | readonly Uint8Array[]): void {
+  protected finish(last?: MaybeChunked): void {
     this.#answer = last;
     if (!this.#leaveOpen(undefined)) return;
     const { stream, format } = this.#request;

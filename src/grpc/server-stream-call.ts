@@ -1,5 +1,6 @@
 /** Calls with one request and any number of answers. */
 import { copyBytes } from '../base/bytes.ts';
+import type { MaybeChunked } from '../base/chunks.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServerStreamCall, ServiceMethod } from './call.ts';
 import type { MessageBatch } from './message-batch.ts';
@@ -13,7 +14,8 @@ type Handler = Extract<ServiceMethod, { kind: 'server-stream' }>['handler'];
 export class ServedStreamCall extends ServedCall implements ServerStreamCall {
   #drainListener: (() => void) | undefined = undefined;
 
-  send(message: Uint8Array): boolean {
+  send(message: MaybeChunked): boolean {
+    if (!(message instanceof Uint8Array)) return this.sendPieces(message);
     return this.open ? this.sendMessage(message) : true;
   }
 

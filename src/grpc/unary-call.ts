@@ -1,5 +1,6 @@
 /** Calls with one request and one answer. */
 import { readU32Be } from '../base/bytes.ts';
+import type { MaybeChunked } from '../base/chunks.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServiceMethod, UnaryCall } from './call.ts';
 import { PREFIX_BYTES } from './message-prefix.ts';
@@ -11,7 +12,7 @@ import type { MethodScope } from './server-scope.ts';
 type Handler = Extract<ServiceMethod, { kind: 'unary' }>['handler'];
 
 class ServedUnaryCall extends ServedCall implements UnaryCall {
-  reply(response: Uint8Array | readonly Uint8Array[]): void {
+  reply(response: MaybeChunked): void {
     this.finish(response);
   }
 }

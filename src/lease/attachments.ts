@@ -20,6 +20,9 @@ export type KeyOfSlot = (slot: number) => Uint8Array;
 export interface KeyHolder {
   /** The slot of the key that was attached last, or NO_KEY. */
   head: number;
+  keyCount: number;
+  /** How many times a key has been attached. The newest keys are first in the list. */
+  attachCount: number;
   /** The lowest and the highest key since the lease got its second one. */
   extremes: { lowest: Uint8Array; highest: Uint8Array } | undefined;
 }
@@ -57,6 +60,8 @@ export class Attachments<Holder extends KeyHolder> {
     page.previous[row] = NO_KEY;
     page.next[row] = head;
     holder.head = slot;
+    holder.keyCount++;
+    holder.attachCount++;
     if (head === NO_KEY) return;
     this.#pageOf(head).previous[head & ROW_MASK] = slot;
     const extremes = (holder.extremes ??= {
@@ -74,6 +79,7 @@ export class Attachments<Holder extends KeyHolder> {
     const holder = page?.holder[row];
     if (page === undefined || holder === undefined) return;
     page.holder[row] = undefined;
+    holder.keyCount--;
     const previous = page.previous[row] as number;
     const next = page.next[row] as number;
     if (next !== NO_KEY) this.#pageOf(next).previous[next & ROW_MASK] = previous;
@@ -90,9 +96,21 @@ export class Attachments<Holder extends KeyHolder> {
     this.#pages.length = 0;
   }
 
-  /** Owned copies of the holder's keys, made one by one. */
+  /** Owned copies of the holder's keys, made one by one, from the last one attached. */
   *unsortedKeys(holder: Holder): Iterable<Uint8Array> {
     for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);
+  }
+
+  /** The slots of the holder's keys, in the order of {@link unsortedKeys}. */
+  slots({ head, keyCount }: Holder): Int32Array {
+    const slots = new Int32Array(keyCount);
+    for (let at = 0, slot = head; slot !== NO_KEY; slot = this.#next(slot)) slots[at++] = slot;
+    return slots;
+  }
+
+  /** Owned copies of the keys in `slots`, made one by one. */
+  *keysIn(slots: Int32Array): Iterable<Uint8Array> {
+    for (const slot of slots) yield this.#keyOf(slot);
   }
 
   /** A range that contains all keys of the holder; undefined unless it has several. */
@@ -105,6 +123,7 @@ export class Attachments<Holder extends KeyHolder> {
   checkInvariants(holders: Iterable<Holder>): void {
     let held = 0;
     for (const holder of holders) {
+      const before = held;
       for (let slot = holder.head, previous = NO_KEY; slot !== NO_KEY; slot = this.#next(slot)) {
         const page = this.#pageOf(slot);
         assert(page.holder[slot & ROW_MASK] === holder, 'lease: a held key names another holder');
@@ -112,6 +131,7 @@ export class Attachments<Holder extends KeyHolder> {
         previous = slot;
         held++;
       }
+      assert(held - before === holder.keyCount, 'lease: the keys of a holder are counted');
     }
     for (const page of this.#pages) {
       for (const holder of page?.holder ?? []) if (holder !== undefined) held--;

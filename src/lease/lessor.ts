@@ -8,7 +8,7 @@
  * persisted. Time comes in as milliseconds on one monotonic clock of the caller's.
  */
 import { assert, defined } from '../base/assert.ts';
-import { compareBytes, u64BeBytes } from '../base/bytes.ts';
+import { compareBytes, EMPTY_BYTES, u64BeBytes } from '../base/bytes.ts';
 import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
@@ -52,8 +52,14 @@ export interface LeaseInfo {
   /** Whole seconds left, rounded towards zero; negative when it should be revoked by now. */
   readonly remainingTtlS: number;
   /** As {@link Lessor.keys} returns them; empty when not asked for. */
-  readonly keys: Uint8Array[];
+  readonly keys: Iterable<Uint8Array>;
 }
+
+/**
+ * Rejects a range, or a single key if `rangeEnd` is empty. Its result for a key never changes, and it
+ * accepts a range only if it accepts each key in it.
+ */
+export type KeyCheck<Denial> = (range: KeyBounds) => Denial | undefined;
 
 interface Lease extends HeapEntry, KeyHolder {
   readonly id: LeaseId;
@@ -64,6 +70,8 @@ interface Lease extends HeapEntry, KeyHolder {
    * When the lease ends, in milliseconds on the caller's clock. Meaningful on the primary alone.
    */
   expiryMs: number;
+  /** For each check, the `attachCount` at which it last accepted all keys. */
+  accepted: WeakMap<KeyCheck<unknown>, number> | undefined;
 }
 
 /**
@@ -157,24 +165,40 @@ export class Lessor {
     return this.#leases.has(id);
   }
 
-  /** Keys of the lease, in byte order up to {@link SORTED_KEYS_MAX}. Throws LEASE_NOT_FOUND. */
-  keys(id: LeaseId): Uint8Array[] {
-    const keys = [...this.unsortedKeys(id)];
-    return keys.length > SORTED_KEYS_MAX ? keys : keys.sort(compareBytes);
+  /**
+   * The keys that the lease has now; up to {@link SORTED_KEYS_MAX} are in byte order. More are copied
+   * from the key index during the iteration, which must end before a compaction frees their slots:
+   * see `Store.visitKeys`. Throws LEASE_NOT_FOUND.
+   */
+  keys(id: LeaseId): Iterable<Uint8Array> {
+    const slots = this.#attachments.slots(this.#found(id));
+    const keys = this.#attachments.keysIn(slots);
+    return slots.length > SORTED_KEYS_MAX ? keys : [...keys].sort(compareBytes);
   }
 
-  /** As {@link keys}, but in any order, and lazily. They must not change during the iteration. */
+  /** The keys in any order, in constant time. They must not change during the iteration. */
   unsortedKeys(id: LeaseId): Iterable<Uint8Array> {
     return this.#attachments.unsortedKeys(this.#found(id));
   }
 
   /**
-   * A range that contains all keys of the lease, in constant time; undefined unless it has several.
-   * The range does not shrink when keys are detached, so it may differ between members. Throws
+   * Why `check` rejects one of the lease's keys; undefined if it accepts all. Usually it accepts
+   * their bounds as a whole. Otherwise it sees each key, but not those that the same function has
+   * accepted before. Neither shortcut changes the result, so all members get the same one. Throws
    * LEASE_NOT_FOUND.
    */
-  keyBounds(id: LeaseId): KeyBounds | undefined {
-    return this.#attachments.keyBounds(this.#found(id));
+  keysDenial<Denial>(id: LeaseId, check: KeyCheck<Denial>): Denial | undefined {
+    const lease = this.#found(id);
+    const bounds = this.#attachments.keyBounds(lease);
+    if (bounds !== undefined && check(bounds) === undefined) return undefined;
+    let unchecked = lease.attachCount - (lease.accepted?.get(check) ?? 0);
+    for (const key of this.#attachments.unsortedKeys(lease)) {
+      if (unchecked-- === 0) break;
+      const denial = check({ key, rangeEnd: EMPTY_BYTES });
+      if (denial !== undefined) return denial;
+    }
+    if (bounds !== undefined) (lease.accepted ??= new WeakMap()).set(check, lease.attachCount);
+    return undefined;
   }
 
   /** Removes the lease, whose keys are deleted by now. Throws LEASE_NOT_FOUND. */
@@ -309,6 +333,9 @@ export class Lessor {
       dueMs: 0,
       heapIndex: NOT_IN_HEAP,
       head: NO_KEY,
+      keyCount: 0,
+      attachCount: 0,
+      accepted: undefined,
       extremes: undefined,
     };
     this.#leases.set(id, lease);

@@ -17,6 +17,7 @@ export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { ChangeSink } from './ports.ts';
 export type { RangeAnswer } from './range/range-answer.ts';
 export type { RangePart } from './range/range-scan.ts';
+export { RowPages } from './range/row-pages.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';
 export { Store } from './store.ts';
 export type { StoreCounters } from './store-counters.ts';
@@ -26,7 +27,7 @@ export {
   type FinishedCompaction,
   STORE_OPTIONS_DEFAULT,
 } from './store-ports.ts';
-export { encodeResponse, responseBytes } from './txn/long-responses.ts';
+export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
 export { ValueCache } from './value-cache.ts';

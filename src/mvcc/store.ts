@@ -36,7 +36,7 @@ import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.t
 import type { History, HistoryRow } from './ports.ts';
 import type { RangeAnswer } from './range/range-answer.ts';
 import { RangeReader } from './range/range-reader.ts';
-import type { RangePart } from './range/range-scan.ts';
+import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
 import {
   type CompactionMeta,
   type RestoredState,
@@ -357,6 +357,23 @@ export class Store implements History {
    */
   walkKeySizes(visit: VisitKey): Promise<boolean> {
     return this.#tracked(walkKeySizes(this.#ports, this.#walkOptions, visit));
+  }
+
+  /**
+   * Visits `keys` in slices. They may be read lazily from the slots of keys that are live in this
+   * turn: no compaction frees those until the visit ends.
+   */
+  visitKeys(keys: Iterable<Uint8Array>, visit: (key: Uint8Array) => void): Promise<void> {
+    return this.#ranges.keepReadable(this.#revisions.current, async (nextSlice) => {
+      let [count, bytes] = [0, 0];
+      for (const key of keys) {
+        visit(key);
+        bytes += key.length;
+        if (++count < this.#walkOptions.sliceKeysMax && bytes < SLICE_BYTES_MAX) continue;
+        [count, bytes] = [0, 0];
+        await nextSlice();
+      }
+    });
   }
 
   /** One step of a scrub; see `verifyRows`. */

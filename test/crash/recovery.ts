@@ -92,7 +92,7 @@ export async function contentOf(sim: SimMember): Promise<MemberContent> {
     events: await eventsOf(sim, Math.max(1, store.compactRevision) + 1, revision),
     leases: lessor
       .list()
-      .map((lease) => [lease, lessor.keys(lease).map(latin1)] as const)
+      .map((lease) => [lease, Array.from(lessor.keys(lease), latin1)] as const)
       .sort(byLease),
   };
 }

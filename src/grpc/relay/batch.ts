@@ -15,7 +15,9 @@
  * a message's length plus {@link MESSAGE_WEIGHT}.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
-import type { Scheduler } from '../../base/ports/scheduler.ts';
+import { type Chunks, lengthOf } from '../../base/chunks.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
+import { BatchQueue, type RelayPort, STEP_BYTES } from './batch-queue.ts';
 
 /**
  * The record kinds. Those that complete a call must stay last: `CallForwarder` tests `>= REPLY`.
@@ -73,16 +75,10 @@ const HEAD_WORDS = 4;
 /** Capacity of a batch, 64 KiB. A larger record is posted as a batch of its own. */
 const BATCH_WORDS = 16_384;
 
-/** One side of the channel between two threads. */
-export interface RelayPort {
-  readonly scheduler: Pick<Scheduler, 'defer'>;
-  /** Takes ownership of the batch's buffer. Batches arrive whole and in order, in a later turn. */
-  readonly post: (batch: Uint8Array) => void;
-}
-
 /** Buffers records, and posts them in order: at the end of the turn, or when the buffer is full. */
 export class BatchWriter {
-  readonly #port: RelayPort;
+  readonly #scheduler: RelayPort['scheduler'];
+  readonly #queue: BatchQueue;
   readonly #words = new Int32Array(BATCH_WORDS);
   readonly #bytes = new Uint8Array(this.#words.buffer);
   /** Words of the buffer in use. */
@@ -90,7 +86,8 @@ export class BatchWriter {
   #isFlushScheduled = false;
 
   constructor(port: RelayPort) {
-    this.#port = port;
+    this.#scheduler = port.scheduler;
+    this.#queue = new BatchQueue(port);
   }
 
   /** Appends a record. `body` is copied, so the caller may reuse it. */
@@ -108,24 +105,25 @@ export class BatchWriter {
     this.#fill = at + size;
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
-    this.#port.scheduler.defer(this.#endTurn);
+    this.#scheduler.defer(this.#endTurn);
   }
 
   /**
    * Posts one record, whose body is the concatenation of the chunks in `body`, as a batch of its
-   * own. Buffered records are flushed first to preserve the order.
+   * own. The chunks are copied now.
    */
-  writePieces(kind: RelayedKind, id: number, argument: number, body: readonly Uint8Array[]): void {
+  writePieces(kind: RelayedKind, id: number, argument: number, body: Chunks): void {
     this.flush();
-    const length = lengthOf(body);
-    const batch = new Uint8Array(4 * wordsFor(length));
-    new Uint32Array(batch.buffer).set([kind, id, argument, length]);
-    let at = 4 * HEAD_WORDS;
-    for (const piece of body) {
-      batch.set(piece, at);
-      at += piece.length;
-    }
-    this.#port.post(batch);
+    this.#queue.add(runSteps(singleRecord([kind, id, argument], body)));
+  }
+
+  /**
+   * As {@link writePieces}, but copies over several turns, so the chunks must not change. Later
+   * records wait for this one.
+   */
+  writeInSlices(kind: RelayedKind, id: number, body: Chunks): void {
+    this.flush();
+    this.#queue.add(singleRecord([kind, id, 0], body));
   }
 
   /** Posts a copy of the buffered records now. */
@@ -133,7 +131,7 @@ export class BatchWriter {
     if (this.#fill === 0) return;
     const batch = this.#bytes.slice(0, 4 * this.#fill);
     this.#fill = 0;
-    this.#port.post(batch);
+    this.#queue.add(batch);
   }
 
   readonly #endTurn = (): void => {
@@ -163,8 +161,22 @@ export function readBatch({ buffer }: Uint8Array, take: RecordTaker): void {
   }
 }
 
-export function lengthOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+/** Fills a batch with one record; `head` has the words before the body's length. */
+function* singleRecord(head: readonly number[], body: Chunks): Steps<Uint8Array> {
+  const length = lengthOf(body);
+  const batch = new Uint8Array(4 * wordsFor(length));
+  new Uint32Array(batch.buffer).set([...head, length]);
+  let at = 4 * HEAD_WORDS;
+  let stepEnd = STEP_BYTES;
+  for (const chunk of body) {
+    if (at >= stepEnd) {
+      stepEnd = at + STEP_BYTES;
+      yield;
+    }
+    batch.set(chunk, at);
+    at += chunk.length;
+  }
+  return batch;
 }
 
 function wordsFor(bodyBytes: number): number {

@@ -21,9 +21,9 @@ import {
   RESPONSE_WINDOW_BYTES,
   type RecordTaker,
   Relayed,
-  type RelayPort,
   readBatch,
 } from './batch.ts';
+import type { RelayPort } from './batch-queue.ts';
 import { CallerSlots } from './caller-slots.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 

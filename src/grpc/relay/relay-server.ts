@@ -2,7 +2,8 @@
 import { defined } from '../../base/assert.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import type { ServiceMethod } from '../call.ts';
-import { BatchWriter, type RecordTaker, Relayed, type RelayPort, readBatch } from './batch.ts';
+import { BatchWriter, type RecordTaker, Relayed, readBatch } from './batch.ts';
+import type { RelayPort } from './batch-queue.ts';
 import type { RelayPlan } from './call-forwarder.ts';
 import type { RelayedCaller } from './caller-slots.ts';
 import { type FairTurnPorts, FairTurns } from './fair-turns.ts';

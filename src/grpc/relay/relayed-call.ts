@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { copyBytes, writeU32Be } from '../../base/bytes.ts';
+import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
@@ -13,7 +14,6 @@ import { INTERNAL_FAILURE, type RpcFailure } from '../status.ts';
 import {
   type BatchWriter,
   CREDIT_SHARE,
-  lengthOf,
   MESSAGE_WEIGHT,
   REQUEST_WINDOW_BYTES,
   RESPONSE_WINDOW_BYTES,
@@ -21,6 +21,9 @@ import {
 } from './batch.ts';
 import type { RelayedCaller } from './caller-slots.ts';
 import type { SharedMessages } from './shared-messages.ts';
+
+/** A longer response is copied over several turns. */
+const REPLY_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Scratch space for the body of a SHARED record; `BatchWriter.write` copies it. */
 const offsetBytes = new Uint8Array(4);
@@ -40,7 +43,7 @@ export interface RelayScope {
    * `CallForwarder`'s last message, or be undefined; otherwise a client gets another call's
    * message.
    */
-  lastMessage: Uint8Array | undefined;
+  lastMessage: MaybeChunked | undefined;
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
@@ -118,10 +121,12 @@ export class RelayedCall implements UnaryCall {
     else listener();
   }
 
-  reply(response: Uint8Array | readonly Uint8Array[]): void {
+  reply(response: MaybeChunked): void {
     if (!this.isOpen) return;
     const { out } = this.scope;
     if (response instanceof Uint8Array) out.write(Relayed.REPLY, this.id, 0, response);
+    else if (lengthOf(response) > REPLY_BYTES_MAX)
+      out.writeInSlices(Relayed.REPLY, this.id, response);
     else out.writePieces(Relayed.REPLY, this.id, 0, response);
     this.#close();
   }
@@ -197,7 +202,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   #messageListener: ((message: Uint8Array) => void) | undefined = undefined;
   #halfCloseListener: (() => void) | undefined = undefined;
 
-  send(message: Uint8Array): boolean {
+  send(message: MaybeChunked): boolean {
     return this.#send(message, 0);
   }
 
@@ -205,18 +210,20 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     return this.#send(frames, count);
   }
 
-  #send(message: Uint8Array, messageCount: number): boolean {
+  #send(message: MaybeChunked, messageCount: number): boolean {
     if (!this.isOpen) return true;
     const { scope, id } = this;
     // Watchers of the same events are sent the same object in succession; relay its bytes once.
     if (message === scope.lastMessage) scope.out.write(Relayed.AGAIN, id);
     else this.#sendNew(message, messageCount);
-    return this.#consumeWindow(message.length);
+    return this.#consumeWindow(lengthOf(message));
   }
 
-  #sendNew(message: Uint8Array, messageCount: number): void {
+  #sendNew(message: MaybeChunked, messageCount: number): void {
     const { scope, id } = this;
     scope.lastMessage = message;
+    if (!(message instanceof Uint8Array))
+      return scope.out.writeInSlices(Relayed.MESSAGE, id, message);
     const offset = scope.shared.offer(message);
     if (offset === undefined) return scope.out.write(Relayed.MESSAGE, id, messageCount, message);
     writeU32Be(offsetBytes, 0, offset);

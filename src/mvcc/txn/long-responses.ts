@@ -3,6 +3,7 @@
  * already; the generated codecs would handle each row again, all in one turn.
  */
 import { concatBytes } from '../../base/bytes.ts';
+import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import {
   DeleteRangeResponse,
   encodeBrief,
@@ -24,8 +25,6 @@ const OP_TXN_TAG = 0x22;
 
 /** Up to this many rows, the generated codec is fast enough. */
 export const SHORT_RESPONSE_ROWS = 256;
-
-type Chunks = readonly Uint8Array[];
 
 const writer = new Writer();
 
@@ -53,14 +52,17 @@ export class LongDeleteResponse implements DeleteRangeResponse {
   }
 }
 
-/** As `encodeBrief`, for any response of the store. */
-export function encodeResponse<T extends object>(codec: MessageCodec<T>, response: T): Uint8Array {
-  return isLong(response) ? concatBytes(chunksOf(response)) : encodeBrief(codec, response);
+/** As `encodeBrief`, for any response of the store. The rows of a long one are not copied. */
+export function encodeResponse<T extends object>(
+  codec: MessageCodec<T>,
+  response: T,
+): MaybeChunked {
+  return isLong(response) ? chunksOf(response) : encodeBrief(codec, response);
 }
 
 /** The length of {@link encodeResponse}'s result, without copying the rows of a long response. */
 export function responseBytes<T extends object>(codec: MessageCodec<T>, response: T): number {
-  return isLong(response) ? bytesOf(chunksOf(response)) : codec.encode(response).length;
+  return isLong(response) ? lengthOf(chunksOf(response)) : codec.encode(response).length;
 }
 
 function isLong(response: object): boolean {
@@ -92,13 +94,10 @@ function opChunks(op: ResponseOp): Chunks {
   return delimited(OP_DELETE_TAG, chunksOf(responseDeleteRange as DeleteRangeResponse));
 }
 
-function delimited(tag: number, chunks: Chunks): Chunks {
+/** A field with a length prefix, whose value is `chunks`. */
+export function delimited(tag: number, chunks: Chunks): Chunks {
   writer.reset();
-  writer.uint32(bytesOf(chunks));
+  writer.uint32(lengthOf(chunks));
   writer.tag(tag);
   return [writer.finish(), ...chunks];
-}
-
-function bytesOf(chunks: Chunks): number {
-  return chunks.reduce((bytes, { length }) => bytes + length, 0);
 }

@@ -170,7 +170,7 @@ export class CatchUpPass {
     if (createRevision !== row.main) this.#lookups.push({ event, key });
   }
 
-  /** Encodes the events of each reader, so that the delivery only copies bytes. */
+  /** Encodes the events of each reader, so that the delivery takes little time. */
   async #encodeInSlices(): Promise<void> {
     let eventsLeft = SLICE_EVENTS_MAX;
     for (const [watcher, watcherSet] of this.#readers) {

@@ -1,9 +1,13 @@
 import { briefBytes } from '../../base/byte-arena.ts';
 import { concatBytes } from '../../base/bytes.ts';
+import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
 import type { Watcher, WatchId } from './watcher.ts';
+
+/** Events that were encoded ahead stay in chunks if they have more bytes than this. */
+export const JOINED_BYTES_MAX: number = 1024 * 1024;
 
 /** The first events of a batch, as they follow each other in a response. */
 interface EncodedEvents {
@@ -42,7 +46,7 @@ export class EventBatch {
   }
 
   /**
-   * Encodes up to `eventsMax` events that are not encoded yet, so that `response` only copies them.
+   * Encodes up to `eventsMax` events that are not encoded yet, so that `response` need not.
    * Returns how many.
    */
   encodeAhead(withPrevKv: boolean, eventsMax: number = Infinity): number {
@@ -83,8 +87,9 @@ export class EventBatch {
 
   /**
    * The response with all events that the watcher gets. Others may share it: nobody may change it.
+   * If it is in chunks, the first has the fields before the events, and the others whole events.
    */
-  response(header: ResponseHeader, { id, options }: Watcher): Uint8Array {
+  response(header: ResponseHeader, { id, options }: Watcher): MaybeChunked {
     const { withPrevKv } = options;
     const former = withPrevKv ? this.#withPrevKv : this.#plain;
     if (former?.header === header) return former.of(id);
@@ -121,10 +126,10 @@ const head = WatchResponse.create();
 class EventResponses {
   readonly header: ResponseHeader;
   readonly #firstId: WatchId;
-  readonly #first: Uint8Array;
+  readonly #first: MaybeChunked;
   /** Length of the events, with which every response ends. */
   readonly #endingBytes: number;
-  #others: Map<WatchId, Uint8Array> | undefined;
+  #others: Map<WatchId, MaybeChunked> | undefined;
 
   constructor(
     header: ResponseHeader,
@@ -136,9 +141,9 @@ class EventResponses {
     this.#firstId = id;
     writer.reset();
     if ('parts' in events) {
-      this.#writeHead(id);
-      this.#first = concatBytes([writer.view(), ...events.parts]);
-      this.#endingBytes = this.#first.length - writer.length;
+      this.#endingBytes = lengthOf(events.parts);
+      const chunks = this.#chunked(id, events.parts);
+      this.#first = this.#endingBytes > JOINED_BYTES_MAX ? chunks : concatBytes(chunks);
       return;
     }
     writeEvents(writer, events, withPrevKv);
@@ -147,7 +152,7 @@ class EventResponses {
     this.#first = writer.finishBrief();
   }
 
-  of(id: WatchId): Uint8Array {
+  of(id: WatchId): MaybeChunked {
     if (id === this.#firstId) return this.#first;
     this.#others ??= new Map();
     let response = this.#others.get(id);
@@ -155,13 +160,20 @@ class EventResponses {
     return response;
   }
 
-  #another(id: WatchId): Uint8Array {
+  #another(id: WatchId): MaybeChunked {
+    const first = this.#first;
     writer.reset();
+    if (!(first instanceof Uint8Array)) return this.#chunked(id, first.slice(1));
     this.#writeHead(id);
     const response = briefBytes.take(writer.length + this.#endingBytes);
     response.set(writer.view());
-    response.set(this.#first.subarray(this.#first.length - this.#endingBytes), writer.length);
+    response.set(first.subarray(first.length - this.#endingBytes), writer.length);
     return response;
+  }
+
+  #chunked(id: WatchId, events: Chunks): Chunks {
+    this.#writeHead(id);
+    return [writer.finishBrief(), ...events];
   }
 
   #writeHead(id: WatchId): void {

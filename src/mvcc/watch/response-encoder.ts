@@ -1,4 +1,4 @@
-import { concatBytes } from '../../base/bytes.ts';
+import { type Chunks, joined, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { ClusterId, MemberId, Revision, Term } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import { type EventBatch, writeEvents } from './event-batch.ts';
@@ -42,15 +42,16 @@ export class ResponseEncoder {
   }
 
   /** The events for the watcher: in one message, or in several fragments if it asked for them. */
-  events(revision: Revision, watcher: Watcher, batch: EventBatch): Uint8Array[] {
+  events(revision: Revision, watcher: Watcher, batch: EventBatch): MaybeChunked[] {
     const header = this.#header(revision);
     const whole = batch.response(header, watcher);
     const { id: watchId, options } = watcher;
     const { fragmentBytesMin } = this.#options;
-    if (!options.isFragmented || batch.events.length < 2 || whole.length < fragmentBytesMin) {
+    if (!options.isFragmented || batch.events.length < 2 || lengthOf(whole) < fragmentBytesMin) {
       return [whole];
     }
-    return fragments(whole, WatchResponse.create({ header, watchId }), fragmentBytesMin);
+    const parts = fragments(whole, WatchResponse.create({ header, watchId }), fragmentBytesMin);
+    return whole instanceof Uint8Array ? parts.map(joined) : parts;
   }
 
   /** A whole response for each batch, stamped with the revision of its events. */
@@ -84,21 +85,25 @@ export class ResponseEncoder {
  * Splits `whole`, which is `head` and encoded events, into parts, all but the last marked: as many
  * events in each as keep it below `bytesMin`, but at least one.
  */
-function fragments(whole: Uint8Array, head: WatchResponse, bytesMin: number): Uint8Array[] {
+function fragments(whole: MaybeChunked, head: WatchResponse, bytesMin: number): Chunks[] {
   const lastHead = WatchResponse.encode(head);
   const markedHead = WatchResponse.encode({ ...head, fragment: true });
-  const parts: Uint8Array[] = [];
-  for (let from = lastHead.length; from < whole.length; ) {
-    let to = eventEnd(whole, from);
-    while (to < whole.length) {
-      const end = eventEnd(whole, to);
-      if (markedHead.length + end - from >= bytesMin) break;
-      to = end;
+  const chunks = whole instanceof Uint8Array ? [whole.subarray(lastHead.length)] : whole.slice(1);
+  const parts: Chunks[] = [];
+  let events: Uint8Array[] = [];
+  let bytes = 0;
+  for (const chunk of chunks) {
+    let from = 0;
+    for (let at = 0, end = 0; at < chunk.length; bytes += end - at, at = end) {
+      end = eventEnd(chunk, at);
+      if (bytes === 0 || markedHead.length + bytes + end - at < bytesMin) continue;
+      if (at > from) events.push(chunk.subarray(from, at));
+      parts.push([markedHead, ...events]);
+      [events, bytes, from] = [[], 0, at];
     }
-    parts.push(concatBytes([to < whole.length ? markedHead : lastHead, whole.subarray(from, to)]));
-    from = to;
+    events.push(chunk.subarray(from));
   }
-  return parts;
+  return [...parts, [lastHead, ...events]];
 }
 
 /** The offset after the event at `start`: a tag of one byte, the length as a varint, the event. */

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
+import type { MaybeChunked } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
@@ -15,7 +16,7 @@ export interface ResponseSink {
    * Takes one encoded WatchResponse, whose bytes others may share; false when it wants no more
    * until {@link WatchStream.drained}. It must not call the stream or the hub from inside.
    */
-  send(response: Uint8Array): boolean;
+  readonly send: (response: MaybeChunked) => boolean;
   /**
    * As `send` for each; sinks that get the same responses get the same run. A sink without it gets
    * each event while that is committed.
@@ -219,7 +220,7 @@ export class WatchStream implements Outlet {
     this.#send(this.#encoder.control(this.#groups.revision, fields));
   }
 
-  #send(response: Uint8Array): void {
+  #send(response: MaybeChunked): void {
     if (!this.#sink.send(response)) this.#isFull = true;
   }
 }

@@ -1,4 +1,5 @@
 /** Helps to write methods: decodes their requests, and answers with the outcomes of proposals. */
+import type { MaybeChunked } from '../../base/chunks.ts';
 import { RpcError, type ServiceMethod, type UnaryCall } from '../../grpc/index.ts';
 import { type MessageCodec, WireError, type WireErrorCode } from '../../pb/index.ts';
 import type { KeyRequest } from '../apply/key-permissions.ts';
@@ -66,7 +67,7 @@ export function operationOf(method: Method, bytes: Uint8Array): KeyRequest | und
  */
 export function answer<K extends RequestKind>(
   call: UnaryCall,
-  encode: (response: ResponseOf[K]) => Uint8Array,
+  encode: (response: ResponseOf[K]) => MaybeChunked,
 ): (outcome: Outcome<K>) => void {
   return (outcome) => {
     if (outcome.error !== undefined) call.fail(rpcFailure(outcome.error));

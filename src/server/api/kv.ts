@@ -1,7 +1,9 @@
 /**
  * The KV service: checks a request, reads or sends it through raft, and answers with the result.
  */
+
 import type { AuthError, Identity } from '../../auth/index.ts';
+import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
   checkDeleteRangeRequest,
@@ -148,7 +150,7 @@ class KvService {
       serializable: boolean;
       request: KeyRequest;
       read: () => ReadResult<Response>;
-      encode: (response: Response) => Uint8Array | readonly Uint8Array[];
+      encode: (response: Response) => MaybeChunked;
     },
   ): void {
     call.reads = how.request.kind === 'txn' ? 'txn' : 'range';
@@ -156,7 +158,7 @@ class KvService {
       if (call.cancelled) return;
       if (result instanceof MvccError) return call.fail(rpcFailure(result));
       const response = how.encode(this.#complete(result));
-      call.charge?.([response].flat().reduce((sum, { length }) => sum + length, 0));
+      call.charge?.(lengthOf(response));
       call.reply(response);
     };
     const read = (identity: Identity): void => {
@@ -185,7 +187,7 @@ class KvService {
   #encoded<Response extends WithHeader>(
     codec: MessageCodec<Response>,
     response: Response,
-  ): Uint8Array {
+  ): MaybeChunked {
     return encodeResponse(codec, this.#complete(response));
   }
 

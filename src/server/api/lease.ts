@@ -15,19 +15,22 @@ import {
   LeaseRevokeResponse,
   LeaseStatus,
   LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
 } from '../../pb/index.ts';
 import { keyRefusal, leaseRefusal } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { LeaderRequest } from '../member/peers/leader-requests.ts';
 import { anonymousRefusal, type Callers } from './callers.ts';
 import { answer, decoded, type ServiceEntry, unary } from './decoded-request.ts';
+import { encodeTimeToLive } from './lease-keys.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 /**
  * Keep-alives of one stream that can wait for their answers; at so many, its client is held back.
  */
 export const KEEP_ALIVES_WAITING_MAX = 1024;
+
+/** What etcd reports for an unknown lease. */
+const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
 
 export interface LeaseOptions {
   /**
@@ -133,15 +136,10 @@ function askTimeToLive(
       return;
     }
     if (!mayShow()) return;
-    const info = answer.value;
-    const response = LeaseTimeToLiveResponse.create({
-      header: fullHeader(member),
-      ID,
-      TTL: info?.remainingTtlS ?? -1,
-      grantedTTL: info?.grantedTtlS ?? 0,
-      keys: info?.keys ?? [],
-    });
-    call.reply(LeaseTimeToLiveResponse.encode(response));
+    const lease = answer.value ?? NO_LEASE;
+    encodeTimeToLive({ header: fullHeader(member), ID }, lease, member.store)
+      .then((response) => call.reply(response))
+      .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
   });
 }
 

@@ -1,5 +1,5 @@
 /** Calls that the server makes to its own services, as a part of a client's call. */
-import { concatBytes } from '../../base/bytes.ts';
+import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
 import { mappedFailures } from './rpc-errors.ts';
 
@@ -80,9 +80,9 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
     this.#done = done;
   }
 
-  reply(response: Uint8Array | readonly Uint8Array[]): void {
+  reply(response: MaybeChunked): void {
     if (!this.leaveOpen()) return;
-    this.#done(response instanceof Uint8Array ? response : concatBytes(response));
+    this.#done(joined(response));
   }
 
   protected override failed(failure: RpcFailure): void {

@@ -1,6 +1,8 @@
 /** A watch of the server on its own Watch service, for locks and elections. */
+
 import { defined } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
+import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import type { BidiCall, Call, RpcFailure, ServiceMethod } from '../../grpc/index.ts';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../pb/index.ts';
 import { LocalCall, localError } from './local-call.ts';
@@ -59,9 +61,9 @@ export class LocalWatch extends LocalCall implements BidiCall {
     this.abort(CANCELED);
   }
 
-  send(response: Uint8Array): boolean {
+  send(response: MaybeChunked): boolean {
     if (this.isOver) return true;
-    this.#responses.push(copyBytes(response));
+    this.#responses.push(copyBytes(joined(response)));
     this.#wake?.();
     this.#drainOwed = this.#responses.length >= LOCAL_RESPONSES_MAX;
     return !this.#drainOwed;

@@ -105,7 +105,7 @@ class KeyPermissions {
   /** Why the user may not read all keys of a lease; undefined without such a lease. */
   readsLease(id: LeaseId): KeyRefusal {
     if (!this.#state.lessor.exists(id)) return undefined;
-    return this.#leaseKeys(id, (range) => this.#access.refusalToRead(range));
+    return this.#state.lessor.keysDenial(id, this.#access.refusalToRead);
   }
 
   /**
@@ -115,20 +115,7 @@ class KeyPermissions {
   writesLease(id: LeaseId): KeyRefusal {
     const { auth, lessor } = this.#state;
     if (!lessor.exists(id) || auth.adminRefusal(this.#identity) === undefined) return undefined;
-    return this.#leaseKeys(id, (range) => this.#access.refusalToWrite(range));
-  }
-
-  /**
-   * Checks all keys of an existing lease. Usually one permission covers their bounds; that shortcut
-   * only allows what the check of each key allows, so all members get the same result.
-   */
-  #leaseKeys(id: LeaseId, refusalOf: (range: KeyRange) => KeyRefusal): KeyRefusal {
-    const { lessor } = this.#state;
-    const bounds = lessor.keyBounds(id);
-    if (bounds !== undefined && refusalOf(bounds) === undefined) return undefined;
-    return firstRefusal(lessor.unsortedKeys(id), (key) =>
-      refusalOf({ key, rangeEnd: EMPTY_BYTES }),
-    );
+    return lessor.keysDenial(id, this.#access.refusalToWrite);
   }
 }
 

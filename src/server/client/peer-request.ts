@@ -9,7 +9,7 @@ import { ServerError } from '../cluster/server-error.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
-/** The largest response body that is accepted; a larger one fails the request. */
+/** The default of {@link PeerRequest.responseBytesMax}. */
 export const REMOTE_ANSWER_BYTES_MAX: number = 1024 * 1024;
 
 export interface PeerRequest {
@@ -18,6 +18,8 @@ export interface PeerRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
   /** Timeout of the whole exchange, from connecting to the last byte of the response. */
   readonly timeoutMs: number;
+  /** A larger response body fails the request. */
+  readonly responseBytesMax?: number;
   readonly body?: Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -38,7 +40,10 @@ export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<P
     request.on('error', reject);
     request.on('response', (response) => {
       const { statusCode: status = 0, headers } = response;
-      readBody(response).then((body) => resolve({ status, headers, body }), reject);
+      readBody(response, options.responseBytesMax ?? REMOTE_ANSWER_BYTES_MAX).then(
+        (body) => resolve({ status, headers, body }),
+        reject,
+      );
     });
     request.end(options.body);
   });
@@ -51,16 +56,20 @@ function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   return startRequest({ ...there, path, method, headers, signal });
 }
 
-async function readBody(response: IncomingMessage): Promise<Buffer> {
+async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
+  // With a known length, chunks are copied as they arrive, instead of all in the last turn.
+  const announced = Number(response.headers['content-length']);
+  const whole = announced <= bytesMax ? Buffer.alloc(announced) : undefined;
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of response) {
-    bytes += (chunk as Buffer).length;
-    if (bytes > REMOTE_ANSWER_BYTES_MAX) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    if (whole === undefined) chunks.push(chunk);
+    else chunk.copy(whole, bytes);
+    bytes += chunk.length;
+    if (bytes > bytesMax) {
       response.destroy();
       throw new ServerError('SERVER_START_REFUSED', "the peer's response is too large");
     }
-    chunks.push(chunk as Buffer);
   }
-  return Buffer.concat(chunks);
+  return whole?.subarray(0, bytes) ?? Buffer.concat(chunks);
 }

@@ -4,6 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Identity } from '../../auth/index.ts';
+import type { LeaseId } from '../../base/ids.ts';
 import { printableBytes } from '../../base/printable-bytes.ts';
 import { RpcError, type ServiceTable, type UnaryCall } from '../../grpc/index.ts';
 import type { KeySpan } from '../../mvcc/index.ts';
@@ -77,12 +78,7 @@ export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts
     guard(
       LeaseService.methods.LeaseRevoke,
       (request) => ({ kind: 'leaseRevoke', request }),
-      ({ ID }, pause) =>
-        findInKeys(
-          member,
-          member.lessor.exists(ID) ? [...member.lessor.unsortedKeys(ID)] : [],
-          pause,
-        ),
+      ({ ID }, pause) => findInLease(member, ID, pause),
     ),
   ];
 }
@@ -108,6 +104,13 @@ async function findInTxn(member: MemberView, request: TxnRequest, pause: Pause):
     if (kubernetesKey.length > 0) return kubernetesKey;
   }
   return undefined;
+}
+
+async function findInLease(member: MemberView, id: LeaseId, pause: Pause): Finding {
+  if (!member.lessor.exists(id)) return undefined;
+  const keys: Uint8Array[] = [];
+  await member.store.visitKeys(member.lessor.keys(id), (key) => keys.push(key));
+  return findInKeys(member, keys, pause);
 }
 
 async function findInKeys(member: MemberView, keys: readonly Uint8Array[], pause: Pause): Finding {

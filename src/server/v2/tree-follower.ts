@@ -2,8 +2,10 @@
  * Keeps this member's copy of the tree as its store is: reads the rows once, then takes in each
  * change as it is committed.
  */
+
 import { assert, defined } from '../../base/assert.ts';
 import { fromLatin1, keySuccessor, latin1 } from '../../base/bytes.ts';
+import { joined } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { MvccError, type WatchHub, type WatchStream } from '../../mvcc/index.ts';
@@ -141,7 +143,7 @@ export class TreeFollower {
   #follow(startRevision: Revision): WatchStream {
     const stream = this.#ports.hub.openStream({
       send: (response) => {
-        if (this.#stream === stream) this.#take(WatchResponse.decode(response));
+        if (this.#stream === stream) this.#take(WatchResponse.decode(joined(response)));
         return true;
       },
     });

@@ -174,7 +174,7 @@ class Run {
     assert.equal(this.#lessor.size, ids.length);
     assert.deepEqual(new Set(this.#lessor.list()), new Set(ids));
     for (const lease of this.#leases) {
-      assert.deepEqual(this.#lessor.keys(lease.id).map(latin1), this.#keys(lease.id));
+      assert.deepEqual(Array.from(this.#lessor.keys(lease.id), latin1), this.#keys(lease.id));
       assert.equal(this.#lessor.isCheckpointed(lease.id), lease.remainingTtlS > 0);
     }
     if (!this.#isPrimary) return;

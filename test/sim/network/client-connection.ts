@@ -2,7 +2,9 @@
  * A client's connection to one member. What is sent arrives whole and in order, or the connection
  * is broken: then whatever waits for an answer will never get one.
  */
+
 import { assert } from '../../../src/base/assert.ts';
+import { joined, type MaybeChunked } from '../../../src/base/chunks.ts';
 import type { RpcFailure, ServiceTable } from '../../../src/grpc/index.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../support/server/fake-calls.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
@@ -239,10 +241,10 @@ class RemoteBidiCall extends FakeBidiCall {
     this.#listener = listener;
   }
 
-  override send(message: Uint8Array): boolean {
+  override send(message: MaybeChunked): boolean {
     if (this.isOver) return true;
     const hasRoom = super.send(message);
-    this.#listener.message(message);
+    this.#listener.message(joined(message));
     return hasRoom;
   }
 

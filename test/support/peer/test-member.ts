@@ -17,7 +17,12 @@ export const NO_SERVICES: PeerServices = {
   version: { clusterVersion: '3.6.0', storageVersion: '3.6.0' },
   membership: { members: () => [], promote: unavailable },
   hashes: { hashAt: unavailable },
-  leases: { whenApplied: unavailable, renew: unavailable, timeToLive: () => undefined },
+  leases: {
+    whenApplied: unavailable,
+    renew: unavailable,
+    timeToLive: () => undefined,
+    visitKeys: (keys, visit) => Promise.resolve([...keys].forEach((key) => void visit(key))),
+  },
   downgradeEnabled: unavailable,
 };
 

@@ -2,7 +2,9 @@
  * A simulated member as a proxy sees it: its service table, with turns between what one side says and
  * what the other hears, and connections that can be lost.
  */
+
 import assert from 'node:assert/strict';
+import type { MaybeChunked } from '../../../src/base/chunks.ts';
 import { RpcError, type RpcFailure } from '../../../src/grpc/index.ts';
 import type {
   Upstream,
@@ -193,7 +195,7 @@ class MemberSide extends FakeBidiCall {
     this.#onNews = onNews;
   }
 
-  override send(message: Uint8Array): boolean {
+  override send(message: MaybeChunked): boolean {
     const hasRoom = super.send(message);
     this.#onNews();
     return hasRoom;

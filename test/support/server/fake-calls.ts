@@ -1,5 +1,7 @@
 /** Calls without a transport: what a handler did with them, and what the client does next. */
+
 import { concatBytes } from '../../../src/base/bytes.ts';
+import { joined, type MaybeChunked } from '../../../src/base/chunks.ts';
 import type { BidiCall, RpcFailure, ServerStreamCall, UnaryCall } from '../../../src/grpc/index.ts';
 import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
@@ -67,9 +69,9 @@ class FakeCall {
 export class FakeUnaryCall extends FakeCall implements UnaryCall {
   response: Uint8Array | undefined;
 
-  reply(response: Uint8Array | readonly Uint8Array[]): void {
+  reply(response: MaybeChunked): void {
     if (this.isOver) return;
-    this.response = response instanceof Uint8Array ? response : concatBytes(response);
+    this.response = joined(response);
     this.over();
   }
 
@@ -127,9 +129,9 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
     return [...messagesOf(run)].map((message) => this.send(message)).every(Boolean);
   }
 
-  send(message: Uint8Array): boolean {
+  send(message: MaybeChunked): boolean {
     if (this.isOver) return true;
-    this.sent.push(message);
+    this.sent.push(joined(message));
     const hasRoom = this.sent.length < this.sendMax;
     if (!hasRoom) this.#owesDrain = true;
     return hasRoom;

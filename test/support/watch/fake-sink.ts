@@ -1,4 +1,5 @@
 import { latin1 } from '../../../src/base/bytes.ts';
+import { type Chunks, joined, type MaybeChunked } from '../../../src/base/chunks.ts';
 import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
 import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
@@ -22,6 +23,8 @@ export interface ResponseText {
 export class FakeSink implements ResponseSink {
   room: number;
   readonly responses: Uint8Array[] = [];
+  /** Those of `responses` that came in chunks. */
+  readonly chunked: Chunks[] = [];
   readonly runs: MessageBatch[] = [];
   #held = 0;
 
@@ -29,8 +32,9 @@ export class FakeSink implements ResponseSink {
     this.room = room;
   }
 
-  send(response: Uint8Array): boolean {
-    this.responses.push(response);
+  send(response: MaybeChunked): boolean {
+    if (!(response instanceof Uint8Array)) this.chunked.push(response);
+    this.responses.push(joined(response));
     return ++this.#held < this.room;
   }
 

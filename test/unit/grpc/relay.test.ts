@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { concatBytes } from '../../../src/base/bytes.ts';
 import {
   type BidiCall,
   CallForwarder,
@@ -13,6 +14,7 @@ import {
   REQUEST_WINDOW_BYTES,
   RESPONSE_WINDOW_BYTES,
 } from '../../../src/grpc/relay/batch.ts';
+import { STEP_BYTES, TURN_STEPS_MAX } from '../../../src/grpc/relay/batch-queue.ts';
 import {
   FORWARDED_BYTES_MAX,
   SMALL_REQUEST_RESERVE_BYTES,
@@ -105,6 +107,43 @@ describe('a relay between threads', () => {
     const next = relay.open(new FakeUnaryCall(), Uint8Array.of(2));
     relay.settle();
     assert.deepEqual(next.response, Uint8Array.of(2));
+  });
+
+  it('RELAY-I5: a long response -> copied over several turns; a later one waits for it', () => {
+    const chunks = Array.from({ length: 4 * TURN_STEPS_MAX }, (_, at) =>
+      new Uint8Array(STEP_BYTES).fill(at),
+    );
+    const relay = relayTo({
+      kind: 'unary',
+      handler: (call, request) => call.reply(request.length === 0 ? chunks : [request]),
+    });
+    const long = relay.open(new FakeUnaryCall());
+    const short = relay.open(new FakeUnaryCall(), Uint8Array.of(1));
+    for (const queue of [0, 2]) relay.step(queue);
+    let tasks = 0;
+    for (; relay.seen.bytesBack === 0 && tasks < 100; tasks++) relay.step(0);
+    // One task ends the turn of the calls, and four copy.
+    assert.equal(tasks, 5);
+    relay.step(1);
+    assert.ok(Buffer.concat(chunks).equals(long.response ?? Buffer.of()));
+    assert.equal(short.isOver, false);
+    relay.settle();
+    assert.deepEqual(short.response, Uint8Array.of(1));
+  });
+
+  it('RELAY-I5: a message in chunks for several streams -> copied once, and sent in order', () => {
+    const calls: BidiCall[] = [];
+    const relay = relayTo({ kind: 'bidi', handler: (call) => void calls.push(call) });
+    const clients = [relay.open(new FakeBidiCall()), relay.open(new FakeBidiCall())];
+    relay.settle();
+    const chunks = [new Uint8Array(1000).fill(1), new Uint8Array(1001).fill(2)];
+    for (const message of [Uint8Array.of(3), chunks, Uint8Array.of(4)]) {
+      for (const call of calls) call.send(message);
+    }
+    relay.settle();
+    const expected = [Uint8Array.of(3), concatBytes(chunks), Uint8Array.of(4)];
+    for (const client of clients) assert.deepEqual(client.take(), expected);
+    assert.ok(relay.seen.bytesBack < 3000);
   });
 
   it('RELAY-I2: a client that does not read -> its messages stay with its connection', () => {

@@ -1,4 +1,5 @@
 /** Calls in their turns: who ends them, what is told, what the client may send meanwhile. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concatBytes, EMPTY_BYTES } from '../../../src/base/bytes.ts';
@@ -13,6 +14,7 @@ import {
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
+import { GZIP_BYTES_MAX } from '../../../src/grpc/served-call.ts';
 import { ErrorCode, SEND_BUFFER_BYTES } from '../../../src/http2/index.ts';
 import { type FakeCall, FakeServer } from '../../support/grpc/fake-server.ts';
 import { runOf } from '../../support/server/fake-calls.ts';
@@ -233,6 +235,17 @@ describe('GRPC-I3: sending', () => {
     whole.call.send?.(TEXT);
     assert.equal(stream.body[0], 1);
     assert.deepEqual(stream.body, whole.stream.body);
+  });
+
+  it('a message for a client that takes gzip -> uncompressed beyond GZIP_BYTES_MAX', () => {
+    const flags = [GZIP_BYTES_MAX, GZIP_BYTES_MAX + 1].flatMap((length) =>
+      [new Uint8Array(length), [new Uint8Array(length)]].map((message) => {
+        const { stream, call } = started('unary', [['grpc-encoding', 'gzip']]);
+        call.reply?.(message);
+        return stream.body[0];
+      }),
+    );
+    assert.deepEqual(flags, [1, 1, 0, 0]);
   });
 
   for (const encoding of ['identity', 'gzip']) {

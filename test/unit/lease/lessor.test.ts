@@ -9,7 +9,7 @@ import {
   Lessor,
   REVOKES_PER_SECOND_MAX,
 } from '../../../src/lease/index.ts';
-import { SORTED_KEYS_MAX } from '../../../src/lease/lessor.ts';
+import { type KeyCheck, SORTED_KEYS_MAX } from '../../../src/lease/lessor.ts';
 import { Lease as LeaseRow, WireError } from '../../../src/pb/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
 import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
@@ -26,7 +26,7 @@ function newPrimary(nowMs = 0): { lessor: Lessor; bucket: FakeBucket } {
 }
 
 function keysOf(lessor: Lessor, id: bigint): string[] {
-  return lessor.keys(id).map(latin1);
+  return Array.from(lessor.keys(id), latin1);
 }
 
 function refuses(code: LeaseErrorCode, call: () => unknown): void {
@@ -311,5 +311,48 @@ describe('lessor: counters', () => {
     assert.deepEqual({ granted, renewed, revoked }, { granted: 2, renewed: 1, revoked: 1 });
     assert.deepEqual(grantedTtlsS.cumulativeCounts().slice(0, 4), [0, 1, 1, 2]);
     assert.equal(grantedTtlsS.sum, 2 + 5);
+  });
+});
+
+describe('lessor: a check of all keys', () => {
+  /** Accepts no range, and every key but `x`. */
+  function recordingCheck() {
+    const seen: string[] = [];
+    const check: KeyCheck<string> = ({ key, rangeEnd }) => {
+      if (rangeEnd.length > 0) return 'range';
+      seen.push(latin1(key));
+      return latin1(key) === 'x' ? 'denied' : undefined;
+    };
+    return { seen, check };
+  }
+
+  it('sees only the keys that were attached since it last accepted all', () => {
+    const { lessor } = newLessor();
+    const [one, other] = [recordingCheck(), recordingCheck()];
+    lessor.grant(1n, 10, 0);
+    attach(lessor, 1n, 'a', 'b');
+    assert.equal(lessor.keysDenial(1n, one.check), undefined);
+    attach(lessor, 1n, 'a', 'c');
+    for (const { check } of [one, one, other])
+      assert.equal(lessor.keysDenial(1n, check), undefined);
+    assert.deepEqual([one.seen.join(''), other.seen.join('')], ['bac', 'cba']);
+  });
+
+  it('a rejected key is found every time, whichever keys come and go, until it is detached', () => {
+    const { lessor } = newLessor();
+    const { check } = recordingCheck();
+    lessor.grant(1n, 10, 0);
+    attach(lessor, 1n, 'a', 'b');
+    assert.equal(lessor.keysDenial(1n, check), undefined);
+    attach(lessor, 1n, 'x', 'c');
+    lessor.detach(slotOf('a'));
+    assert.equal(lessor.keysDenial(1n, check), 'denied');
+    assert.equal(lessor.keysDenial(1n, check), 'denied');
+    lessor.detach(slotOf('x'));
+    assert.equal(lessor.keysDenial(1n, check), undefined);
+    lessor.revoke(1n);
+    lessor.grant(1n, 10, 0);
+    attach(lessor, 1n, 'x', 'a');
+    assert.equal(lessor.keysDenial(1n, check), 'denied');
   });
 });

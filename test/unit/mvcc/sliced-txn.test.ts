@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 as b, latin1 } from '../../../src/base/bytes.ts';
+import { joined } from '../../../src/base/chunks.ts';
 import { runSteps, type Steps } from '../../../src/base/steps.ts';
 import { encodeResponse, MvccError, responseBytes, type Store } from '../../../src/mvcc/index.ts';
 import { SharedRowsReader, SharedRowsWriter } from '../../../src/mvcc/shared-rows.ts';
@@ -257,7 +258,7 @@ describe('a response with many rows', () => {
     const decodes = [RangeResponse, DeleteRangeResponse].map(
       (c) => t.mock.method(c, 'decode').mock,
     );
-    const encoded = encodeResponse(TxnResponse, response);
+    const encoded = joined(encodeResponse(TxnResponse, response));
     assert.equal(responseBytes(TxnResponse, response), encoded.length);
     // Only the short range takes the usual way.
     assert.deepEqual(
@@ -273,9 +274,35 @@ describe('a response with many rows', () => {
 
   it('of a delete -> its revision, count and previous values', async () => {
     const harness = await withMany();
-    const encoded = encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true));
+    const encoded = joined(encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true)));
     const { header, deleted, prevKvs } = DeleteRangeResponse.decode(encoded);
     assert.deepEqual([header?.revision, deleted, keysOf(prevKvs)], [602, 600, MANY]);
+    await harness.close();
+  });
+});
+
+describe('a visit of keys by their slots', () => {
+  it('a delete, a compaction and new keys between its slices -> the keys of its first turn', async () => {
+    const harness = await filled();
+    const { store, index, turns } = harness.now;
+    const slots = KEYS.map((key) => index.find(b(key)));
+    function* keys() {
+      for (const slot of slots) yield index.key(slot);
+    }
+    const seen: string[] = [];
+    turns.hold();
+    const visiting = store.visitKeys(keys(), (key) => seen.push(latin1(key)));
+    assert.ok(seen.length < KEYS.length);
+    harness.delete('k', 'l');
+    harness.put('after', 'v');
+    harness.compact(store.currentRevision);
+    // The visit waits longest, so only the compaction gets these turns.
+    await turn();
+    for (let step = 0; step < 20 && turns.waiting > 1; step++) await turns.stepNewest();
+    for (const key of KEYS) harness.put(`new ${key}`, 'v');
+    turns.release();
+    await Promise.all([visiting, store.compactionsSettled()]);
+    assert.deepEqual(seen, KEYS);
     await harness.close();
   });
 });

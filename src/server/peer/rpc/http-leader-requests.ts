@@ -6,13 +6,17 @@ import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
 import {
   LeaseInternalRequest,
-  LeaseInternalResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '../../../pb/index.ts';
+import { decodeInternalResponse } from '../../api/lease-keys.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
-import { type PeerResponse, requestPeer } from '../../client/peer-request.ts';
+import {
+  type PeerResponse,
+  REMOTE_ANSWER_BYTES_MAX,
+  requestPeer,
+} from '../../client/peer-request.ts';
 import { type ClusterMember, parseMembers } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
@@ -25,6 +29,9 @@ const CONNECTIONS_MAX = 8;
  * is sent just as the server closes the connection would fail.
  */
 const IDLE_MS = 4000;
+
+/** The keys of a lease become one gRPC message, which cannot be longer than this. */
+const LEASE_KEYS_BYTES_MAX = 2 ** 31 - 1;
 
 const PROTOBUF = { 'Content-Type': 'application/protobuf' };
 
@@ -53,11 +60,11 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<LeaseInfo | undefined> {
     const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID, keys });
     const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
-    const response = await this.#post(peerURLs, '/leases/internal', body);
+    const response = await this.#post(peerURLs, '/leases/internal', body, LEASE_KEYS_BYTES_MAX);
     if (response.status === 404) return undefined;
-    const found = LeaseInternalResponse.decode(bodyOf(response)).leaseTimeToLiveResponse;
+    const found = decodeInternalResponse(bodyOf(response));
     if (found === undefined) throw leaderError('sent a response without the lease');
-    return { remainingTtlS: found.TTL, grantedTtlS: found.grantedTTL, keys: found.keys };
+    return found;
   }
 
   async promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
@@ -83,6 +90,7 @@ export class HttpLeaderRequests implements LeaderRequests {
     peerURLs: readonly string[],
     path: string,
     body: Uint8Array | undefined,
+    responseBytesMax: number = REMOTE_ANSWER_BYTES_MAX,
   ): Promise<PeerResponse> {
     if (peerURLs.length === 0) throw leaderError('has no peer URL');
     let failure: unknown;
@@ -90,7 +98,7 @@ export class HttpLeaderRequests implements LeaderRequests {
       const request = { peerURL, path, method: 'POST', timeoutMs: this.#timeoutMs } as const;
       try {
         return await requestPeer(
-          { ...request, headers: PROTOBUF, ...(body !== undefined && { body }) },
+          { ...request, headers: PROTOBUF, responseBytesMax, ...(body !== undefined && { body }) },
           this.#agents,
         );
       } catch (error) {

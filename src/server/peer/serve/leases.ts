@@ -2,17 +2,17 @@
  * `POST /leases` and `/leases/internal`: followers ask the leader about leases, for their clients.
  */
 import type { ServerResponse } from 'node:http';
+import { type Chunks, lengthOf } from '../../../base/chunks.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import {
   LeaseInternalRequest,
-  LeaseInternalResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
-  LeaseTimeToLiveResponse,
   type MessageCodec,
   ResponseHeader,
 } from '../../../pb/index.ts';
+import { encodeInternalResponse, encodeTimeToLive } from '../../api/lease-keys.ts';
 import { sendText } from '../../http/answers.ts';
 import { PeerError } from '../peer-error.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
@@ -33,7 +33,7 @@ export async function answerLeaseKeepAlive(call: PeerCall): Promise<void> {
   if (asked === undefined || !(await isApplied(call))) return;
   try {
     const TTL = await services.leases.renew(asked.ID);
-    answer(response, LeaseKeepAliveResponse, LeaseKeepAliveResponse.create({ ID: asked.ID, TTL }));
+    answer(response, [LeaseKeepAliveResponse.encode({ header: undefined, ID: asked.ID, TTL })]);
   } catch (error) {
     if (codeOf(error) === 'LEASE_NOT_FOUND') sendText(response, 404, NOT_FOUND);
     else if (codeOf(error) === 'LEASE_NOT_PRIMARY') sendText(response, 400, NOT_PRIMARY);
@@ -58,14 +58,8 @@ export async function answerLeaseTimeToLive(call: PeerCall): Promise<void> {
       sendText(response, 404, NOT_FOUND);
       return;
     }
-    const leaseTimeToLiveResponse = LeaseTimeToLiveResponse.create({
-      header: ResponseHeader.create(),
-      ID,
-      TTL: lease.remainingTtlS,
-      grantedTTL: lease.grantedTtlS,
-      keys: lease.keys,
-    });
-    answer(response, LeaseInternalResponse, { leaseTimeToLiveResponse });
+    const head = { header: ResponseHeader.create(), ID };
+    answer(response, encodeInternalResponse(await encodeTimeToLive(head, lease, services.leases)));
   } catch (error) {
     if (codeOf(error) !== 'LEASE_NOT_PRIMARY') throw error;
     sendText(response, 500, NOT_PRIMARY);
@@ -109,11 +103,11 @@ async function isApplied({ response, services, scheduler }: PeerCall): Promise<b
   return inTime;
 }
 
-function answer<T>(response: ServerResponse, codec: MessageCodec<T>, message: T): void {
-  const body = codec.encode(message);
+function answer(response: ServerResponse, body: Chunks): void {
   response.setHeader('Content-Type', 'application/protobuf');
-  response.setHeader('Content-Length', body.length);
-  response.end(body);
+  response.setHeader('Content-Length', lengthOf(body));
+  for (const chunk of body) response.write(chunk);
+  response.end();
 }
 
 function codeOf(error: unknown): string {

@@ -1,6 +1,7 @@
 /** The services of a member that its peer port offers to other members, besides raft. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
+import type { Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { VersionView } from '../../http/answers.ts';
@@ -54,6 +55,7 @@ export interface PeerLeases {
    * LEASE_NOT_PRIMARY.
    */
   timeToLive(id: LeaseId, options: { withKeys: boolean }): LeaseInfo | undefined;
+  readonly visitKeys: Store['visitKeys'];
 }
 
 /** The services of a member of this process. */
@@ -86,6 +88,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         return member.lessor.renew(id, clock.monotonicMs());
       },
       timeToLive: (id, { withKeys }) => member.lessor.timeToLive(id, clock.monotonicMs(), withKeys),
+      visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
     // Always false, after the read. With `true`, members of etcd 3.5 could join only before the
     // cluster's version is down, and the log would then end them (docs/decisions/0007).

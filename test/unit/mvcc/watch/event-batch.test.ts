@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { joined } from '../../../../src/base/chunks.ts';
 import { EventBatch } from '../../../../src/mvcc/watch/event-batch.ts';
 import { WatchEvent } from '../../../../src/mvcc/watch/watch-event.ts';
 import { Watcher, type WatcherOptions } from '../../../../src/mvcc/watch/watcher.ts';
@@ -67,7 +68,7 @@ describe('event batch', () => {
     const responses = ids.map((id) => batch.response(at, watcherOf(id, 2)));
     for (const [i, response] of responses.entries()) {
       const events = ['put k=2 @2', 'put k=3 @3'];
-      assert.deepEqual(responseText(response), { id: Number(ids[i]), revision: 9, events });
+      assert.deepEqual(responseText(joined(response)), { id: Number(ids[i]), revision: 9, events });
     }
     assert.equal(responses[4], responses[0]);
     assert.equal(responses[5], responses[2]);
@@ -79,7 +80,7 @@ describe('event batch', () => {
     const curious = watcherOf(7n, 2, { withPrevKv: true });
     const told = (revision: number): unknown[] => {
       const at = header(revision);
-      return [plain, curious].map((watcher) => responseText(batch.response(at, watcher)));
+      return [plain, curious].map((watcher) => responseText(joined(batch.response(at, watcher))));
     };
     for (const revision of [5, 6]) {
       assert.deepEqual(told(revision), [

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { LONG_REVISION_ROWS } from '../../../../src/mvcc/ports.ts';
+import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/event-batch.ts';
 import { FilterType, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
 import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
 import { WatchBench } from '../../../support/watch/watch-bench.ts';
@@ -38,6 +39,44 @@ describe('watch catch-up: a long revision', () => {
       [[...KEYS.map((key) => `put ${key}=v @2`), 'put k=meanwhile @4']],
       [],
     ]);
+  });
+
+  it('WATCH-I12: is not copied for its watchers, whole or in fragments', async () => {
+    const bench = new WatchBench(100_000);
+    const value = 'v'.repeat(JOINED_BYTES_MAX / LONG_REVISION_ROWS);
+    bench.commit(...KEYS.map((key) => ({ key, value })));
+    const [whole, fragmented] = [bench.client(), bench.client()];
+    for (const watchId of [1n, 300n]) whole.create({ ...ALL, startRevision: 2, watchId });
+    fragmented.create({ ...ALL, startRevision: 2, fragment: true });
+    for (const client of [whole, fragmented]) client.take();
+    const pass = bench.hub.catchUp();
+    while (bench.readsWaiting > 0) await bench.store.answerReads();
+    await pass;
+
+    const buffersOf = ({ sink }: typeof whole) =>
+      new Set(sink.chunked.flatMap((chunks) => chunks.slice(1).map(({ buffer }) => buffer)));
+    assert.equal(whole.sink.chunked.length, 2);
+    assert.equal(new Set([...buffersOf(whole), ...buffersOf(fragmented)]).size, 5);
+    const events = KEYS.map((key) => `put ${key}=${value} @2`);
+    assert.deepEqual(
+      whole.take(),
+      [1, 300].map((id) => ({ id, revision: 2, events })),
+    );
+
+    const sizes = fragmented.sink.responses.map(({ length }) => length);
+    assert.ok(
+      sizes.slice(0, -1).every((size) => size > 99_000 && size < 100_000),
+      sizes.join(),
+    );
+    const fragments = fragmented.take();
+    assert.deepEqual(
+      fragments.flatMap((fragment) => fragment.events),
+      events,
+    );
+    assert.equal(
+      fragments.findIndex(({ fragment }) => fragment !== true),
+      fragments.length - 1,
+    );
   });
 
   it('WATCH-I8: many rows in shorter revisions -> one turn', () => {

@@ -23,7 +23,7 @@ test('STORAGE-I11: the sole member of 3.4 -> all that it had, and it is of 3.7 n
   assert.equal(store.compactRevision, 9);
   assert.deepEqual(new Set(lessor.list()), new Set(LEASES));
   assert.deepEqual(
-    LEASES.map((lease) => lessor.keys(lease).map(latin1)),
+    LEASES.map((lease) => Array.from(lessor.keys(lease), latin1)),
     [[], ['leased']],
   );
   const users = await allRows(sim.backend, Bucket.authUsers);
@@ -52,7 +52,7 @@ for (const left of LEFT_BY_ETCD) {
     assert.equal(cluster.storageVersion, '3.7.0');
     assert.equal(store.compactRevision, 9);
     assert.deepEqual(
-      left.leases.map((lease) => lessor.keys(lease).map(latin1)),
+      left.leases.map((lease) => Array.from(lessor.keys(lease), latin1)),
       [[], ['leased']],
     );
     await sim.stop();

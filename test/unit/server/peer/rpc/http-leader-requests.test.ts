@@ -1,6 +1,7 @@
 /** Tests the questions to a leader together with the answers of `peer/serve`, over a real port. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { latin1 } from '../../../../../src/base/bytes.ts';
 import { LeaseError } from '../../../../../src/lease/index.ts';
 import { MembershipError } from '../../../../../src/server/cluster/membership-error.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
@@ -16,6 +17,13 @@ const REFUSALS = new Map<bigint, Error>([
   [8n, new ServerError('SERVER_LEARNER_NOT_READY', 'behind')],
 ]);
 
+const MANY = Array.from({ length: 3000 }, (_, at) => String(at).padEnd(1000, 'k'));
+const KEYS = new Map([
+  [1n, ['k']],
+  [3n, MANY],
+]);
+const textsOf = (keys: Iterable<Uint8Array> | undefined) => keys && Array.from(keys, latin1);
+
 const services: PeerServices = {
   ...NO_SERVICES,
   membership: {
@@ -26,20 +34,21 @@ const services: PeerServices = {
     },
   },
   leases: {
+    ...NO_SERVICES.leases,
     whenApplied: () => Promise.resolve(),
     renew: (id) =>
       id === 1n ? Promise.resolve(60) : Promise.reject(new LeaseError('LEASE_NOT_FOUND', 'none')),
-    timeToLive: (id, { withKeys }) =>
-      id === 1n
-        ? { remainingTtlS: 9, grantedTtlS: 10, keys: withKeys ? [Buffer.from('k')] : [] }
-        : undefined,
+    timeToLive: (id, { withKeys }) => {
+      const keys = KEYS.get(id)?.map((key) => Buffer.from(key));
+      return keys && { remainingTtlS: 9, grantedTtlS: 10, keys: withKeys ? keys : [] };
+    },
   },
 };
 
 describe('requests to a leader', () => {
   let leader: TestMember;
   let urls: string[];
-  const requests = new HttpLeaderRequests(1000);
+  const requests = new HttpLeaderRequests(10_000);
 
   before(async () => {
     leader = await TestMember.start(1n, { time: new ManualTime(), services });
@@ -58,12 +67,13 @@ describe('requests to a leader', () => {
   it('time to live -> with keys if asked for; a lease that is gone -> none', async () => {
     const { keys, ...lease } = (await requests.timeToLive(urls, 1n, true)) ?? { keys: [] };
     assert.deepEqual(lease, { remainingTtlS: 9, grantedTtlS: 10 });
-    assert.deepEqual(
-      keys.map((key) => Buffer.from(key).toString()),
-      ['k'],
-    );
-    assert.deepEqual((await requests.timeToLive(urls, 1n, false))?.keys, []);
+    assert.deepEqual(textsOf(keys), ['k']);
+    assert.deepEqual(textsOf((await requests.timeToLive(urls, 1n, false))?.keys), []);
     assert.equal(await requests.timeToLive(urls, 2n, false), undefined);
+  });
+
+  it('time to live -> all keys, even if they exceed the limit of other peer responses', async () => {
+    assert.deepEqual(textsOf((await requests.timeToLive(urls, 3n, true))?.keys), MANY);
   });
 
   it('promote -> the members; each refusal -> its code', async () => {
