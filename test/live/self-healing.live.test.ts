@@ -77,6 +77,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     // Discard the rest of the history, so that live keys alone raise the next alarm.
     await comes(/^200/, () => page(one, '/readyz'));
     const client = cluster.client(one);
+    await ctl(one, 'del', '--prefix', 'load/');
     const revision = await KV.put(client, Buffer.from('/report'), Buffer.from('v'));
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
     for (const member of cluster.members) {
@@ -84,7 +85,18 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
       await call(cluster.client(member), '/etcdserverpb.Maintenance/Defragment', {});
     }
     const lease = (await ctl(one, 'lease', 'grant', '600')).split(' ')[1] ?? '';
-    await fill((at) => `/dumps/${at}`);
+    // Between measurements the database size can be too high. An alarm for that is rightly cleared,
+    // until the live keys take over 90% of the quota.
+    await until('15 MB of live keys', async () => {
+      const dumps = { key: '/dumps/', rangeEnd: '/dumps0', countOnly: true };
+      const count = Number((await call(client, '/etcdserverpb.KV/Range', dumps))['count']);
+      if (count >= 15) return true;
+      await KV.put(client, Buffer.from(`/dumps/${count}`), Buffer.alloc(1e6, count)).catch(
+        (error: unknown) => assert.match(String(error), /space exceeded/),
+      );
+      return false;
+    });
+    await fill((at) => `/dumps/${15 + at}`);
     // The member compacts all that it can, and has two more runs in which it could clear the alarm.
     await untilCompacted(one, await KV.revision(client));
     await sleep(1000);
