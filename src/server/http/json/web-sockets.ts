@@ -78,6 +78,11 @@ const LINE_END = Uint8Array.of(0x0a);
 export class WebSocketChannel implements ClientChannel {
   readonly #socket: WebSocket;
   #user: ChannelUser | undefined;
+  /**
+   * Length of the texts that are not reported as sent. `bufferedAmount` stays 0 for a fast client,
+   * so with it a long response would be written in one turn.
+   */
+  #waiting = 0;
   #isFull = false;
 
   constructor(socket: WebSocket) {
@@ -101,8 +106,12 @@ export class WebSocketChannel implements ClientChannel {
 
   write(text: string): boolean {
     const isWhole = text.endsWith('\n');
-    this.#socket.send(isWhole ? text.slice(0, -1) : text, { fin: isWhole }, () => this.#sent());
-    this.#isFull = this.#socket.bufferedAmount >= SOCKET_WAITING_BYTES_MAX;
+    const { length } = text;
+    this.#waiting += length;
+    this.#socket.send(isWhole ? text.slice(0, -1) : text, { fin: isWhole }, () =>
+      this.#sent(length),
+    );
+    this.#isFull ||= this.#waiting >= SOCKET_WAITING_BYTES_MAX;
     return !this.#isFull;
   }
 
@@ -123,8 +132,9 @@ export class WebSocketChannel implements ClientChannel {
     this.#socket.resume();
   }
 
-  #sent(): void {
-    if (!this.#isFull || this.#socket.bufferedAmount > 0) return;
+  #sent(length: number): void {
+    this.#waiting -= length;
+    if (!this.#isFull || this.#waiting > 0) return;
     this.#isFull = false;
     // In the next turn, for the same reason as in `HttpChannel`.
     setImmediate(() => this.#user?.drained());

@@ -3,7 +3,12 @@ import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { describe, it, mock } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { WebSocket } from 'ws';
 import { HttpChannel } from '../../../../../src/server/http/json/client-channel.ts';
+import {
+  SOCKET_WAITING_BYTES_MAX,
+  WebSocketChannel,
+} from '../../../../../src/server/http/json/web-sockets.ts';
 
 describe('the HTTP channel of a JSON call', () => {
   it('a client that reads at once -> the response continues only in the next turn', async () => {
@@ -18,6 +23,23 @@ describe('the HTTP channel of a JSON call', () => {
       closed: unused,
     });
     response.emit('drain');
+    assert.equal(drained.mock.callCount(), 0);
+    await nextTurn();
+    assert.equal(drained.mock.callCount(), 1);
+  });
+});
+
+describe('the WebSocket channel of a JSON call', () => {
+  it('a client that reads at once -> a long response continues only in the next turn', async () => {
+    const send = (_text: string, _options: object, sent: () => void) => process.nextTick(sent);
+    const socket = { on: () => undefined, send, bufferedAmount: 0 };
+    const channel = new WebSocketChannel(socket as unknown as WebSocket);
+    const drained = mock.fn();
+    const unused = () => assert.fail('nothing is sent or closed');
+    channel.attach({ drained, take: unused, end: unused, closed: unused });
+    const half = 'x'.repeat(SOCKET_WAITING_BYTES_MAX / 2);
+    assert.deepEqual([channel.write(half), channel.write(half)], [true, false]);
+    await new Promise((resolve) => process.nextTick(resolve));
     assert.equal(drained.mock.callCount(), 0);
     await nextTurn();
     assert.equal(drained.mock.callCount(), 1);
