@@ -8,3 +8,15 @@ export function runSteps<Result>(steps: Steps<Result>): Result {
     if (step.done === true) return step.value;
   }
 }
+
+/** Runs the first step in this turn, and each further one after `nextTurn` has resolved. */
+export async function runInTurns<Result>(
+  steps: Steps<Result>,
+  nextTurn: () => Promise<void>,
+): Promise<Result> {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    await nextTurn();
+  }
+}

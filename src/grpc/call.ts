@@ -32,6 +32,8 @@ export interface Call {
   user: string | undefined;
   /** The kind of read, set by a handler that only reads; for records of the call only. */
   reads: 'range' | 'txn' | undefined;
+  /** Set by the handler of a txn or delete that has changed keys; for records of the call only. */
+  changedKeys?: boolean;
   /** Set for a caller whose bytes are limited; a handler that reads tells it how many it sends. */
   charge?: (bytes: number) => void;
   /**

@@ -21,6 +21,8 @@ export interface EndedCall {
   readonly user: string | undefined;
   /** The call's kind of read, if it did nothing else; undefined, too, if it was refused before. */
   readonly reads: 'range' | 'txn' | undefined;
+  /** Whether it was a txn or delete that changed keys. */
+  readonly changedKeys?: boolean;
   /** Monotonic time at which the turn began that the call came in. */
   readonly startMs: number;
   /** The request; undefined for a call that could send more than one. */

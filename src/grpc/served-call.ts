@@ -52,6 +52,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   deadlinePrevious: Expiring | undefined = undefined;
   user: string | undefined = undefined;
   reads: 'range' | 'txn' | undefined = undefined;
+  changedKeys = false;
   startMs = 0;
   request: Uint8Array | undefined = undefined;
   failure: RpcFailure | undefined = undefined;

@@ -13,6 +13,8 @@ import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
+import { sortInSlices } from '../base/sliced-sort.ts';
+import type { Steps } from '../base/steps.ts';
 import { type LeaseCheckpoint, Lease as LeaseRow } from '../pb/index.ts';
 import {
   Attachments,
@@ -278,9 +280,11 @@ export class Lessor {
   }
 
   /** All leases: on the primary those that expire first come first, elsewhere as granted. */
-  list(): LeaseId[] {
-    const leases = [...this.#leases.values()];
-    if (this.isPrimary) leases.sort((a, b) => a.expiryMs - b.expiryMs);
+  *list(): Steps<LeaseId[]> {
+    let leases = [...this.#leases.values()];
+    if (this.isPrimary) {
+      leases = yield* sortInSlices(leases, { of: (one) => one.expiryMs, compare: (a, b) => a - b });
+    }
     return leases.map((lease) => lease.id);
   }
 

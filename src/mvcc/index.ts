@@ -15,7 +15,7 @@ export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.t
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { ChangeSink } from './ports.ts';
-export type { RangeAnswer } from './range/range-answer.ts';
+export { encodeGetResponse, type RangeAnswer } from './range/range-answer.ts';
 export type { RangePart } from './range/range-scan.ts';
 export { RowPages } from './range/row-pages.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';

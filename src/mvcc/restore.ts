@@ -1,7 +1,7 @@
 /** Rebuilds the key index and the attachments of leases from bucket `key`. */
 import type { Revision } from '../base/ids.ts';
 import { BackendError, type BackendRow, type KeyRow } from '../base/ports/backend.ts';
-import type { Steps } from '../base/steps.ts';
+import { runInTurns, type Steps } from '../base/steps.ts';
 import { KeyValue, WireError } from '../pb/index.ts';
 import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
@@ -43,9 +43,7 @@ export async function restoreState(
   const { scheduledCompactRev: scheduled, finishedCompactRev: finished } = meta;
   const compact = Math.max(scheduled ?? COMPACT_NONE, finished ?? COMPACT_NONE);
   const restorer = new RowRestorer(ports, new RevisionGaps(compact));
-  const run = async (steps: Steps): Promise<void> => {
-    while (steps.next().done !== true) await ports.yieldTurn();
-  };
+  const run = (steps: Steps): Promise<void> => runInTurns(steps, () => ports.yieldTurn());
   ports.index.startLoading();
   const cursor = ports.backend.scanKeys();
   let next = cursor.next(SLICE_ROWS);

@@ -206,12 +206,20 @@ export class Store implements History {
     rows.reset(this.#revisions.current);
   }
 
-  /** Adds a key to the shared rows, unless its value would have to be read from the disk. */
-  shareRow(key: Uint8Array): void {
-    if (this.#revisions.isIndexAhead === true) return;
+  /**
+   * The encoded KeyValue of `key` at the current revision, valid until the next write; empty if the
+   * key does not exist. Undefined if it takes a range to find out.
+   */
+  cachedRow(key: Uint8Array): Uint8Array | undefined {
+    if (this.#isClosed || this.#revisions.isIndexAhead === true) return undefined;
     const { index } = this.#ports;
     const slot = index.find(key);
-    const row = slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
+    return slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
+  }
+
+  /** Adds a key to the shared rows, unless its value would have to be read from the disk. */
+  shareRow(key: Uint8Array): void {
+    const row = this.cachedRow(key);
     if (row === undefined) return;
     this.#shared?.set(key, row);
     this.#shared?.commit(this.#revisions.current);

@@ -2,7 +2,9 @@
  * What a member does with its disks, as scripts: one for each row of the matrix. Each is carried
  * out again and again, with a fault at one disk call after the other.
  */
+
 import assert from 'node:assert/strict';
+import { runSteps } from '../../src/base/steps.ts';
 import type { MemberOptions } from '../../src/server/member/member-options.ts';
 import { PowerLossError } from '../sim/memory-file-system.ts';
 import { finishedCompaction } from './backend-rows.ts';
@@ -152,7 +154,7 @@ export const OPERATIONS: readonly Operation[] = [
       await client.until(() => !client.sim.member.lessor.exists(7n));
       await client.pass(FLUSH_MS);
     },
-    didHappen: ({ sim }) => sim.member.lessor.list().length === 1,
+    didHappen: ({ sim }) => runSteps(sim.member.lessor.list()).length === 1,
   },
   {
     name: 'stop: with writes under way',

@@ -1,6 +1,8 @@
 /** The one expectation of the whole matrix: a restart serves exactly the durable prefix. */
+
 import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
+import { runSteps } from '../../src/base/steps.ts';
 import {
   Event,
   KeyValue,
@@ -90,8 +92,7 @@ export async function contentOf(sim: SimMember): Promise<MemberContent> {
     compactRevision: store.compactRevision,
     rows: kvs.map((kv) => keyState(KeyValue.decode(kv))),
     events: await eventsOf(sim, Math.max(1, store.compactRevision) + 1, revision),
-    leases: lessor
-      .list()
+    leases: runSteps(lessor.list())
       .map((lease) => [lease, Array.from(lessor.keys(lease), latin1)] as const)
       .sort(byLease),
   };

@@ -60,6 +60,38 @@ describe('records of calls', () => {
     }
   });
 
+  it('the audit log marks the txns and deletes that changed keys, however long their responses', async () => {
+    const folder = temporaryFolder();
+    const audit = join(folder, 'audit.log');
+    const flags = [`--audit-log-path=${audit}`, '--max-txn-ops=1000'];
+    const member = await MemberProcess.start({ kind: 'etcd-ts', folder, flags });
+    const client = grpcClient(member.endpoint);
+    try {
+      const txn = (...success: object[]) => call(client, '/etcdserverpb.KV/Txn', { success });
+      const all = { key: 'k', rangeEnd: 'l', prevKv: true };
+      const puts = Array.from({ length: 1000 }, (_, at) => ({ requestPut: { key: `k${at}` } }));
+      for (const deleteAll of [
+        () => txn({ requestTxn: { success: [{ requestDeleteRange: all }] } }),
+        () => call(client, '/etcdserverpb.KV/DeleteRange', all),
+      ]) {
+        await txn(...puts);
+        await deleteAll();
+        await deleteAll();
+      }
+      await member.stop();
+      const lines = readFileSync(audit, 'utf8').split('\n');
+      assert.deepEqual(
+        lines
+          .filter((line) => /KV\/(Txn|DeleteRange)/.test(line))
+          .map((line) => line.includes('"changed":true')),
+        [true, true, false, true, true, false],
+      );
+    } finally {
+      client.close();
+      await member.dispose();
+    }
+  });
+
   it('a client that knows nothing but reflection can put', async () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     const client = grpcClient(member.endpoint);

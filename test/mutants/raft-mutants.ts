@@ -117,8 +117,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'reads-at-once',
     file: 'src/server/api/kv.ts',
-    text: 'if (how.serializable) run();',
-    replacement: 'if (how !== undefined) run();',
+    text: 'if (serializable) run();',
+    replacement: 'if (read !== undefined) run();',
     breaks: 'serves linearizable reads from whatever it has: ReadIndex is ignored',
   },
   {

@@ -8,8 +8,8 @@
  *
  * - to the main thread: [CALLER] [TIMEOUT] OPEN, then any of MESSAGE, HALF_CLOSE, CREDIT and
  *   CANCEL;
- * - from the main thread: any of USER, READS, MESSAGE, SHARED, AGAIN and CREDIT, then exactly one
- *   of REPLY, FAIL and END.
+ * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN and CREDIT, then
+ *   exactly one of REPLY, FAIL and END.
  *
  * Streams have credit-based flow control in each direction, like HTTP/2. It is counted in *weight*:
  * a message's length plus {@link MESSAGE_WEIGHT}.
@@ -50,12 +50,14 @@ export const Relayed = {
   READS: 9,
   /** From the main thread: like MESSAGE, but the body is a big-endian `SharedMessages` offset. */
   SHARED: 10,
+  /** From the main thread, for the request log: the call has changed keys. */
+  CHANGED: 11,
   /** From the main thread; completes the call. Body: the response. */
-  REPLY: 11,
+  REPLY: 12,
   /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
-  FAIL: 12,
+  FAIL: 13,
   /** From the main thread; completes a stream with status OK, or acknowledges CANCEL. */
-  END: 13,
+  END: 14,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 
@@ -161,11 +163,18 @@ export function readBatch({ buffer }: Uint8Array, take: RecordTaker): void {
   }
 }
 
-/** Fills a batch with one record; `head` has the words before the body's length. */
-function* singleRecord(head: readonly number[], body: Chunks): Steps<Uint8Array> {
+/**
+ * Returns the steps that fill a batch with one record; `head` has the words before the body's length.
+ * The batch is allocated now, so that a failure to allocate it reaches the caller.
+ */
+function singleRecord(head: readonly number[], body: Chunks): Steps<Uint8Array> {
   const length = lengthOf(body);
   const batch = new Uint8Array(4 * wordsFor(length));
   new Uint32Array(batch.buffer).set([...head, length]);
+  return copyBody(body, batch);
+}
+
+function* copyBody(body: Chunks, batch: Uint8Array): Steps<Uint8Array> {
   let at = 4 * HEAD_WORDS;
   let stepEnd = STEP_BYTES;
   for (const chunk of body) {

@@ -203,6 +203,9 @@ export class CallForwarder {
       case Relayed.READS:
         call.reads = argument === 0 ? 'range' : 'txn';
         return;
+      case Relayed.CHANGED:
+        call.changedKeys = true;
+        return;
       case Relayed.FAIL:
         return call.fail(fromJsonBytes(body) as RpcFailure);
       default:

@@ -62,6 +62,7 @@ export class RelayedCall implements UnaryCall {
   readonly #path: string;
   #user: string | undefined = undefined;
   #reads: UnaryCall['reads'] = undefined;
+  #changedKeys = false;
   #cancelListener: (() => void) | undefined = undefined;
   #endListener: (() => void) | undefined = undefined;
 
@@ -103,6 +104,15 @@ export class RelayedCall implements UnaryCall {
   set reads(kind: UnaryCall['reads']) {
     this.#reads = kind;
     if (this.isOpen) this.scope.out.write(Relayed.READS, this.id, kind === 'range' ? 0 : 1);
+  }
+
+  get changedKeys(): boolean {
+    return this.#changedKeys;
+  }
+
+  set changedKeys(changed: boolean) {
+    this.#changedKeys = changed;
+    if (changed && this.isOpen) this.scope.out.write(Relayed.CHANGED, this.id);
   }
 
   metadata(name: string): string | undefined {

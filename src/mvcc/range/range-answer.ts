@@ -1,9 +1,15 @@
 /** The answer to a range: a RangeResponse whose rows are in their encoding already. */
 import type { Revision } from '../../base/ids.ts';
-import { RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
+import { encodeBrief, RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
 import type { RowPages } from './row-pages.ts';
 
 const writer = new Writer();
+
+/** The response to a plain get. `row` is copied; it is empty if the key does not exist. */
+export function encodeGetResponse(header: ResponseHeader, row: Uint8Array): Uint8Array {
+  const kvs = row.length === 0 ? [] : [row];
+  return encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length });
+}
 
 export class RangeAnswer implements RangeResponse {
   header: ResponseHeader | undefined;

@@ -1,7 +1,7 @@
 /** Filters and order of a range, on encoded rows. */
 import { compareBytes } from '../../base/bytes.ts';
+import { sortInSlices } from '../../base/sliced-sort.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../pb/index.ts';
-import { sortInSlices } from './sliced-sort.ts';
 
 /** Whether rows fetched in key order need no further sort to be cut at the limit. */
 export function isKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {

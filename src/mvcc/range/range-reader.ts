@@ -1,6 +1,6 @@
 /** Runs ranges: at once when memory has everything, else in slices off the main thread. */
 import type { Revision } from '../../base/ids.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
 import { MvccError, type OrMvccError } from '../errors.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
@@ -150,10 +150,7 @@ export class RangeReader {
         if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
         else this.#budget.hold(ticket, scan.bytesHeld);
       }
-      for (const steps = scan.respond(); ; await nextSlice()) {
-        const step = steps.next();
-        if (step.done === true) return step.value;
-      }
+      return await runInTurns(scan.respond(), nextSlice);
     } finally {
       this.#budget.leave(ticket);
       this.#open.delete(query);

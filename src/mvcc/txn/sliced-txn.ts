@@ -5,6 +5,7 @@
  * No other entry is applied between the slices, so live slots stay valid and compares stay true.
  */
 import { compareBytes } from '../../base/bytes.ts';
+import { sortInSlices } from '../../base/sliced-sort.ts';
 import type { Steps } from '../../base/steps.ts';
 import {
   type DeleteRangeRequest,
@@ -20,7 +21,6 @@ import {
 import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
-import { sortInSlices } from '../range/sliced-sort.ts';
 import { LongDeleteResponse, SHORT_RESPONSE_ROWS } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';

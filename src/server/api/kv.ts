@@ -3,6 +3,7 @@
  */
 
 import type { AuthError, Identity } from '../../auth/index.ts';
+import { isLasting } from '../../base/byte-slabs.ts';
 import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
@@ -10,7 +11,9 @@ import {
   checkPutRequest,
   checkRangeRequest,
   checkTxnRequest,
+  encodeGetResponse,
   encodeResponse,
+  isPlainGet,
   isReadTxn,
   isSerializableTxn,
   MvccError,
@@ -32,7 +35,7 @@ import {
   TxnResponse,
 } from '../../pb/index.ts';
 import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
-import { completeHeader, type MemberView } from '../member/member-view.ts';
+import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, type ServiceEntry, unary } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
@@ -76,11 +79,15 @@ class KvService {
 
   range(call: UnaryCall, request: RangeRequest): void {
     if (refused(call, checkRangeRequest(request))) return;
-    this.#read(call, {
-      serializable: request.serializable,
-      request: { kind: 'range', request },
-      read: () => measuredRange(request, this.#member),
-      encode: (answer) => answer.encode(),
+    call.reads = 'range';
+    this.#whenReadable(call, request.serializable, (identity) => {
+      const wanted = { kind: 'range', request } as const;
+      if (this.#isDenied(call, wanted, identity)) return;
+      if (isPlainGet(request) && this.#getFromCache(call, request.key)) return;
+      this.#respond(call, measuredRange(request, this.#member), {
+        isDenied: () => this.#isDenied(call, wanted, identity),
+        encode: (answer) => answer.encode(),
+      });
     });
   }
 
@@ -93,9 +100,10 @@ class KvService {
 
   deleteRange(call: UnaryCall, request: DeleteRangeRequest): void {
     if (refused(call, checkDeleteRangeRequest(request))) return;
-    const done = answer<'deleteRange'>(call, (response) =>
-      this.#encoded(DeleteRangeResponse, response),
-    );
+    const done = answer<'deleteRange'>(call, (response) => {
+      call.changedKeys = response.deleted > 0;
+      return this.#encoded(DeleteRangeResponse, response);
+    });
     this.#write(call, { kind: 'deleteRange', request }, (identity) =>
       this.#member.propose('deleteRange', request, done, identity),
     );
@@ -105,15 +113,21 @@ class KvService {
     const wanted = { kind: 'txn', request } as const;
     if (refused(call, checkTxnRequest(request, this.#maxTxnOps))) return;
     if (isReadTxn(request)) {
-      this.#read(call, {
-        serializable: isSerializableTxn(request),
-        request: wanted,
-        read: () => this.#member.store.readTxn(request),
-        encode: (response) => encodeResponse(TxnResponse, response),
+      call.reads = 'txn';
+      this.#whenReadable(call, isSerializableTxn(request), (identity) => {
+        const isDenied = (): boolean => this.#isDenied(call, wanted, identity);
+        if (isDenied()) return;
+        this.#respond(call, this.#member.store.readTxn(request), {
+          isDenied,
+          encode: (response) => encodeResponse(TxnResponse, response),
+        });
       });
       return;
     }
-    const done = answer<'txn'>(call, (response) => this.#encoded(TxnResponse, response));
+    const done = answer<'txn'>(call, (response) => {
+      call.changedKeys = hasWritten(response);
+      return this.#encoded(TxnResponse, response);
+    });
     this.#write(call, wanted, (identity) => this.#member.propose('txn', request, done, identity));
   }
 
@@ -143,44 +157,53 @@ class KvService {
     this.#callers.admit(call, refusalOf, propose);
   }
 
-  /** Reads and answers: a serializable read at once, any other when this member has caught up. */
-  #read<Response extends WithHeader>(
-    call: UnaryCall,
-    how: {
-      serializable: boolean;
-      request: KeyRequest;
-      read: () => ReadResult<Response>;
-      encode: (response: Response) => MaybeChunked;
-    },
-  ): void {
-    call.reads = how.request.kind === 'txn' ? 'txn' : 'range';
-    const settle = (result: OrMvccError<Response>): void => {
-      if (call.cancelled) return;
-      if (result instanceof MvccError) return call.fail(rpcFailure(result));
-      const response = how.encode(this.#complete(result));
-      call.charge?.(lengthOf(response));
-      call.reply(response);
-    };
-    const read = (identity: Identity): void => {
-      const refusal = keyRefusal(how.request, identity, this.#member);
-      if (refusal !== undefined) return call.fail(rpcFailure(refusal));
-      const result = how.read();
-      if (!(result instanceof Promise)) return settle(result);
-      result
-        .then((found) => {
-          // Permissions may have changed while the disk was read.
-          const now = keyRefusal(how.request, identity, this.#member);
-          if (now === undefined) settle(found);
-          else call.fail(rpcFailure(now));
-        })
-        .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
-    };
+  /** Runs a serializable read at once, and any other when this member has caught up. */
+  #whenReadable(call: UnaryCall, serializable: boolean, read: (identity: Identity) => void): void {
     const run = (): void => {
       // A client that cancels reads as fast as it sends them must not keep the member busy.
       if (!call.cancelled) this.#callers.identify(call, read);
     };
-    if (how.serializable) run();
+    if (serializable) run();
     else this.#member.linearizable({ run, fail: (error) => call.fail(rpcFailure(error)) });
+  }
+
+  /** Fails the call if the caller lacks a permission for `request`. */
+  #isDenied(call: UnaryCall, request: KeyRequest, identity: Identity): boolean {
+    const denial = keyRefusal(request, identity, this.#member);
+    if (denial !== undefined) call.fail(rpcFailure(denial));
+    return denial !== undefined;
+  }
+
+  /**
+   * The fast path of the most common read, which allocates far less than a range. Returns false,
+   * without responding, unless the key's value is short and cached.
+   */
+  #getFromCache(call: UnaryCall, key: Uint8Array): boolean {
+    const { store, clock, meters } = this.#member;
+    const startMs = clock.monotonicMs();
+    const row = store.cachedRow(key);
+    // A range sends a long row without copying it.
+    if (row === undefined || isLasting(row)) return false;
+    store.counters.ranges++;
+    meters.ranges.ended(true, clock.monotonicMs() - startMs);
+    reply(call, encodeGetResponse(fullHeader(this.#member), row));
+    return true;
+  }
+
+  #respond<Response extends WithHeader>(
+    call: UnaryCall,
+    result: ReadResult<Response>,
+    how: { isDenied: () => boolean; encode: (response: Response) => MaybeChunked },
+  ): void {
+    if (result instanceof Promise) {
+      result
+        .then((found) => {
+          // Permissions may have changed while the disk was read.
+          if (!call.cancelled && !how.isDenied()) this.#respond(call, found, how);
+        })
+        .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
+    } else if (result instanceof MvccError) call.fail(rpcFailure(result));
+    else reply(call, how.encode(this.#complete(result)));
   }
 
   /** Completes the header of a response, and encodes it. */
@@ -195,6 +218,20 @@ class KvService {
     response.header = completeHeader(this.#member, response.header);
     return response;
   }
+}
+
+/** Sends the response to a read, and charges its bytes to the caller's rate limit. */
+function reply(call: UnaryCall, response: MaybeChunked): void {
+  call.charge?.(lengthOf(response));
+  call.reply(response);
+}
+
+function hasWritten({ responses }: TxnResponse): boolean {
+  return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
+    responseTxn === undefined
+      ? responsePut !== undefined || (responseDeleteRange?.deleted ?? 0) > 0
+      : hasWritten(responseTxn),
+  );
 }
 
 function refused(call: UnaryCall, mistake: MvccError | undefined): boolean {

@@ -1,7 +1,9 @@
 /** The Lease service. Grants and revocations go through raft; the leader alone renews leases. */
 import type { AuthError, Identity } from '../../auth/index.ts';
+import { type Chunks, joined } from '../../base/chunks.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { LeaseId } from '../../base/ids.ts';
+import { runInTurns, type Steps } from '../../base/steps.ts';
 import { type BidiCall, type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
 import type { LeaseInfo } from '../../lease/index.ts';
 import {
@@ -28,6 +30,9 @@ import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
  * Keep-alives of one stream that can wait for their answers; at so many, its client is held back.
  */
 export const KEEP_ALIVES_WAITING_MAX = 1024;
+
+/** Leases of a list that are checked and encoded in one turn. */
+export const SLICE_LEASES = 4096;
 
 /** What etcd reports for an unknown lease. */
 const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
@@ -138,7 +143,7 @@ function askTimeToLive(
     if (!mayShow()) return;
     const lease = answer.value ?? NO_LEASE;
     encodeTimeToLive({ header: fullHeader(member), ID }, lease, member.store)
-      .then((response) => call.reply(response))
+      .then((response) => call.reply(keys ? response : joined(response)))
       .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
   });
 }
@@ -146,12 +151,26 @@ function askTimeToLive(
 /** Lists all leases, if the caller may read all of their keys. */
 function list(call: UnaryCall, { member, callers }: Service): void {
   callers.admitUser(call, (identity) => {
-    const ids = member.lessor.list();
-    const refusal = leaseRefusal(ids, identity, member);
-    if (refusal !== undefined) return call.fail(rpcFailure(refusal));
-    const leases = ids.map((ID) => LeaseStatus.create({ ID }));
-    call.reply(LeaseLeasesResponse.encode({ header: fullHeader(member), leases }));
+    runInTurns(encodeLeases(identity, member), () => member.store.yieldTurn())
+      .then((result) =>
+        result instanceof Error ? call.fail(rpcFailure(result)) : call.reply(result),
+      )
+      .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
   });
+}
+
+function* encodeLeases(identity: Identity, member: MemberView): Steps<Chunks | AuthError> {
+  const chunks = [LeaseLeasesResponse.encode({ header: fullHeader(member), leases: [] })];
+  const ids = yield* member.lessor.list();
+  for (let at = 0; at < ids.length; at += SLICE_LEASES) {
+    if (at > 0) yield;
+    const slice = ids.slice(at, at + SLICE_LEASES);
+    const denial = leaseRefusal(slice, identity, member);
+    if (denial !== undefined) return denial;
+    const leases = slice.map((ID) => LeaseStatus.create({ ID }));
+    chunks.push(LeaseLeasesResponse.encode({ header: undefined, leases }));
+  }
+  return chunks;
 }
 
 /** A request of a keep-alive stream that waits for its answer. */

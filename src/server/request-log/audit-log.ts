@@ -13,7 +13,6 @@ import {
   ResponseHeader,
   SERVICES,
   type ServiceDescriptor,
-  type TxnResponse,
   WatchCreateRequest,
   WatchService,
 } from '../../pb/index.ts';
@@ -94,19 +93,8 @@ export function describeInAuditLog({ methods }: ServiceDescriptor): void {
 for (const service of SERVICES) describeInAuditLog(service);
 
 /** Whether the call has made the revision in its answer, by a put or a delete. */
-function hasChangedKeys({ path, reads, response: [answer] = [] }: EndedCall): boolean {
-  const { Put, DeleteRange, Txn } = KVService.methods;
-  if (answer === undefined || reads !== undefined) return false;
-  if (path === DeleteRange.path) return DeleteRange.response.decode(answer).deleted > 0;
-  return path === Txn.path ? hasWritten(Txn.response.decode(answer)) : path === Put.path;
-}
-
-function hasWritten({ responses }: TxnResponse): boolean {
-  return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
-    responseTxn === undefined
-      ? responsePut !== undefined || (responseDeleteRange?.deleted ?? 0) > 0
-      : hasWritten(responseTxn),
-  );
+function hasChangedKeys({ path, response, changedKeys }: EndedCall): boolean {
+  return response !== undefined && (changedKeys === true || path === KVService.methods.Put.path);
 }
 
 function requestText(path: string, request: Uint8Array): string | undefined {

@@ -1,9 +1,11 @@
 /** The lessor against a dumb model: plain lists that are searched and sorted at each question. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
+import { runSteps } from '../../../src/base/steps.ts';
 import { LeaseError, Lessor } from '../../../src/lease/index.ts';
 import { FakeBucket } from '../../support/fake-bucket.ts';
 import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
@@ -172,13 +174,13 @@ class Run {
     assert.equal(this.#lessor.isPrimary, this.#isPrimary);
     const ids = this.#leases.map((lease) => lease.id);
     assert.equal(this.#lessor.size, ids.length);
-    assert.deepEqual(new Set(this.#lessor.list()), new Set(ids));
+    assert.deepEqual(new Set(runSteps(this.#lessor.list())), new Set(ids));
     for (const lease of this.#leases) {
       assert.deepEqual(Array.from(this.#lessor.keys(lease.id), latin1), this.#keys(lease.id));
       assert.equal(this.#lessor.isCheckpointed(lease.id), lease.remainingTtlS > 0);
     }
     if (!this.#isPrimary) return;
-    const expiries = this.#lessor.list().map((one) => this.#find(one)?.expiryMs ?? 0);
+    const expiries = runSteps(this.#lessor.list()).map((one) => this.#find(one)?.expiryMs ?? 0);
     assert.deepEqual(
       expiries,
       [...expiries].sort((a, b) => a - b),

@@ -21,7 +21,7 @@ export const NO_SERVICES: PeerServices = {
     whenApplied: unavailable,
     renew: unavailable,
     timeToLive: () => undefined,
-    visitKeys: (keys, visit) => Promise.resolve([...keys].forEach((key) => void visit(key))),
+    visitKeys: (keys, visit) => Promise.resolve([...keys].forEach(visit)),
   },
   downgradeEnabled: unavailable,
 };

@@ -1,5 +1,7 @@
 /** What tests do with a pair of members, one of which is to get the other one's state. */
+
 import assert from 'node:assert/strict';
+import { runSteps } from '../../../src/base/steps.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import {
@@ -79,8 +81,8 @@ export async function assertEqual(pair: MemberPair): Promise<void> {
   assert.deepEqual(follower.member.cluster.removed, leader.member.cluster.removed);
   const alarms = leader.member.alarms.list(AlarmType.NONE);
   assert.deepEqual(follower.member.alarms.list(AlarmType.NONE), alarms);
-  const leases = leader.member.lessor.list();
-  assert.deepEqual(new Set(follower.member.lessor.list()), new Set(leases));
+  const leases = runSteps(leader.member.lessor.list());
+  assert.deepEqual(new Set(runSteps(follower.member.lessor.list())), new Set(leases));
   for (const { member } of [leader, follower]) {
     member.store.checkInvariants();
     member.lessor.checkInvariants();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1, latin1, u64BeBytes } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
+import { runSteps } from '../../../src/base/steps.ts';
 import {
   LEASE_TTL_S_MAX,
   LeaseError,
@@ -187,13 +188,13 @@ describe('lessor: time', () => {
   it('list: by expiry on the primary, as granted elsewhere', () => {
     const { lessor } = newLessor();
     for (const [id, ttlS] of [30, 10, 20].entries()) lessor.grant(BigInt(id + 1), ttlS, 0);
-    assert.deepEqual(lessor.list(), [1n, 2n, 3n]);
+    assert.deepEqual(runSteps(lessor.list()), [1n, 2n, 3n]);
     lessor.promote(0, 0);
-    assert.deepEqual(lessor.list(), [2n, 3n, 1n]);
+    assert.deepEqual(runSteps(lessor.list()), [2n, 3n, 1n]);
     lessor.renew(2n, 9000);
-    assert.deepEqual(lessor.list(), [2n, 3n, 1n]);
+    assert.deepEqual(runSteps(lessor.list()), [2n, 3n, 1n]);
     lessor.renew(2n, 15_000);
-    assert.deepEqual(lessor.list(), [3n, 2n, 1n]);
+    assert.deepEqual(runSteps(lessor.list()), [3n, 2n, 1n]);
   });
 
   it('expired: first expired first, no more than asked for, the rest next time', () => {
@@ -281,7 +282,7 @@ describe('lessor: restore', () => {
     other.restore([...bucket.rows.values()].map((value) => ({ value })));
     other.promote(0, 0);
     other.checkInvariants();
-    assert.deepEqual(other.list(), [1n, -2n]);
+    assert.deepEqual(runSteps(other.list()), [1n, -2n]);
     assert.deepEqual(other.timeToLive(1n, 0, true), {
       grantedTtlS: 15,
       remainingTtlS: 4,

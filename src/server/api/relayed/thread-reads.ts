@@ -9,8 +9,8 @@
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
-import { isPlainGet, SharedRowsReader } from '../../../mvcc/index.ts';
-import { encodeBrief, RangeRequest, RangeResponse } from '../../../pb/index.ts';
+import { encodeGetResponse, isPlainGet, SharedRowsReader } from '../../../mvcc/index.ts';
+import { RangeRequest } from '../../../pb/index.ts';
 import { READS_WAITING_MAX } from '../../member/node/reads.ts';
 import { SharedStatus, type StatusSnapshot } from '../../member/state/shared-state.ts';
 import { Admission } from '../admission.ts';
@@ -140,10 +140,8 @@ export class ThreadReads {
     const { clusterId, memberId } = member;
     const { revision } = this.#rows;
     const header = { clusterId, memberId, revision, raftTerm: this.#status.term };
-    // An empty row records that the key does not exist.
-    const kvs = row.length === 0 ? [] : [row];
     call.reads = 'range';
-    call.reply(encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length }));
+    call.reply(encodeGetResponse(header, row));
   }
 
   #fail({ call }: KeyRead, failure: RpcFailure): void {

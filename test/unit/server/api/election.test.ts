@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
 import {
   CampaignResponse,
@@ -144,8 +145,8 @@ describe('election service: the leader', () => {
     const [leader] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     await answered(sim, proclaim(sim, { ...leader, lease: 0n }, 'y'), ProclaimResponse);
     const { kv } = await answered(sim, leaderOf(sim, 'e'), LeaderResponse);
-    assert.equal(sim.member.lessor.list().length, 2);
-    assert.ok(sim.member.lessor.list().includes(kv?.lease ?? 0n));
+    assert.equal(runSteps(sim.member.lessor.list()).length, 2);
+    assert.ok(runSteps(sim.member.lessor.list()).includes(kv?.lease ?? 0n));
     assert.notEqual(kv?.lease, 1n);
   });
 

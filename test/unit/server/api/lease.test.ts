@@ -14,7 +14,11 @@ import {
   PutResponse,
 } from '../../../../src/pb/index.ts';
 import { Callers } from '../../../../src/server/api/callers.ts';
-import { KEEP_ALIVES_WAITING_MAX, leaseService } from '../../../../src/server/api/lease.ts';
+import {
+  KEEP_ALIVES_WAITING_MAX,
+  leaseService,
+  SLICE_LEASES,
+} from '../../../../src/server/api/lease.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { FakeBidiCall, type FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
@@ -92,6 +96,16 @@ describe('lease service', () => {
       LeaseLeasesResponse,
     );
     assert.deepEqual(leases, []);
+  });
+
+  it('a list of more leases than one slice -> all of them, in order of expiry', async () => {
+    const sim = await started();
+    const ids = Array.from({ length: SLICE_LEASES + 1 }, (_, at) => BigInt(at + 1));
+    for (const id of ids)
+      sim.member.lessor.grant(id, 9000 - Number(id), sim.member.clock.monotonicMs());
+    const call = sim.unary('/etcdserverpb.Lease/LeaseLeases', LeaseLeasesRequest, {});
+    const { header, leases } = await answered(sim, call, LeaseLeasesResponse);
+    assert.deepEqual([header?.revision, leases.map(({ ID }) => ID)], [1, ids.toReversed()]);
   });
 
   it('expiry after a restart -> the whole TTL again, and no earlier', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { utf8Text } from '../../../../src/base/utf8.ts';
 import {
   CompactionRequest,
@@ -44,7 +45,7 @@ describe('lock service', () => {
   it('no lease -> one of 60 s that nobody keeps alive', async () => {
     const sim = await started(0);
     const [key] = await got(sim, lock(sim, 'a', 0n));
-    const [lease] = sim.member.lessor.list();
+    const [lease] = runSteps(sim.member.lessor.list());
     assert.equal(key, `a/${lease?.toString(16) ?? ''}`);
     assert.equal(sim.member.lessor.timeToLive(lease ?? 0n, 0, false)?.grantedTtlS, 60);
     await sim.pass(62_000);

@@ -1,8 +1,10 @@
 /** Data directories that real etcd of each line left at kill -9. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
 import { takenOver } from '../../../support/server/etcd-left.ts';
 import { diskOf, goldenDisks, LEFT_BY_ETCD } from '../../../support/server/left-by-etcd.ts';
@@ -21,7 +23,7 @@ test('STORAGE-I11: the sole member of 3.4 -> all that it had, and it is of 3.7 n
   assert.equal(clientURLs.length, 1);
   assert.deepEqual([cluster.version, cluster.storageVersion], ['3.7.0', '3.7.0']);
   assert.equal(store.compactRevision, 9);
-  assert.deepEqual(new Set(lessor.list()), new Set(LEASES));
+  assert.deepEqual(new Set(runSteps(lessor.list())), new Set(LEASES));
   assert.deepEqual(
     LEASES.map((lease) => Array.from(lessor.keys(lease), latin1)),
     [[], ['leased']],

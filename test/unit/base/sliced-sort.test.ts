@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../../../../src/mvcc/range/sliced-sort.ts';
+import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../../../src/base/sliced-sort.ts';
 
 interface Item {
   readonly by: number;

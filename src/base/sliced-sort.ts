@@ -1,5 +1,5 @@
 /** A stable merge sort that gives its caller a chance to yield, for results of any length. */
-import { defined } from '../../base/assert.ts';
+import { defined } from './assert.ts';
 
 /** Items sorted or merged between two steps: about a millisecond. */
 export const SORT_SLICE_ITEMS_MAX = 4096;
