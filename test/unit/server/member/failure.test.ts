@@ -63,6 +63,7 @@ describe('member: failing disks', () => {
     const sim = new SimMember(1);
     await sim.start();
     await written(sim, 'a', '1');
+    sim.member.store.cachedRow = () => undefined;
     sim.member.store.range = () => Promise.reject(new BackendError('BACKEND_IO', 'bad sector'));
     const read = range(sim, 'a');
     await sim.until(() => read.isOver);
