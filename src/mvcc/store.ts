@@ -384,6 +384,23 @@ export class Store implements History {
     });
   }
 
+  /**
+   * Runs the steps of a long read, sharing the turns with ranges. Resolves to undefined if its caller
+   * is cancelled before the last one.
+   */
+  readInSlices<Result>(
+    steps: Steps<Result>,
+    caller: { readonly cancelled: boolean },
+  ): Promise<Result | undefined> {
+    return this.#ranges.keepReadable(Infinity, async (nextSlice) => {
+      for (; !caller.cancelled; await nextSlice()) {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      }
+      return undefined;
+    });
+  }
+
   /** One step of a scrub; see `verifyRows`. */
   async verifyRows(from: Uint8Array, last: Revision): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');

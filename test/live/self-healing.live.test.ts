@@ -77,7 +77,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     // Discard the rest of the history, so that live keys alone raise the next alarm.
     await comes(/^200/, () => page(one, '/readyz'));
     const client = cluster.client(one);
-    await ctl(one, 'del', '--prefix', 'load/');
+    assert.match(await ctl(one, 'del', '--prefix', 'load/'), /^\d+\n/);
     const revision = await KV.put(client, Buffer.from('/report'), Buffer.from('v'));
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
     for (const member of cluster.members) {

@@ -1,9 +1,9 @@
 /** The Lease service. Grants and revocations go through raft; the leader alone renews leases. */
 import type { AuthError, Identity } from '../../auth/index.ts';
-import { type Chunks, joined } from '../../base/chunks.ts';
+import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { LeaseId } from '../../base/ids.ts';
-import { runInTurns, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import { type BidiCall, type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
 import type { LeaseInfo } from '../../lease/index.ts';
 import {
@@ -151,26 +151,29 @@ function askTimeToLive(
 /** Lists all leases, if the caller may read all of their keys. */
 function list(call: UnaryCall, { member, callers }: Service): void {
   callers.admitUser(call, (identity) => {
-    runInTurns(encodeLeases(identity, member), () => member.store.yieldTurn())
-      .then((result) =>
-        result instanceof Error ? call.fail(rpcFailure(result)) : call.reply(result),
-      )
+    member.store
+      .readInSlices(encodeLeases(identity, member), call)
+      .then((result) => {
+        if (result instanceof Error) call.fail(rpcFailure(result));
+        else if (result !== undefined) call.reply(result);
+      })
       .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
   });
 }
 
-function* encodeLeases(identity: Identity, member: MemberView): Steps<Chunks | AuthError> {
+function* encodeLeases(identity: Identity, member: MemberView): Steps<MaybeChunked | AuthError> {
   const chunks = [LeaseLeasesResponse.encode({ header: fullHeader(member), leases: [] })];
   const ids = yield* member.lessor.list();
   for (let at = 0; at < ids.length; at += SLICE_LEASES) {
     if (at > 0) yield;
-    const slice = ids.slice(at, at + SLICE_LEASES);
+    // A lease that was revoked meanwhile has no keys left to check.
+    const slice = ids.slice(at, at + SLICE_LEASES).filter((id) => member.lessor.exists(id));
     const denial = leaseRefusal(slice, identity, member);
     if (denial !== undefined) return denial;
     const leases = slice.map((ID) => LeaseStatus.create({ ID }));
     chunks.push(LeaseLeasesResponse.encode({ header: undefined, leases }));
   }
-  return chunks;
+  return ids.length > SLICE_LEASES ? chunks : joined(chunks);
 }
 
 /** A request of a keep-alive stream that waits for its answer. */

@@ -2,7 +2,7 @@
 import type { Identity } from '../../auth/index.ts';
 import type { LeaseId } from '../../base/ids.ts';
 import { sortInSlices } from '../../base/sliced-sort.ts';
-import { runInTurns, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import { ConsoleService } from '../../pb/generated/console.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { SLICE_LEASES } from '../api/lease.ts';
@@ -17,10 +17,11 @@ const PAGE_LEASES = 1000;
 
 /** Unlike LeaseLeases, omits the leases with keys that the caller may not read, instead of failing. */
 export function leasesMethod(member: MemberView, { forUsers }: ConsoleMethods): ServiceEntry {
-  return forUsers(ConsoleService.methods.Leases, async ({ offset, limit }, { identity }) => {
+  return forUsers(ConsoleService.methods.Leases, async ({ offset, limit }, { call, identity }) => {
+    const ids = (await member.store.readInSlices(readableLeases(identity, member), call)) ?? [];
+    // Checked last: after a change of permissions, the remaining leases would seem unreadable.
     const stale = member.auth.staleness(identity);
     if (stale !== undefined) throw stale;
-    const ids = await runInTurns(readableLeases(identity, member), () => member.store.yieldTurn());
     const end = offset + Math.min(limit || PAGE_LEASES, PAGE_LEASES);
     return { ids: ids.slice(offset, end), total: ids.length };
   });
@@ -31,6 +32,7 @@ function* readableLeases(identity: Identity, member: MemberView): Steps<LeaseId[
   const readable: LeaseId[] = [];
   for (const [at, id] of (yield* member.lessor.list()).entries()) {
     if (at > 0 && at % SLICE_LEASES === 0) yield;
+    if (!member.lessor.exists(id)) continue;
     if (leaseRefusal([id], identity, member) === undefined) readable.push(id);
   }
   return yield* sortInSlices(readable, { of: (id) => id, compare: (a, b) => (a < b ? 1 : -1) });

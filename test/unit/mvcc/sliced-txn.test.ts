@@ -307,6 +307,26 @@ describe('a visit of keys by their slots', () => {
   });
 });
 
+describe('a long read', () => {
+  it('runs to its end, or until its caller is cancelled', async () => {
+    const harness = await filled();
+    let taken = 0;
+    function* steps(): Steps<string> {
+      for (const _ of KEYS) {
+        taken++;
+        yield;
+      }
+      return 'done';
+    }
+    assert.equal(await harness.store.readInSlices(steps(), { cancelled: false }), 'done');
+    const caller = { cancelled: false };
+    const reading = harness.store.readInSlices(steps(), caller);
+    caller.cancelled = true;
+    assert.deepEqual([await reading, taken], [undefined, KEYS.length + 1]);
+    await harness.close();
+  });
+});
+
 describe('a read-only txn that compares a range', () => {
   it('writes and a compaction between its slices -> the state of its first turn', async () => {
     const harness = await filled();
