@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
+import { until } from '../support/until.ts';
 
 /** The bundles, the console and the docs take 2.3 MB. Much more means that something was packed by mistake. */
 const PACKAGE_BYTES_MAX = 2_700_000;
@@ -30,14 +31,12 @@ async function place(): Promise<{ url: string; flags: string[] }> {
   return { url, flags };
 }
 
-/** What a member says of itself as soon as it says anything. */
+/** The first response of a starting member to `/health`. */
 async function health(url: string): Promise<unknown> {
-  let answer: Response | undefined;
-  for (let tries = 0; tries < 400 && answer === undefined; tries++) {
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    answer = await fetch(`${url}/health`).catch(() => undefined);
-  }
-  return answer?.json();
+  const response = await until(`a response from ${url}`, () =>
+    fetch(`${url}/health`).catch(() => undefined),
+  );
+  return response.json();
 }
 
 describe('the npm package', () => {
@@ -50,7 +49,7 @@ describe('the npm package', () => {
   }
 
   before(async () => {
-    // Its scripts would build `dist` anew, under the tests that run.
+    // The `prepare` script would rebuild `dist` while other tests use it.
     const args = ['pack', ROOT, '--json', '--ignore-scripts', '--pack-destination', folder];
     const { stdout, stderr } = await run('npm', args);
     const [first] = JSON.parse(stdout) as Packed[];

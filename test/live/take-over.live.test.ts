@@ -321,7 +321,7 @@ const FLAGS = ['--snapshot-count=100'];
 const WRITES_PER_STEP = 150;
 
 describe('a data directory of one of several of 3.4', {
-  skip: SKIP !== false || LINE !== '3.4',
+  skip: SKIP !== false ? SKIP : LINE !== '3.4' && 'needs etcd 3.4 in ETCD_BIN_DIR',
 }, () => {
   it('-> refused, as the others could not go on with us', async (t) => {
     const cluster = await LiveCluster.start(3, { kind: 'etcd' });
