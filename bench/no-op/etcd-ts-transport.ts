@@ -17,7 +17,7 @@ export function etcdTsTransport(): Transport {
     {
       ...clocks,
       gzip: nodeGzip,
-      counters: new CallCounters({ isTimed: false }),
+      counters: new CallCounters({ hasExtensiveMetrics: false }),
       onHandlerError: (error) => {
         throw error;
       },

@@ -15,8 +15,8 @@ export class MethodCounters {
   /** Durations of calls in seconds; undefined when they are not measured. */
   readonly handling: Histogram | undefined;
 
-  constructor(isTimed: boolean) {
-    this.handling = isTimed ? new Histogram(HANDLING_BOUNDS_S) : undefined;
+  constructor(hasExtensiveMetrics: boolean) {
+    this.handling = hasExtensiveMetrics ? new Histogram(HANDLING_BOUNDS_S) : undefined;
   }
 
   take(): MethodCounts {
@@ -53,11 +53,11 @@ export class CallCounters {
   /** Bytes of messages, without framing. */
   receivedBytes = 0;
   sentBytes = 0;
-  readonly #isTimed: boolean;
+  readonly #hasExtensiveMetrics: boolean;
   readonly #methods = new Map<string, MethodCounters>();
 
-  constructor(options: { readonly isTimed: boolean }) {
-    this.#isTimed = options.isTimed;
+  constructor(options: { readonly hasExtensiveMetrics: boolean }) {
+    this.#hasExtensiveMetrics = options.hasExtensiveMetrics;
   }
 
   /** Sets all counters to 0, and returns what they had. */
@@ -78,7 +78,7 @@ export class CallCounters {
   of(path: string): MethodCounters {
     let counters = this.#methods.get(path);
     if (counters === undefined) {
-      counters = new MethodCounters(this.#isTimed);
+      counters = new MethodCounters(this.#hasExtensiveMetrics);
       this.#methods.set(path, counters);
     }
     return counters;

@@ -63,7 +63,7 @@ export class Stream implements Http2Stream {
   /** Whether the user was told to pause. */
   isPaused = false;
   #allowsBursts = false;
-  /** Whether there was no room for what the user queued: the next flush cuts the stream off. */
+  /** Whether queued data exceeded the memory budget. The next flush then resets the stream. */
   isOverdrawn = false;
   /** Whether the stream is not in the table any more. */
   isClosed = false;

@@ -81,7 +81,7 @@ export class Compactor {
     return { kind: 'compaction', done, total: job.floor - job.formerFloor };
   }
 
-  /** Queues the removal of what a floor makes unreachable. Floors come in ascending order. */
+  /** Queues the removal of the rows that a compaction makes unreachable. Revisions must ascend. */
   enqueue(step: FloorStep): void {
     // As in etcd, only what a compaction sees after a finished one is worth comparing.
     this.#enqueue(step, this.#jobs.length === 0);

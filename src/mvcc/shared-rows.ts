@@ -2,9 +2,9 @@
  * The newest rows of keys that were read lately, in memory that other threads read while the
  * store writes it. It has a fixed size: rows go round a ring, and a hash table has their places.
  *
- * A version counter is odd from the first change of a revision to its commit. A reader copies, and
- * keeps its copy only if the counter was even and has not moved. What it reads meanwhile may be torn,
- * so each length is checked and each loop bounded.
+ * A seqlock guards it: the counter is odd from the first change of a revision to its commit. A
+ * reader keeps its copy only if the counter was even and has not changed. What it reads meanwhile may
+ * be torn, so each length is checked and each loop bounded.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -21,7 +21,7 @@ const BUCKET_CELLS = 8;
 const HEAD_BYTES = 8;
 const ATTEMPTS = 3;
 
-/** Numbers of the header, behind the version counter. Places count all bytes ever written, from 8. */
+/** Header cells after the seqlock. A place is an offset in all bytes ever written, from 8. */
 const Cell = { REVISION: 1, OLDEST_PLACE: 2 } as const;
 
 export interface SharedRowsMemory {

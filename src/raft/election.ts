@@ -113,9 +113,9 @@ export function handleTimeoutNow(state: RaftState): void {
 }
 
 /**
- * Whether this member may stand for election. Learners and strangers have no vote; with a committed
- * configuration change unapplied, a member does not know whom to ask; and before a snapshot is
- * installed it has nothing to lead with.
+ * Whether this member may campaign. It must be a voter of its configuration. It must have applied
+ * every committed configuration change, or it would count votes against an outdated quorum, and
+ * must not be installing a snapshot.
  */
 function mayStand(state: RaftState): boolean {
   if (state.role.name === 'leader' || !state.isVoter) return false;
@@ -175,7 +175,7 @@ function countVote(
   if (!candidate.votes.has(from)) candidate.votes.set(from, granted);
   switch (voteResult(state.configuration, candidate.votes)) {
     case 'won':
-      // Others may elect us before our own disk has answered; a leader's ballot must be on it.
+      // A majority can respond before our own vote is synced. It must be durable before we lead.
       if (state.durable.term === state.term) becomeLeader(state);
       break;
     case 'lost':

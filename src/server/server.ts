@@ -86,7 +86,7 @@ export class Server {
   #profiler: MainThreadProfiler | undefined;
   #leaderRequests: HttpLeaderRequests | undefined;
   #remoteHashes: HttpRemoteHashes | undefined;
-  #questions: ExtensionRpcClient | undefined;
+  #extensionRpc: ExtensionRpcClient | undefined;
   #transport: HttpPeerTransport | undefined;
   #member: Member | undefined;
   #ports: MemberListeners | undefined;
@@ -155,7 +155,7 @@ export class Server {
     await this.#serving?.close();
     this.#leaderRequests?.close();
     this.#remoteHashes?.close();
-    this.#questions?.close();
+    this.#extensionRpc?.close();
     this.#profiler?.close();
     await this.#transport?.stop();
     const leftMs = this.#writeDbAtStopTimeoutMs - (realClock.monotonicMs() - sinceMs);
@@ -194,7 +194,7 @@ export class Server {
     const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
     const older =
       config.selfHealing.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
-    this.#questions = new ExtensionRpcClient(storage.cluster, this.#dialTls);
+    this.#extensionRpc = new ExtensionRpcClient(storage.cluster, this.#dialTls);
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
     this.#serving = new Serving(settings, {
@@ -204,7 +204,7 @@ export class Server {
         defined(this.#remoteHashes, 'it is there when a member starts'),
         this.#logger.named('care'),
       ),
-      questions: this.#questions,
+      extensionRpc: this.#extensionRpc,
       origin: {
         provenance: defined(this.#provenance, 'it is read when a member starts'),
         mountPoints: new DataVolumes(config).mountPoints,
@@ -258,7 +258,7 @@ export class Server {
         walDir: config.walDir === '' ? undefined : resolve(config.walDir),
         maxLearners: config.maxLearners,
         dropsV2Content: config.dropsV2Content,
-        importsV2Content: config.enableV2,
+        enableV2: config.enableV2,
         identity: () => this.#plan(config),
       },
       {
@@ -362,7 +362,8 @@ export class Server {
           { ...state, appliedIndex: opened.meta.consistentIndex, clock: realClock },
           {
             askPeers,
-            callPeer: defined(this.#questions, 'they are there when a member starts').askText,
+            callPeer: defined(this.#extensionRpc, 'the client exists before the member starts')
+              .askText,
             provenance: defined(this.#provenance, 'it is read when a member starts'),
             mountPoints: new DataVolumes(config).mountPoints,
             others: (await this.#bootstrapPlan)?.others ?? [],
@@ -423,8 +424,8 @@ export class Server {
       scheduler: realScheduler,
       logger: this.#logger.named('care'),
       askIn: (cluster) => (member, name, text) => {
-        const questions = new ExtensionRpcClient(cluster, this.#dialTls);
-        return questions.askText(member, name, text).finally(() => questions.close());
+        const extensionRpc = new ExtensionRpcClient(cluster, this.#dialTls);
+        return extensionRpc.askText(member, name, text).finally(() => extensionRpc.close());
       },
     });
   }

@@ -57,7 +57,7 @@ import { ConnectionThreads } from './threads/connection-threads.ts';
 export interface ServingParts {
   readonly member: Member;
   readonly transport: HttpPeerTransport;
-  readonly questions: ExtensionRpcClient;
+  readonly extensionRpc: ExtensionRpcClient;
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
   readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
@@ -87,7 +87,7 @@ export class Serving implements Reloadable {
   readonly #callers: Callers;
   #audit: AuditFile | undefined;
   #v2: OpenedV2 | undefined;
-  #desk: MemberStatusHandler | undefined;
+  #statusHandler: MemberStatusHandler | undefined;
   #console: WebConsole | undefined;
 
   /** Throws the system's error when the file of the audit log cannot be opened. */
@@ -100,7 +100,7 @@ export class Serving implements Reloadable {
     this.settings = settings;
     this.#config = config;
     this.#parts = parts;
-    this.#counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
+    this.#counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.#records = openRequestLog(config, { logger, meters, writeAudit });
     this.#passwords = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
     this.#known = new KnownPasswords(this.#passwords);
@@ -170,7 +170,7 @@ export class Serving implements Reloadable {
   }
 
   #openSelfHealing(): SelfHealing {
-    const { member, transport, questions, disk, askPeers, logger } = this.#parts;
+    const { member, transport, extensionRpc, disk, askPeers, logger } = this.#parts;
     return new SelfHealing(this.#config.selfHealing, {
       ...this.#parts.origin,
       member,
@@ -179,7 +179,7 @@ export class Serving implements Reloadable {
       random: realRandom,
       restoredFrom: () => readRestoredFrom(this.#config.dataDir),
       peers: transport,
-      callPeer: questions.askText,
+      callPeer: extensionRpc.askText,
       syncs: disk.wal.syncSeconds,
       scheduler: realScheduler,
       logger: logger.named('care'),
@@ -217,7 +217,7 @@ export class Serving implements Reloadable {
       calls: this.#calls,
       peers: this.#parts.transport,
       backups: this.selfHealing.backups,
-      desk: this.#openStatusHandler(),
+      statusHandler: this.#openStatusHandler(),
       connections: () => ports.connections + this.#threads.connections,
       collect: () => this.#threads.collect(),
     });
@@ -226,8 +226,8 @@ export class Serving implements Reloadable {
 
   #openStatusHandler(): MemberStatusHandler {
     const { member, disk } = this.#parts;
-    this.#desk ??= new MemberStatusHandler(this.#config, member, disk);
-    return this.#desk;
+    this.#statusHandler ??= new MemberStatusHandler(this.#config, member, disk);
+    return this.#statusHandler;
   }
 
   /** Ends the calls that would go on for ever, so that their clients go elsewhere. */

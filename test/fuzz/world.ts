@@ -88,7 +88,7 @@ export class Peer implements StreamAcceptor {
 export class World {
   readonly time = new FuzzTime();
   readonly handlers: FuzzHandlers;
-  readonly counters: CallCounters = new CallCounters({ isTimed: true });
+  readonly counters: CallCounters = new CallCounters({ hasExtensiveMetrics: true });
   readonly shared: Http2Shared;
   readonly grpc: GrpcServer;
   /** What the handlers threw that they were not meant to. */

@@ -142,7 +142,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
       this.setEntry(node, at, to);
       return;
     }
-    assert(false, 'tree: a separator lies in the node that owns it');
+    assert(false, 'tree: a separator is stored in the node that owns it');
   }
 
   /**

@@ -77,8 +77,8 @@ export class TxnExecutor {
   }
 
   /**
-   * Why a range in a txn cannot run. As in etcd, a negative revision is below the floor here, while
-   * alone it means the newest.
+   * Why a range in a txn cannot run. As in etcd, a negative revision counts as compacted inside a
+   * txn, although in a Range request of its own it means the current revision.
    */
   #checkRange({ revision }: RangeRequest): MvccError | undefined {
     if (revision === 0) return undefined;

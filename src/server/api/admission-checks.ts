@@ -8,7 +8,7 @@ import type { Callers } from './callers.ts';
 import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';
 import type { Method } from './methods.ts';
-import type { OpenCalls, StreamRecords } from './open-calls.ts';
+import type { OpenCalls, StreamAudit } from './open-calls.ts';
 import { writesReservedKeys } from './reserved-keys.ts';
 import { failureOf } from './rpc-errors.ts';
 
@@ -36,7 +36,7 @@ export interface AdmissionPorts {
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Is notified of streams that open. A stream that is rejected earlier only has an end. */
-  readonly streams?: Pick<StreamRecords, 'opened'> | undefined;
+  readonly streams?: Pick<StreamAudit, 'opened'> | undefined;
 }
 
 export interface Check {

@@ -11,7 +11,7 @@ import type { RaftStatus } from '../member/member-view.ts';
 import { failureOf } from './rpc-errors.ts';
 
 /** Tells the audit log about streams while they are open. */
-export interface StreamRecords {
+export interface StreamAudit {
   opened(call: Call, path: string): void;
   /** A client has asked for a watcher. `refusal` is set if it may not read these keys. */
   watched(call: Call, request: WatchCreateRequest, refusal: string | undefined): void;
@@ -71,14 +71,14 @@ export class LeaderWatch {
 
   constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWatchPorts) {
     this.#ports = ports;
-    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () => this.#look());
+    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () => this.#check());
   }
 
   stop(): void {
     this.#timer.cancel();
   }
 
-  #look(): void {
+  #check(): void {
     const { raft, calls } = this.#ports;
     this.#timeoutsWithout = raft.leader === NO_MEMBER ? this.#timeoutsWithout + 1 : 0;
     if (this.#timeoutsWithout >= TIMEOUTS_WITHOUT_LEADER) calls.endThoseNeedingLeader();

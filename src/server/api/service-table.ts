@@ -23,7 +23,7 @@ import { kvService } from './kv.ts';
 import { type LeaseOptions, leaseService } from './lease.ts';
 import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
-import type { OpenCalls, StreamRecords } from './open-calls.ts';
+import type { OpenCalls, StreamAudit } from './open-calls.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { reflectionService } from './reflection.ts';
 import { snapshotService } from './snapshot.ts';
@@ -45,7 +45,7 @@ export interface ServicePorts {
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Hears of streams that open, and of watchers. */
-  readonly streams?: StreamRecords | undefined;
+  readonly streams?: StreamAudit | undefined;
 }
 
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {

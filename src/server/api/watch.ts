@@ -9,7 +9,7 @@ import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
-import type { StreamRecords } from './open-calls.ts';
+import type { StreamAudit } from './open-calls.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
@@ -24,7 +24,7 @@ export interface WatchServicePorts {
   readonly callers: Callers;
   /** The current users and roles: a snapshot of another member replaces the store. */
   readonly auth: () => AuthStore;
-  readonly streams?: Pick<StreamRecords, 'watched'> | undefined;
+  readonly streams?: Pick<StreamAudit, 'watched'> | undefined;
   /** Starts to read history for watchers that are behind. */
   readonly catchUp: () => void;
   readonly meters: WatchMeters;

@@ -1,6 +1,6 @@
 /**
  * A worker thread that reads a store which the main thread has open. LevelDB lets several threads
- * of one process share a database. The store keeps track of these readers ("borrowers"), so that it
+ * of one process share a database. The store keeps track of these readers, so that it
  * can make them close their handles before it closes.
  */
 
@@ -12,19 +12,19 @@ import { WorkerScript } from '../platform/worker-script.ts';
 import type { ReaderCommand } from './read-only-store.ts';
 
 /** The main thread's handle on another thread that reads its store. */
-export interface Borrower {
+export interface StoreReader {
   /** Asks the thread to close the store; resolves when it has. */
-  recall(): Promise<void>;
+  release(): Promise<void>;
 }
 
 /** A store that several threads of this process may have open. */
-export interface Lender {
+export interface SharedStore {
   /**
-   * Registers `borrower` until `takeBack`. Returns the directory, which the other thread must open
+   * Registers `reader` until `removeReader`. Returns the directory, which the other thread must open
    * as `shared`.
    */
-  lend(borrower: Borrower): string;
-  takeBack(borrower: Borrower): void;
+  addReader(reader: StoreReader): string;
+  removeReader(reader: StoreReader): void;
 }
 
 export interface ThreadOptions {
@@ -55,7 +55,7 @@ export function backendScript(url: URL): WorkerScript {
 }
 
 /** The main thread's side; `ReadOnlyStore` is the worker's. `Message` is what the worker sends. */
-export class BackendReaderThread<Message> implements Borrower {
+export class BackendReaderThread<Message> implements StoreReader {
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
   /** Messages not yet passed to {@link receive}. The worker's backpressure bounds their number. */
@@ -67,12 +67,12 @@ export class BackendReaderThread<Message> implements Borrower {
   #wake: (() => void) | undefined;
 
   /** Throws ThreadStartError, or BACKEND_CLOSED. */
-  constructor(lender: Lender, { script, name, data, limits = {} }: ThreadOptions) {
-    const workerData = { ...data, folder: lender.lend(this) };
+  constructor(store: SharedStore, { script, name, data, limits = {} }: ThreadOptions) {
+    const workerData = { ...data, folder: store.addReader(this) };
     try {
       this.#worker = script.start({ workerData, name, resourceLimits: limits });
     } catch (error) {
-      lender.takeBack(this);
+      store.removeReader(this);
       throw new ThreadStartError(name, error);
     }
     this.#worker.once('message', () => {
@@ -94,7 +94,7 @@ export class BackendReaderThread<Message> implements Borrower {
     this.#exited = new Promise((resolve) => {
       this.#worker.once('exit', () => {
         this.#hasExited = true;
-        lender.takeBack(this);
+        store.removeReader(this);
         this.#wake?.();
         resolve();
       });
@@ -124,7 +124,7 @@ export class BackendReaderThread<Message> implements Borrower {
     else this.#send({ kind: 'taken', buffer }, [buffer]);
   }
 
-  recall(): Promise<void> {
+  release(): Promise<void> {
     this.#send({ kind: 'close' });
     return this.#exited;
   }

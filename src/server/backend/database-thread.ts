@@ -49,12 +49,12 @@ async function runThread(
 ): Promise<void> {
   const options = { script: SCRIPT, name: 'database', data, limits: SNAPSHOT_THREAD_LIMITS };
   const thread = new BackendReaderThread<DatabaseThreadMessage>(backend, options);
-  const giveUp = (): void => void thread.recall();
+  const giveUp = (): void => void thread.release();
   stop.addEventListener('abort', giveUp);
   try {
     while ((await thread.receive()) !== 'written');
   } finally {
     stop.removeEventListener('abort', giveUp);
-    await thread.recall();
+    await thread.release();
   }
 }

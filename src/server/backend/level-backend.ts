@@ -25,7 +25,7 @@ import {
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
-import type { Borrower, Lender } from './backend-reader-thread.ts';
+import type { SharedStore, StoreReader } from './backend-reader-thread.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
 
 /** A LevelDB store. The types of `level` leave out `compactRange`, which it has on Node only. */
@@ -72,12 +72,12 @@ export interface LevelBackendOptions {
 /** Folders that this thread has open: LevelDB's lock keeps out other processes only. */
 const OPEN_FOLDERS = new Set<string>();
 
-export class LevelBackend implements Backend, Lender {
+export class LevelBackend implements Backend, SharedStore {
   readonly #db: Db;
   readonly #folder: string;
   readonly #sync: boolean;
   readonly #meters: BackendMeters;
-  readonly #borrowers = new Set<Borrower>();
+  readonly #readers = new Set<StoreReader>();
   readonly #seal = new RowSeal();
   /** As measured last. */
   #sizeBytes = 0;
@@ -92,8 +92,8 @@ export class LevelBackend implements Backend, Lender {
   /**
    * Opens the store in `folder`; `create` makes one if there is none. Rejects with BACKEND_LOCKED
    * when it is open already, here or in another process, and with BACKEND_CORRUPT when it should
-   * exist and does not, or is not what this version writes. `shared` is for a folder that was lent
-   * to this thread, see {@link lend}.
+   * exist and does not, or is not what this version writes. `shared` is for a directory that another
+   * thread has open, see {@link addReader}.
    */
   static async open(
     this: void,
@@ -215,22 +215,22 @@ export class LevelBackend implements Backend, Lender {
     return total;
   }
 
-  /** Lends the store to another thread, which counts as an open view in the metrics. */
-  lend(borrower: Borrower): string {
+  /** Shares the store with another thread, which counts as an open view in the metrics. */
+  addReader(reader: StoreReader): string {
     this.#assertOpen();
-    this.#borrowers.add(borrower);
+    this.#readers.add(reader);
     this.#meters.openViews++;
     return this.#folder;
   }
 
-  takeBack(borrower: Borrower): void {
-    if (this.#borrowers.delete(borrower)) this.#meters.openViews--;
+  removeReader(reader: StoreReader): void {
+    if (this.#readers.delete(reader)) this.#meters.openViews--;
   }
 
-  /** Asks the store back from the threads that have borrowed it, then closes it. */
+  /** Makes the reader threads close the store, then closes it. */
   close(): Promise<void> {
     return translatedAsync('close', async () => {
-      await Promise.all([...this.#borrowers].map((borrower) => borrower.recall()));
+      await Promise.all([...this.#readers].map((reader) => reader.release()));
       await this.#db.close();
       OPEN_FOLDERS.delete(this.#folder);
     });

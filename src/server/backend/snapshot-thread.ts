@@ -80,7 +80,7 @@ export class ThreadSnapshot implements StateSnapshot {
         format === 'rows' ? PART_BYTES : SNAPSHOT_CHUNK_BYTES,
       );
     } catch (error) {
-      await thread.recall();
+      await thread.release();
       throw error;
     }
   }
@@ -115,7 +115,7 @@ export class ThreadSnapshot implements StateSnapshot {
   }
 
   close(): Promise<void> {
-    return this.#thread.recall();
+    return this.#thread.release();
   }
 }
 

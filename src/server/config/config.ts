@@ -71,7 +71,7 @@ export interface Config {
    * there.
    */
   readonly discovery: DiscoveryConfig | undefined;
-  /** Whether to make a cluster of this member alone out of what it has. */
+  /** Whether to keep the data and remove all other members, which leaves a one-member cluster. */
   readonly forceNewCluster: boolean;
 
   readonly heartbeatIntervalMs: number;

@@ -38,8 +38,8 @@ const FACTS_KEPT_MS = 2000;
 
 export interface ClusterMethodPorts {
   readonly member: Member;
-  readonly desk: MemberStatusHandler;
-  readonly questions: ExtensionRpcClient;
+  readonly statusHandler: MemberStatusHandler;
+  readonly extensionRpc: ExtensionRpcClient;
 }
 
 type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected'>;
@@ -74,11 +74,14 @@ export class ClusterMethods {
   }
 
   async #ask(id: MemberId, question: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
-    const { member, desk, questions } = this.#ports;
+    const { member, statusHandler, extensionRpc } = this.#ports;
     if (id === member.cluster.localId)
-      return defined(await desk.answer(question, body), 'the handler serves every StatusRpc');
+      return defined(
+        await statusHandler.answer(question, body),
+        'the handler serves every StatusRpc',
+      );
     member.cluster.checkExists(id);
-    return questions.ask(
+    return extensionRpc.ask(
       defined(member.cluster.member(id), 'the member exists'),
       question,
       body,

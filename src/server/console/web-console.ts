@@ -74,9 +74,9 @@ export class WebConsole {
   #isClosed = false;
 
   constructor(ports: WebConsolePorts) {
-    const { config, member, desk } = ports;
+    const { config, member, statusHandler } = ports;
     const methods = consoleMethods(ports.callers, ports.onHandlerError);
-    const downloads = new SnapshotDownloads(clock, desk.downloads);
+    const downloads = new SnapshotDownloads(clock, statusHandler.downloads);
     const outages = new MemberOutages(member, ports.peers);
     this.#timers.push(scheduler.every(OUTAGE_SAMPLE_MS, () => outages.sample()));
     const table = new Map([
@@ -175,7 +175,7 @@ export class WebConsole {
 
   #record(): void {
     if (this.#isClosed) return;
-    const { member, desk, collect } = this.#ports;
+    const { member, statusHandler, collect } = this.#ports;
     const series = new RecordedSeries(this.#ports);
     const mark = (): void => this.#notes.mark(member.store.currentRevision, clock.wallMs());
     let seen = member.store.currentRevision;
@@ -188,7 +188,7 @@ export class WebConsole {
         seen = member.store.currentRevision;
       },
     });
-    desk.series = series;
+    statusHandler.series = series;
     mark();
     this.#timers.push(
       scheduler.every(MARK_MS, mark),

@@ -17,8 +17,8 @@ interface Options extends ServerOptions {
 }
 
 /**
- * Makes a server that does not listen itself. A client may take hours over a request, and between
- * two requests: the system finds out whether it is still there.
+ * Makes a server that does not listen itself. It has no request or idle timeout, since a watch can
+ * last for hours; TCP keepalive detects clients that are gone.
  */
 export function httpServer(
   onRequest: RequestListener,

@@ -65,7 +65,7 @@ export class ProxyServer {
       { ...config.proxy, hostName: hostname() },
       { ...TIME, upstream: cluster.client, logger },
     );
-    const counters = new CallCounters({ isTimed: false });
+    const counters = new CallCounters({ hasExtensiveMetrics: false });
     let fail: (error: unknown) => void = () => undefined;
     this.failed = new Promise<never>((_resolve, reject) => {
       fail = reject;

@@ -20,7 +20,7 @@ import {
 } from './live-settings.ts';
 
 /** A file is read when it has been the same at two looks: so a writer has time to finish. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 export interface Reloadable {
   readonly settings: LiveSettings;
@@ -49,7 +49,7 @@ export class Reloader {
 
   start(target: Reloadable): void {
     this.#target = target;
-    if (this.#stamps.read !== '') this.#timer = realScheduler.every(LOOK_MS, () => this.#look());
+    if (this.#stamps.read !== '') this.#timer = realScheduler.every(POLL_MS, () => this.#poll());
   }
 
   stop(): void {
@@ -85,7 +85,7 @@ export class Reloader {
       .join();
   }
 
-  #look(): void {
+  #poll(): void {
     const stamp = this.#stamp();
     if (stamp === this.#stamps.seen && stamp !== this.#stamps.read)
       this.reload('a file has changed');

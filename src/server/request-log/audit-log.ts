@@ -17,7 +17,7 @@ import {
   WatchService,
 } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
-import type { StreamRecords } from '../api/open-calls.ts';
+import type { StreamAudit } from '../api/open-calls.ts';
 
 export interface AuditPorts {
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -25,7 +25,7 @@ export interface AuditPorts {
   readonly write: (lines: string) => void;
 }
 
-export interface AuditLog extends StreamRecords {
+export interface AuditLog extends StreamAudit {
   readonly record: CallRecorder;
 }
 

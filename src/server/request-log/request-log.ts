@@ -4,7 +4,7 @@
  */
 import type { Logger } from '../../base/ports/logger.ts';
 import type { CallRecorder } from '../../grpc/index.ts';
-import type { StreamRecords } from '../api/open-calls.ts';
+import type { StreamAudit } from '../api/open-calls.ts';
 import type { Config } from '../config/config.ts';
 import type { TracingConfig } from '../config/tracing-config.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
@@ -19,7 +19,7 @@ import { Tracing } from './tracing.ts';
 export interface RequestLog {
   readonly record: CallRecorder;
   /** Is notified when a stream opens, and when a watch is requested on it, for the audit log. */
-  readonly streams: StreamRecords;
+  readonly streams: StreamAudit;
   /** Applies a reloaded configuration: the log level, and whether the audit log is on. */
   use(config: Config): void;
   /** Call after the last call has completed; resolves when pending traces are flushed. */

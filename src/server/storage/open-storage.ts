@@ -55,8 +55,8 @@ export interface StorageOptions {
   readonly maxLearners?: number;
   /** Whether to take over a directory of etcd in spite of clients' data in its v2 store. */
   readonly dropsV2Content?: boolean;
-  /** Whether such data is kept for the cluster to take in. */
-  readonly importsV2Content?: boolean;
+  /** Keeps such data, to be imported into the replicated v2 store. */
+  readonly enableV2?: boolean;
   /**
    * Says who a new member is; not called when there is a log already. If it rejects, so does the
    * start.

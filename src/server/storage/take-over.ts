@@ -44,8 +44,8 @@ export interface TakeOverOptions {
   readonly maxLearners?: number;
   /** Whether data of clients in the v2 store is left behind, instead of a reason to refuse. */
   readonly dropsV2Content?: boolean;
-  /** Whether such data is kept for the cluster to take in. */
-  readonly importsV2Content?: boolean;
+  /** Keeps such data, to be imported into the replicated v2 store. */
+  readonly enableV2?: boolean;
 }
 
 export interface TakeOverPorts {
@@ -146,7 +146,7 @@ function replayedTo(
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
   checkTogether(index, { begins, last: begins + log.entries.length });
   const { nodeID: local, clusterID: cluster } = logIdentity(log.metadata);
-  const tree = wanted.importsV2Content === true ? new FormerStore() : undefined;
+  const tree = wanted.enableV2 === true ? new FormerStore() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
   const stored = hasNoFile ? { index, membership: membershipIn(state) } : undefined;
   if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');

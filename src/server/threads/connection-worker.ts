@@ -44,7 +44,7 @@ const { config, member } = data;
 const parent = defined(parentPort ?? undefined, 'this file runs as a thread');
 const logger = loggerOf('etcd-ts');
 
-const counters = new CallCounters({ isTimed: config.hasExtensiveMetrics });
+const counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
 const requests = new ClientRequests();
 const meters = { ranges: new RangeMeters(), requests: new RequestMeters() };
 const records = openRequestLog(config, {

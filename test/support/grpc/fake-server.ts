@@ -71,7 +71,7 @@ export interface FakeCall {
 
 export class FakeServer {
   readonly time = new ManualTime();
-  readonly counters = new CallCounters({ isTimed: true });
+  readonly counters = new CallCounters({ hasExtensiveMetrics: true });
   /** Exceptions that escaped handlers. */
   readonly escaped: { error: unknown; path: string }[] = [];
   /** Calls that ended, by the turn, and when it was over. */

@@ -22,7 +22,7 @@ export interface EndpointOptions {
 }
 
 export class GrpcEndpoint {
-  readonly counters = new CallCounters({ isTimed: true });
+  readonly counters = new CallCounters({ hasExtensiveMetrics: true });
   /** Exceptions that escaped handlers. */
   readonly escaped: { error: unknown; path: string }[] = [];
   readonly #http2: Http2Server;

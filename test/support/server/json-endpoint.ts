@@ -20,7 +20,7 @@ export interface JsonEndpointOptions extends Partial<HttpAccessOptions> {
 }
 
 export class JsonEndpoint {
-  readonly counters = new CallCounters({ isTimed: false });
+  readonly counters = new CallCounters({ hasExtensiveMetrics: false });
   /** Exceptions that escaped handlers. */
   readonly escaped: unknown[] = [];
   readonly http: HttpServer;

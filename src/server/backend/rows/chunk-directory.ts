@@ -217,7 +217,7 @@ export class ChunkDirectory {
     this.#repack(start, end, this.#pageChunks);
   }
 
-  /** Replaces the pages [start, end) with new ones of up to `fill` entries, none of them gone. */
+  /** Repacks the pages [start, end) at up to `fill` entries each, without the removed chunks. */
   #repack(start: number, end: number, fill: number): void {
     const packed: DirectoryPage[] = [];
     for (const page of this.#pages.slice(start, end)) {

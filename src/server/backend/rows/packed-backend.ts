@@ -16,7 +16,7 @@ import {
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
-import type { Borrower, Lender } from '../backend-reader-thread.ts';
+import type { SharedStore, StoreReader } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
@@ -41,9 +41,9 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
   readonly onKeyFileError?: (error: unknown) => void;
 }
 
-export class PackedBackend implements Backend, Lender {
+export class PackedBackend implements Backend, SharedStore {
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
-  readonly #entries: Backend & Lender;
+  readonly #entries: Backend & SharedStore;
   readonly #files: RowFiles;
   readonly #directory = new ChunkDirectory();
   readonly #rows: PackedRows;
@@ -51,12 +51,12 @@ export class PackedBackend implements Backend, Lender {
   readonly #space: BackendSpace;
   /** Whether another thread writes to the store: then packed rows can only be scanned here. */
   readonly #isShared: boolean;
-  /** The threads that have borrowed the store. Each counts as a read until it is back. */
-  readonly #lent = new Map<Borrower, OpenRead>();
+  /** The threads that have the store open. Each counts as an open read until it is removed. */
+  readonly #readers = new Map<StoreReader, OpenRead>();
   #isClosed = false;
 
   private constructor(
-    entries: Backend & Lender,
+    entries: Backend & SharedStore,
     folder: string,
     isShared: boolean,
     options: PackedBackendOptions,
@@ -191,17 +191,17 @@ export class PackedBackend implements Backend, Lender {
     return this.#files.garbageBytes;
   }
 
-  lend(borrower: Borrower): string {
-    const folder = this.#entries.lend(borrower);
-    this.#lent.set(borrower, this.#files.reads.begin());
+  addReader(reader: StoreReader): string {
+    const folder = this.#entries.addReader(reader);
+    this.#readers.set(reader, this.#files.reads.begin());
     return folder;
   }
 
-  takeBack(borrower: Borrower): void {
-    this.#entries.takeBack(borrower);
-    const read = this.#lent.get(borrower);
+  removeReader(reader: StoreReader): void {
+    this.#entries.removeReader(reader);
+    const read = this.#readers.get(reader);
     if (read !== undefined) this.#files.reads.end(read);
-    this.#lent.delete(borrower);
+    this.#readers.delete(reader);
   }
 
   async close(): Promise<void> {

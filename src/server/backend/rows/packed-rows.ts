@@ -357,7 +357,7 @@ export class PackedRows {
     return updates.map(({ page, start, end, address }) => {
       if (page === undefined) return address;
       const pageOffset = offsets.get(page);
-      assert(pageOffset !== undefined, 'each chunk lies in a page that is written');
+      assert(pageOffset !== undefined, 'each chunk is in a page that is written');
       const chunk = page.bytes.subarray(start, end);
       const written = { file, offset: pageOffset + start, length: end - start, crc: crc32(chunk) };
       this.#ports.onAppended(written, chunk);

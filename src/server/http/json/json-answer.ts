@@ -88,7 +88,7 @@ export class JsonAnswer {
   }
 
   /**
-   * Goes on when the client has taken enough. Returns whether there is room for further messages.
+   * Resumes writing after backpressure. Returns whether further messages can be written now.
    */
   drained(): boolean {
     this.#isBlocked = false;

@@ -58,7 +58,7 @@ export class ByteQueue {
   checkInvariants(): void {
     assert(this.#start <= this.#end, 'nothing is taken that has not come');
     assert(this.#end <= this.#buffer.length, 'what waits is in the buffer');
-    assert(this.#start < this.#end || this.#start === 0, 'an empty queue begins anew');
+    assert(this.#start < this.#end || this.#start === 0, 'an empty queue starts at offset 0');
   }
 
   #reserve(count: number): void {

@@ -72,7 +72,7 @@ export class V2ProxyServer {
       clock: realClock,
       scheduler: realScheduler,
       gzip: nodeGzip,
-      counters: new CallCounters({ isTimed: false }),
+      counters: new CallCounters({ hasExtensiveMetrics: false }),
       onHandlerError: (error, path) => logger.error('a request handler failed', { path, error }),
     });
   }

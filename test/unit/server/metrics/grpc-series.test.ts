@@ -27,7 +27,7 @@ const PUT = {
 
 describe('grpcSeries', () => {
   it('every method of the table is shown before its first call, with every code', async () => {
-    const families = await page(new CallCounters({ isTimed: false }));
+    const families = await page(new CallCounters({ hasExtensiveMetrics: false }));
     const services = new Set(
       families
         .get('grpc_server_started_total')
@@ -42,7 +42,7 @@ describe('grpcSeries', () => {
   });
 
   it('grpc_type: by what streams', async () => {
-    const families = await page(new CallCounters({ isTimed: false }));
+    const families = await page(new CallCounters({ hasExtensiveMetrics: false }));
     const types = new Map(
       families
         .get('grpc_server_started_total')
@@ -54,7 +54,7 @@ describe('grpcSeries', () => {
   });
 
   it('Lock and Election are shown from their first call on, with the codes there were', async () => {
-    const counters = new CallCounters({ isTimed: false });
+    const counters = new CallCounters({ hasExtensiveMetrics: false });
     const before = await page(counters);
     const ofLock = ({ samples = [] }: Partial<Family> = {}): string[] =>
       samples
@@ -71,7 +71,7 @@ describe('grpcSeries', () => {
   });
 
   it('counts appear under their method and code; bytes in all', async () => {
-    const counters = new CallCounters({ isTimed: false });
+    const counters = new CallCounters({ hasExtensiveMetrics: false });
     const put = counters.of('/etcdserverpb.KV/Put');
     Object.assign(put, { started: 5, receivedMessages: 4, sentMessages: 3 });
     put.ended[StatusCode.Unavailable] = 2;
@@ -87,7 +87,7 @@ describe('grpcSeries', () => {
   });
 
   it('timed calls: a histogram of each method', async () => {
-    const counters = new CallCounters({ isTimed: true });
+    const counters = new CallCounters({ hasExtensiveMetrics: true });
     counters.of('/etcdserverpb.KV/Put').handling?.observe(0.02);
     const families = await page(counters);
     const bucket = { ...PUT, le: '0.025' };

@@ -33,7 +33,7 @@ async function withMember(use: (sim: SimMember, scrape: () => Promise<Page>) => 
   const page = memberMetrics({
     member: sim.member,
     disk: { wal: new WalMeters(), backend: new BackendMeters() },
-    calls: new CallCounters({ isTimed: false }),
+    calls: new CallCounters({ hasExtensiveMetrics: false }),
     requests: new ClientRequests(),
     peers: new PeerMeters(),
     features: [{ name: 'CompactHashCheck', stage: 'alpha', isEnabled: true }],

@@ -238,12 +238,12 @@ describe('packed backend', () => {
     const backend = await PackedBackend.open(folder, 'create');
     t.after(() => backend.close());
     await write(backend, 0, 100);
-    const borrower = { recall: () => Promise.resolve() };
-    assert.equal(backend.lend(borrower), folder);
+    const reader = { release: () => Promise.resolve() };
+    assert.equal(backend.addReader(reader), folder);
     await remove(backend, upTo(99));
     await backend.compact({});
     const lent = (await rowFiles(folder)).length;
-    backend.takeBack(borrower);
+    backend.removeReader(reader);
     while ((await rowFiles(folder)).length === lent)
       await new Promise((done) => setTimeout(done, 5));
     assert.deepEqual(await numbersIn(backend), [99]);

@@ -11,7 +11,7 @@ const WATCH = '/etcdserverpb.Watch/Watch';
 const PUT = '/etcdserverpb.KV/Put';
 
 describe('/debug/', () => {
-  const counters = new CallCounters({ isTimed: false });
+  const counters = new CallCounters({ hasExtensiveMetrics: false });
   const method = { kind: 'unary', handler: () => undefined } as const;
   const table = new Map([PUT, WATCH, '/never/Called'].map((path) => [path, method]));
   /** Resolves when the CPU profile that is under way should end; undefined if there is none. */

@@ -52,7 +52,7 @@ async function limitedBy(rule: string) {
   return { sim, limits, table, ask, served };
 }
 
-describe('limits', () => {
+describe('rate limits', () => {
   it('ten noisy callers beside ten quiet ones -> each gets its rate, and the quiet ones all at once', async () => {
     const { sim, served } = await limitedBy('common-name: "*", requests-per-second: 20');
     const sinceMs = sim.scheduler.monotonicMs();
