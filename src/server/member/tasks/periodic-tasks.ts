@@ -1,5 +1,5 @@
 /**
- * Runs all work that a member repeats, from raft's ticks to backups. Runs of one task never
+ * Runs a member's background tasks, from raft's ticks to backups. Runs of one task never
  * overlap, and this is the one place that decides what a failed run does (docs/failures.md).
  */
 import { messageOf } from '../../../base/error-text.ts';
