@@ -8,7 +8,7 @@ COPY package.json package-lock.json .npmrc ./
 # What `prepare` builds is not there yet, and native addons come prebuilt.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-# What the image gets lies in /image as it will lie there.
+# Stage the files of the final image under /image, at the paths that they will have in it.
 RUN npm run build \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
   && rm -rf dist/src dist/test dist/bench dist/tools dist/bin/*-main.js \

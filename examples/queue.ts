@@ -15,7 +15,7 @@ async function take(client: Etcd3): Promise<string | undefined> {
     const oldest = await client.getAll().prefix(QUEUE).sort('Create', 'Ascend').limit(1).exec();
     const job = oldest.kvs[0];
     if (job === undefined) return undefined;
-    // Whoever deletes it has it; another worker may have been faster, then there is a next one.
+    // The worker that deletes the key owns the job. If another worker was faster, try the next job.
     const taken = await client
       .if(job.key, 'Mod', '==', Number(job.mod_revision))
       .then(client.delete().key(job.key))

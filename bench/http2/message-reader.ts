@@ -69,7 +69,7 @@ export class MessageReader {
       larger.set(this.#partial.subarray(0, this.#kept));
       this.#partial = larger;
     }
-    // The part may lie in the same buffer, further back: `set` moves, it does not smear.
+    // `part` may be a later range of the same buffer; `set` copies overlapping ranges correctly.
     this.#partial.set(part, this.#kept);
     this.#kept = needed;
   }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 
-/** At once: more would starve whoever wants to end them. */
+/** Limit on concurrent processes: more would starve the process that has to stop them. */
 export const BUSY_PROCESSES_MAX = 100;
 /** Counts, and looks now and then whether we are still there: it does not outlive us. */
 const COUNT =

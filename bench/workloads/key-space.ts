@@ -10,7 +10,7 @@ export const VALUE_BYTES_MIN = 8;
 const NOISE_BYTES = 1 << 20;
 const SEED = 0x9e3779b9;
 
-/** All keys of a load lie in [start, end). */
+/** The range [start, end) that contains every key of a workload. */
 export const KEY_RANGE: { readonly start: Uint8Array; readonly end: Uint8Array } = {
   start: fromLatin1(PREFIX),
   end: fromLatin1(`${PREFIX.slice(0, -1)}0`),

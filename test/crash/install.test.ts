@@ -67,7 +67,7 @@ function installTests(format: SnapshotFormat): void {
     calls = files.trace.slice(first);
   });
 
-  it('INSTALL-I11: power lost at any call -> the next start ends it, or begins anew', async () => {
+  it('INSTALL-I11: power loss at any call -> after a restart, the install completes or starts over', async () => {
     assert.ok(
       calls.some((call) => call.startsWith(`rename ${KV}`)),
       calls.join('\n'),

@@ -67,7 +67,7 @@ describe('crash: a data directory of etcd is taken over', () => {
     await assertWhole(probe, left, true);
   });
 
-  it('STORAGE-I14: power lost at any call -> the next start begins anew, or goes on', async (t) => {
+  it('STORAGE-I14: power loss at any call -> the next start repeats or resumes the takeover', async (t) => {
     const found = new Set<string>();
     for (let count = 0; count < calls.length; count++) {
       for (const seed of [count, count + 1_000_000]) {

@@ -1,6 +1,6 @@
 /**
- * bbolt files both ways: what real etcd left is read, written anew, and taken by real etcdutl and
- * by real etcd as if nothing had been in between.
+ * Round trip of bbolt files: etcd-ts reads and rewrites a database that etcd wrote, and etcdutl and
+ * etcd must accept the result as if it were the original.
  */
 import assert from 'node:assert/strict';
 import { renameSync, rmSync } from 'node:fs';

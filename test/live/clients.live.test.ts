@@ -135,7 +135,7 @@ describe('clients', () => {
     }
 
     it('many pages at a time on one HTTP/2 connection -> all there', async () => {
-      // On plain-text connections curl 7 loses its way with several streams, whoever serves.
+      // Uses TLS: curl 7 mishandles concurrent streams on plaintext connections, with any server.
       const many = ['--http2', '--insecure', '--parallel', '--parallel-max', '50'];
       const { stdout } = await run('curl', ['-sS', ...many, `https://${secure}/version?[1-200]`]);
       assert.equal(stdout.match(/"etcdserver"/g)?.length, 200);

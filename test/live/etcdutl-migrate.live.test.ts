@@ -74,7 +74,7 @@ async function writeUntilDead(client: GrpcClient): Promise<void> {
   }
 }
 
-/** What must be the same whoever serves it. */
+/** The state that must be identical whether etcd or etcd-ts serves the data directory. */
 interface Facts {
   readonly members: unknown;
   readonly leases: unknown;

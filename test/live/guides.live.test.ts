@@ -37,7 +37,7 @@ const OPTIONS: Readonly<Record<string, GuideOptions>> = {
   'v2.md': { etcdctl: V2_ETCDCTL },
 };
 
-// Most of a guide is waiting: for elections, leases, and time-outs.
+// A guide spends most of its time waiting for elections, lease expiry and timeouts.
 describe('guides', { skip, concurrency: 3 }, () => {
   for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.md'))) {
     it(name, { skip: name === 'v2.md' && V2_ETCDCTL_SKIP }, () =>

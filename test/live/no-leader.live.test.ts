@@ -34,7 +34,7 @@ type Agreement =
   | 'in all'
   /** Reads share rounds, one after the other: one that comes a moment later waits for two of them. */
   | 'by rounds'
-  /** etcd waits for as long as the client does, we for the request time-out. */
+  /** etcd waits until the client's deadline; etcd-ts waits until the request timeout. */
   | 'in code';
 
 interface Row {
@@ -43,7 +43,7 @@ interface Row {
   readonly run: (client: GrpcClient) => Promise<End>;
 }
 
-/** More than etcd's requests have: 5 s and two election time-outs. */
+/** Longer than etcd's request timeout, which is 5 s plus two election timeouts. */
 const CLIENT_TIMEOUT_MS = 8500;
 
 const NEEDS_LEADER = new Metadata();
@@ -267,7 +267,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
         });
       }
 
-      it('streams that need a leader -> ended after three election time-outs', () => {
+      it('streams that require a leader -> closed after three election timeouts', () => {
         for (const alone of [ours, real]) {
           for (const { what, ms, atMs } of alone?.streams ?? []) {
             assert.equal(what, '14 etcdserver: no leader');

@@ -56,7 +56,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     file: 'src/server/member/node/member-node.ts',
     text: '    this.#ports.log.saveSnapshot(snapshot, (error) => {\n',
     replacement: '    this.#ports.log.append(encodeBatch([], undefined), (error) => {\n',
-    breaks: 'the log does not begin anew where a state was installed',
+    breaks: 'the WAL does not restart at the index of an installed snapshot',
   },
   {
     name: 'batch-without-index',

@@ -1,6 +1,6 @@
 /**
- * A build of the simulator with one safety line switched off, in a temporary folder: the compiled
- * files of the project, in which the one changed source file is compiled anew.
+ * A build of the simulator with one safeguard disabled: a copy of the compiled project in a
+ * temporary directory, in which only the mutated source file is recompiled.
  */
 import { execFileSync } from 'node:child_process';
 import {

@@ -7,7 +7,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'src/raft/election.ts',
     text: '    state.vote = to;\n',
     replacement: '',
-    breaks: 'gives its vote to whoever asks, several times in a term',
+    breaks: 'grants its vote to several candidates in the same term',
   },
   {
     name: 'forgets-vote',

@@ -28,7 +28,7 @@ function fails(error: unknown): void {
   process.disconnect();
 }
 
-// Whoever is not listened to any more need not go on.
+// Exit when the IPC channel closes: the parent can no longer receive a result.
 process.on('disconnect', () => process.exit());
 
 /** The first line of an error and of its causes. */

@@ -18,7 +18,7 @@ export interface HeldCommitsPorts {
 }
 
 export class HeldCommits {
-  /** While set, commits wait for whoever has set it. */
+  /** While true, no commit is scheduled. To resume, reset it and call `plan`. */
   isPaused = false;
   readonly backend: MemoryBackend;
   readonly #ports: HeldCommitsPorts;

@@ -23,7 +23,7 @@ export interface SimLogWriterPorts {
   readonly onPowerLoss: () => void;
   /** Sees what is to be appended, as it comes. */
   readonly onAppend?: ((batch: WalBatch) => void) | undefined;
-  /** Sees what was carried out, before whoever asked for it is told. */
+  /** Called with each completed command, before the callback of that command runs. */
   readonly onDone?: ((command: LogCommand) => void) | undefined;
 }
 

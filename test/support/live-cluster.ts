@@ -90,8 +90,8 @@ export class LiveCluster {
   }
 
   /**
-   * How long writes may stay away since `term` at default time-outs: an election is over after 3 s,
-   * or another one, if the votes were split.
+   * How long writes may have been unavailable since `term`, with default timeouts: 3 s for each
+   * election. A split vote takes a further election.
    */
   async failoverMsMax(term: number, witness: MemberProcess): Promise<number> {
     return 3000 * ((await this.status(witness)).term - term);

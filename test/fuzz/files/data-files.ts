@@ -1,4 +1,4 @@
-/** Files as a member keeps them: what is mutated, and what whoever reads them is given. */
+/** A member's data files: the input that the fuzzer mutates and passes to the code under test. */
 
 /** Content by path; what is there is not changed in place. */
 export type DataFiles = ReadonlyMap<string, Uint8Array>;
@@ -9,7 +9,7 @@ export interface Seed {
   /** A log has segments in `wal/` and snapshots in `snap/`; what etcd leaves has a database, too. */
   readonly kind: 'database' | 'log' | 'both';
   readonly files: DataFiles;
-  /** Of a database: no buckets in buckets, so that it can be written anew from its rows. */
+  /** For a database: it has no nested buckets, so it can be rebuilt from its rows. */
   readonly isFlat: boolean;
   /** Of a database: it is the state of a member. */
   readonly isState: boolean;

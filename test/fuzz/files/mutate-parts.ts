@@ -1,4 +1,4 @@
-/** Damage to what files hold, one piece of content at a time: every checksum is made anew for it. */
+/** Corrupts the content of files, one part at a time. Every checksum is recomputed to match. */
 import { u64BeBytes } from '../../../src/base/bytes.ts';
 import type { SeededRandom } from '../../sim/seeded-random.ts';
 import { interesting, mutatedBytes } from './mutate-bytes.ts';

@@ -63,9 +63,9 @@ function database(
 
 /** The same rows as we write them, and the SHA-256 that ends a snapshot file. */
 function ours(name: string, bytes: Uint8Array): Seed {
-  const anew = databaseWith({ ...rowsOf(bytes), pageBytes: SMALL_PAGE_BYTES });
-  const digest = new Uint8Array(createHash('sha256').update(anew).digest());
-  return database(name, concatBytes([anew, digest]), { isState: true });
+  const rewritten = databaseWith({ ...rowsOf(bytes), pageBytes: SMALL_PAGE_BYTES });
+  const digest = new Uint8Array(createHash('sha256').update(rewritten).digest());
+  return database(name, concatBytes([rewritten, digest]), { isState: true });
 }
 
 /** Branches on two levels, values of several pages, and buckets without a page. */

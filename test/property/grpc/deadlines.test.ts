@@ -47,7 +47,7 @@ test('Deadlines: each is told once, in time, unless it was removed (GRPC-I7)', (
             time.nowMs >= dueMs && time.nowMs <= dueMs + LATE_MS_MAX,
             `${time.nowMs - dueMs} ms late`,
           );
-          // Whoever is told may end others, which are due, too.
+          // An expiry callback may remove other deadlines, including those that are also due.
           const [other] = waiting.keys();
           if (other !== undefined && dueMs % 3 === 0) {
             waiting.delete(other);

@@ -28,9 +28,12 @@ export interface AuthCall {
   readonly token: string | undefined;
   readonly asked: KeyRequest | Login;
   readonly isAllowed: boolean;
-  /** The last entry that was applied anywhere when it was sent, or may have been to whoever answers. */
+  /**
+   * The last index that any member had applied when the request was sent; 0 if a lagging member may
+   * serve the request.
+   */
   readonly from: LogIndex;
-  /** The same when the answer came. */
+  /** The last index that any member had applied when the response arrived. */
   readonly to: LogIndex;
 }
 

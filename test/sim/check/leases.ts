@@ -34,8 +34,8 @@ export interface LeaseBounds {
   /** How long after its time a lease may live: what finding and revoking it may take. */
   readonly lateMs: number;
   /**
-   * When each lease may have got its full TTL anew: elections, and the end of a time in which
-   * nothing could be revoked.
+   * Times at which every lease may have been reset to its full TTL: elections, and the end of a
+   * period in which no lease could be revoked.
    */
   readonly renewalsMs: readonly number[];
 }
@@ -51,7 +51,7 @@ export function checkLeases(facts: readonly LeaseFact[], bounds: LeaseBounds): V
   ]);
 }
 
-/** Whoever was told of a TTL has that time from when he asked, unless somebody revokes. */
+/** Unless revoked, a lease must live for the returned TTL, counted from the client's request. */
 function checkEarly(facts: readonly LeaseFact[], { earlyMs }: LeaseBounds): Violation[] {
   const goneMs = Math.min(
     ...facts.map((fact) =>

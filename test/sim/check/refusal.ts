@@ -4,10 +4,10 @@ export const COMPACTED = 'etcdserver: mvcc: required revision has been compacted
 export const FUTURE_REVISION = 'etcdserver: mvcc: required revision is a future revision';
 
 /**
- * The texts of errors that are found before a request is proposed, or when it is applied and
- * instead of its effect. Left out on purpose: all time-outs, "no leader" and "server stopped"
- * (the request may be in the log), and "database space exceeded" (over quota an entry is applied
- * and then answered so).
+ * Messages of errors that guarantee that a request had no effect: it was rejected before it was
+ * proposed, or when it was applied. Deliberately excluded: all timeouts, "no leader" and "server
+ * stopped" (the request may be in the raft log), and "database space exceeded" (over quota, an
+ * entry is applied and the error is returned afterwards).
  */
 const DEFINITE: ReadonlySet<string> = new Set([
   COMPACTED,

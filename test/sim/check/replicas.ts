@@ -69,7 +69,7 @@ export class RevisionSteps {
     this.#revisions.set(member, revision);
   }
 
-  /** `member` begins anew, or has installed a snapshot. */
+  /** Records that `member` has restarted, or has installed a snapshot, at `revision`. */
   restored(member: string, revision: number): void {
     this.#revisions.set(member, revision);
   }

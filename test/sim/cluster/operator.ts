@@ -1,4 +1,4 @@
-/** Whoever runs the cluster: adds, promotes and removes members, moves the leader, defragments. */
+/** Simulated operator: adds, promotes and removes members, transfers leadership, defragments. */
 import type { MemberId } from '../../../src/base/ids.ts';
 import {
   DefragmentRequest,

@@ -237,7 +237,7 @@ export class SafetyMonitor {
     if (logged !== undefined) this.#events.applied(index, logged);
   }
 
-  /** Sees each revision as the store tells it to the watch hub, whoever watches. */
+  /** Observes each revision that the store reports to the watch hub, even if it has no watcher. */
   #tap(machine: SimMachine, member: Member): void {
     const { hub } = member;
     const interest = hub.interest.bind(hub);
@@ -276,7 +276,7 @@ export class SafetyMonitor {
     const at = revision - FIRST_REVISION;
     const known = this.#revisions[at];
     if (known === undefined) {
-      // Whoever skips one was given a snapshot of somebody who had not.
+      // A member skips a revision only by installing a snapshot from a member that applied it.
       if (at === this.#revisions.length) this.#revisions.push(applied);
       else this.#events.failed(`gap-free: ${machine.name} is the first at ${revision}, with a gap`);
     } else if (!areSameChanges(known.changes, changes)) {

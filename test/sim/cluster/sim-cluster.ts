@@ -253,8 +253,9 @@ export class SimCluster {
   }
 
   /**
-   * The members as the newest leader has applied them, or, without one, whoever has applied most: a
-   * newcomer may have to start before there can be a leader. Undefined while nobody runs.
+   * The membership as applied by the newest leader. Without a leader, that of the member with the
+   * highest applied index, since a new member may have to start before a leader can be elected.
+   * Undefined while no member is running.
    */
   get membership(): readonly ClusterMember[] | undefined {
     const known = this.leaders[0] ?? this.machines.reduce(more);

@@ -434,7 +434,7 @@ export class SimMachine {
   #isExpected(error: unknown): boolean {
     if (error instanceof PowerLossError) return true;
     if (!(error instanceof CodedError)) return false;
-    // Whoever joins may come too early, or find nobody who answers.
+    // A joining member may start too early, or find no peer that responds.
     const isRefused = error.code === 'SERVER_START_REFUSED' || error.code === 'CONFIG_INVALID';
     if (isRefused && !(this.hasJoined && this.hasWal)) return true;
     return this.hasFailingDisk && /^(WAL_IO|BACKEND_IO|FILE_)/.test(String(error.code));

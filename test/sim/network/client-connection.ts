@@ -156,7 +156,7 @@ export class ClientConnection {
     if (!isSent) this.#break();
   }
 
-  /** Who serves this connection: whoever was there when the first of it came. */
+  /** The member process that serves this connection: the one running when its first data came. */
   #taken(): ServingMember | undefined {
     this.#serving ??= this.#server.serving;
     this.#serving?.connections.add(this);

@@ -95,7 +95,10 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     return this.#ask(peerURLs, this.#timeoutMs, answer);
   }
 
-  /** Has `answer` given by whoever is at the first of the URLs; rejects with its error, or without one. */
+  /**
+   * Runs `answer` on the member at the first URL. Rejects with the error that `answer` throws, or
+   * with `unusable()` if no response arrives.
+   */
   #ask<T>(peerURLs: readonly string[], timeoutMs: number, answer: Answer<T>): Promise<T> {
     return this.#askHost(peerURLs, timeoutMs, (to) => {
       if (to.services === undefined) throw unusable();

@@ -84,7 +84,7 @@ export interface NetworkCounts {
 export interface PostOptions {
   /** It must not come twice. */
   readonly once?: boolean;
-  /** It is for whoever ran at the receiver in this life of it, and nobody else. */
+  /** Deliver only to this incarnation of the receiving process, not to one started later. */
   readonly life?: number | undefined;
 }
 

@@ -167,7 +167,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
     if (own.length > 0) this.#ports.events.received(own);
   }
 
-  /** Whoever was removed is told so, and nothing else. */
+  /** Rejects a sender that was removed from the cluster, and notifies it of its removal. */
   #refuses(from: MemberId, host: Host): boolean {
     if (!this.#ports.isRemoved(from)) return false;
     this.#post(host, (transport) => {

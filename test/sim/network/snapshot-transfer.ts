@@ -6,7 +6,7 @@ import type { Host, SimNetwork } from './sim-network.ts';
 /** Who hears nothing for that long gives the transfer up. */
 const SILENCE_MS = 5000;
 
-/** Thrown to whoever reads a snapshot whose sender breaks off. */
+/** Thrown to the reader of a snapshot when the sender aborts the transfer. */
 export class TransferBrokenError extends Error {
   override readonly name = 'TransferBrokenError';
 }

@@ -1,4 +1,4 @@
-/** A deliberately dumb key index: a map of arrays, sorted anew for every question. */
+/** Reference model of the key index: a map of arrays, sorted again for every query. */
 import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import type { KeySpan, RevisionPair } from '../../../src/mvcc/key-index.ts';
 

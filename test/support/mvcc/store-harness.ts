@@ -148,7 +148,7 @@ export interface HarnessOptions {
 export const VALUE_BYTES_TINY = 4 * 256;
 const SLAB_BYTES = 256;
 
-/** Everything that a restart makes anew. */
+/** The objects that a restart recreates. */
 interface Incarnation {
   readonly backend: MemoryBackend;
   readonly buffer: WriteBuffer;

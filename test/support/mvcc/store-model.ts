@@ -1,6 +1,6 @@
 /**
- * A deliberately dumb store: the list of all changes ever made, from which every answer is
- * computed anew. Compaction moves a number and removes nothing.
+ * Reference model of the store: a list of all changes ever made, from which every response is
+ * computed from scratch. Compaction only advances the compact revision and removes nothing.
  */
 import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import {

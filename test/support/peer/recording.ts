@@ -12,7 +12,7 @@ export interface Recording {
   readonly answerBody: Uint8Array;
 }
 
-// Compiled tests lie in a folder of their own; recordings stay in the source tree.
+// Compiled tests run from `dist`, while the recordings stay in the source tree.
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', '..');
 
 export function recording(name: RecordingName): Recording {

@@ -50,7 +50,7 @@ export class SafetyChecker {
     else assert.equal(id, known, `term ${raft.term} has one leader`);
   }
 
-  /** RAFT-I6: an index once committed holds that entry for ever, whoever commits it. */
+  /** RAFT-I6: the entry at a committed index never changes, on any member. */
   #noCommitLost({ id, raft }: Member): void {
     for (let index = raft.firstIndex; index <= raft.commitIndex; index++) {
       const term = raft.termOf(index) ?? -1;

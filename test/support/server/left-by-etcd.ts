@@ -59,7 +59,7 @@ export function snapshotOfVersion({ version }: LeftByEtcd): Uint8Array {
   return unpacked(join(GOLDEN, 'left-by-etcd', version, 'snapshot.db.gz'));
 }
 
-/** Disks with the data directory that lies in a folder of `test/golden`, at `/data`. */
+/** Simulated disks with a copy of the data directory `test/golden/<folder>` at `/data`. */
 export function goldenDisks(folder: string): SimDisks {
   const disks = new SimDisks();
   const member = join(GOLDEN, folder, 'member');

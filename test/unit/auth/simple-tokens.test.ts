@@ -13,7 +13,7 @@ function setUp(tokensMax?: number) {
 }
 
 describe('simple tokens', () => {
-  it('AUTH-I7: each use -> its time begins anew; unused for that time -> not known', () => {
+  it('AUTH-I7: each use of a token -> resets its TTL; unused for the TTL -> expires', () => {
     const { time, tokens } = setUp();
     tokens.assign('a', 'ann');
     tokens.assign('b', 'bob');

@@ -46,7 +46,7 @@ describe('real bbolt files', () => {
     });
   }
 
-  it('BBOLT-I6 etcd’s rows written anew read the same', () => {
+  it('BBOLT-I6 a database written by etcd has the same rows after it is rewritten', () => {
     const content = contentOf(open(golden('etcd-3.6.14.db')));
     assert.deepEqual(contentOf(open(streamed(content))), content);
   });

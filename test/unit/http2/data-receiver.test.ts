@@ -93,7 +93,7 @@ describe('http2 bodies: H2-I6 windows', () => {
     assert.deepEqual(peer.read(), ['RST_STREAM 1 FLOW_CONTROL_ERROR', 'PING ack']);
   });
 
-  it('half of the connection’s window was used -> it is given back, whoever holds the bytes', () => {
+  it('half of the connection window is used -> WINDOW_UPDATE, even if the data is still buffered', () => {
     const peer = posted();
     const frames = CONNECTION_WINDOW_BYTES / 2 / FULL.length;
     peer.acceptor.stream(1).expect(4 * CONNECTION_WINDOW_BYTES);

@@ -31,8 +31,11 @@ describe('put', () => {
       assert.deepEqual([second?.version, second?.createRevision, second?.modRevision], [2, 2, 3]);
       harness.delete('a');
       harness.put('a', '3');
-      const anew = await get(harness, 'a');
-      assert.deepEqual([anew?.version, anew?.createRevision, anew?.modRevision], [1, 5, 5]);
+      const recreated = await get(harness, 'a');
+      assert.deepEqual(
+        [recreated?.version, recreated?.createRevision, recreated?.modRevision],
+        [1, 5, 5],
+      );
     }));
 
   it('rows are canonical KeyValue bytes', () =>

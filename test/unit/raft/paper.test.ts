@@ -52,7 +52,7 @@ describe('§5.2 leader election', () => {
     assert.equal(memberWith([]).raft.role, 'follower');
   });
 
-  it('election timeout: drawn from [n, 2n) ticks, anew for each election', () => {
+  it('election timeout: chosen at random from [n, 2n) ticks for each election', () => {
     const draws = [0, 9, 4];
     const random = { below: () => draws.shift() ?? 0 };
     const member = new Member({ id: 1n, voters: [1n, 2n, 3n], random });

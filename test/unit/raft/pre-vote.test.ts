@@ -159,7 +159,7 @@ describe('CheckQuorum', () => {
     }
   });
 
-  it('switched off -> a vote request of a newer term is heard, whoever leads', () => {
+  it('disabled -> a vote request with a higher term is processed, even with an active leader', () => {
     const member = memberIn(5, { preVote: false, checkQuorum: false });
     member.receive({ type: MsgHeartbeat, from: 2n });
     member.receive({ type: MsgVote, from: 3n, term: 6, ...last });

@@ -160,7 +160,7 @@ function follower(): Member {
 }
 
 describe('snapshot: the follower', () => {
-  it('a newer one -> its log and configuration start anew; the answer waits for the disk', () => {
+  it('a newer snapshot -> replaces the log and configuration; the response waits until it is persisted', () => {
     const member = follower();
     member.receive({ type: MsgSnap, term: 3, snapshot: snapshotOf(7, 3) });
     const { raft } = member;

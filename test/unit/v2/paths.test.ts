@@ -36,7 +36,7 @@ describe('paths', () => {
     ['/', '/', false],
   ];
   for (const [path, directory, expected] of BELOW) {
-    it(`${path} lies in ${directory}: ${expected}`, () => {
+    it(`${path} is below ${directory}: ${expected}`, () => {
       assert.equal(isBelow(path, directory), expected);
     });
   }

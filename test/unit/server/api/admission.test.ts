@@ -233,10 +233,10 @@ describe('open calls', () => {
 });
 
 describe('leader watch', () => {
-  it('API-I10: three election time-outs in a row without a leader -> streams that need one end', async () => {
+  it('API-I10: three consecutive election timeouts without a leader -> streams that require one are closed', async () => {
     const { stream, state, raft, calls } = served();
     const scheduler = new SimScheduler(new SeededRandom(1));
-    // The scheduler has nothing else to run, so each step is one election time-out.
+    // The scheduler has nothing else to run, so each step is one election timeout.
     const pass = async (timeouts: number): Promise<void> => {
       for (let i = 0; i < timeouts; i++) await scheduler.step();
     };

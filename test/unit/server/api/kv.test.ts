@@ -27,7 +27,7 @@ const compact = (sim: SimMember, revision: number, physical: boolean) =>
   sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, { revision, physical });
 
 describe('kv service', () => {
-  it('a write that is not on disk within the request time-out -> Unavailable; it may still happen', async () => {
+  it('a write that is not persisted within the request timeout -> Unavailable; it may still be applied', async () => {
     const sim = await started();
     sim.log.isStalled = true;
     const write = put(sim, 'a', '1');
@@ -42,7 +42,7 @@ describe('kv service', () => {
     await sim.until(() => sim.member.store.currentRevision === 2);
   });
 
-  it('a read that cannot be served within the request time-out -> Unavailable; a serializable one is', async () => {
+  it('a read that cannot be served within the request timeout -> Unavailable; a serializable read succeeds', async () => {
     const sim = await started({ backendBatchLimit: 5 });
     sim.holdsCommits = true;
     const { raft } = sim.member;

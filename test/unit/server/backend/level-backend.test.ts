@@ -40,7 +40,7 @@ const BATCHES = 5;
 /** Longer than a block of LevelDB's log (32 KiB): damage takes the rest of a block with it. */
 const VALUE_BYTES = 50_000;
 
-/** Writes five batches with one entry and revision each: all lie in LevelDB's log, in no table. */
+/** Writes five batches of one entry and revision each. All stay in LevelDB's log, in no table. */
 async function writeFiveBatches(folder: string): Promise<void> {
   const backend = await LevelBackend.open(folder, 'create');
   const buffer = new WriteBuffer(await loadMeta(backend), backend);

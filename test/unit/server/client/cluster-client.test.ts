@@ -181,7 +181,7 @@ describe('streams', () => {
     });
   });
 
-  it('whoever reads slowly holds the sender back, and gets everything', async () => {
+  it('a slow reader -> applies backpressure to the sender, and receives every message', async () => {
     let sent = 0;
     const message = new Uint8Array(100_000).fill(120);
     const pour = (call: BidiCall): void => {

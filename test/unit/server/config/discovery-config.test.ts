@@ -12,7 +12,7 @@ async function discoveryOf(...argv: string[]): Promise<V3DiscoveryConfig> {
 }
 
 describe('discoveryConfig', () => {
-  it('token and endpoints alone -> plain text, with the time-outs of etcd', async () => {
+  it('only a token and endpoints -> no TLS, and the default timeouts of etcd', async () => {
     const { config } = await load({ argv: GIVEN });
     assert.equal(config.initialClusterToken, 't');
     assert.deepEqual(config.discovery, {

@@ -132,7 +132,7 @@ const REQUEST_TIMEOUT_MS = 7000;
 
 describe('without a leader', () => {
   for (const [asked, expected] of CALLS) {
-    it(`NODE-I5: ${asked.path} -> ${expected}, after the request time-out`, async () => {
+    it(`NODE-I5: ${asked.path} -> ${expected}, after the request timeout`, async () => {
       const sim = await alone({ leads: false });
       const { what, ms } = await end(sim, asked);
       assert.equal(what, expected);
@@ -151,7 +151,7 @@ describe('without a leader', () => {
     });
   }
 
-  it('a keep-alive -> no leader, after the request time-out', async () => {
+  it('a keep-alive -> no leader, after the request timeout', async () => {
     const sim = await alone({ leads: false });
     const startMs = sim.scheduler.monotonicMs();
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');

@@ -21,7 +21,7 @@ async function ticksWhen(activeFromMs: number): Promise<number> {
 }
 
 describe('tick advance', () => {
-  it('two peers are active -> all but two ticks of an election time-out, once', async () => {
+  it('two peers are active -> advances once, by the election timeout minus two ticks', async () => {
     assert.equal(await ticksWhen(1000), 8);
   });
 

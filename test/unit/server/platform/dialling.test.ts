@@ -1,4 +1,4 @@
-/** What holds for every connection that a process opens, whoever asks for it. */
+/** Behaviour common to all outgoing connections of a process, whichever module opens them. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';

@@ -24,7 +24,7 @@ describe('shared lookup', () => {
     assert.deepEqual(answers, Array(2).fill([null, '10.0.0.1', 4]));
   });
 
-  it('answered, or failed -> asked anew', () => {
+  it('a lookup has succeeded or failed -> the next call starts a new lookup', () => {
     const error = new Error('getaddrinfo EAI_AGAIN b');
     asked[1]?.answered(error, '');
     assert.equal(answers.at(-1)?.[0], error);

@@ -72,7 +72,7 @@ describe('proxy: KV', () => {
     assert.deepEqual(await read(bench), ['new', 'asked']);
   });
 
-  it('PROXY-I3 a write by others -> seen by whoever was told of it, and by all in a while', async () => {
+  it('PROXY-I3 a write that bypasses the proxy -> visible after its watch event, or once the cache expires', async () => {
     const bench = await ProxyBench.start();
     await written(bench.sim, 'a', 'old');
     await read(bench);

@@ -335,12 +335,12 @@ describe("take over: a real etcd's data directory", () => {
     const left = await etcdLeft({ unflushed: 0, member: NO_SNAPSHOTS });
     const { files } = left.disks;
     const { hardState, entries, position } = await opened(left);
-    // Writes the same log anew, without its last commit index.
+    // Rewrites the WAL with the same entries, but without its last commit index.
     files.removeTree(WAL);
     const where = { files, logger, directory: WAL, segmentBytes: SEGMENT_BYTES };
     createWal({ ...where, metadata: position.metadata });
-    const anew = openWal({ ...where, start: { index: 0, term: 0 } });
-    const writer = new WalWriter(where, anew.position);
+    const recreated = openWal({ ...where, start: { index: 0, term: 0 } });
+    const writer = new WalWriter(where, recreated.position);
     writer.append([encodeBatch(entries, { ...hardState, commit: 3 })]);
     writer.close();
     assert.ok(left.index > 3);

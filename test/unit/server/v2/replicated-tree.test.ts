@@ -81,7 +81,7 @@ describe('the replicated tree', () => {
     }
   });
 
-  it('V2-I3 all rows are deleted by way of another member -> waits end, the tree begins anew', async () => {
+  it('V2-I3 all rows are deleted through another member -> watches are closed, and the tree restarts empty', async () => {
     const { sim, near, write } = await started();
     await write(near, setting('/a'));
     let ends = 0;

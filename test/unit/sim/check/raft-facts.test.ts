@@ -75,7 +75,7 @@ describe('raft facts', () => {
     assert.deepEqual(apply(entry(1, 1, 7)), ['state-machine-safety']);
   });
 
-  it('order: an index left out or applied again -> violation, unless it started anew', () => {
+  it('order: an index is skipped or applied twice -> violation, unless the member was restored', () => {
     const twice = (restart: boolean, index: number): string[] =>
       rules((facts) => {
         facts.applied('a', entry(1, 1), 1);

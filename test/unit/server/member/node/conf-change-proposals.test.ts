@@ -91,7 +91,7 @@ describe('conf change proposals', () => {
     assert.equal(offered.at(-1)?.nodeId, 2n);
   });
 
-  it('NODE-I10: one that is never applied -> the next is offered after its time-out', () => {
+  it('NODE-I10: a change that is never applied -> the next is proposed once it has timed out', () => {
     const { propose, offer, at, offered } = setUp();
     propose(1n);
     offer();

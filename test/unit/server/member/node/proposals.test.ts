@@ -131,7 +131,7 @@ describe('proposals', () => {
 });
 
 describe('member node: proposals that raft does not take', () => {
-  it('NODE-I5: no leader -> each is dropped after its own time-out, not after that of the oldest', () => {
+  it('NODE-I5: no leader -> each proposal is dropped after its own timeout, not that of the oldest', () => {
     const random = new SeededRandom(1);
     const scheduler = new SimScheduler(random);
     const raft = new Raft(

@@ -100,7 +100,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, []);
   });
 
-  it('NODE-I2: no answer within the time-out -> SERVER_TIMEOUT, counted from the start of the round', () => {
+  it('NODE-I2: no response within the timeout, counted from the start of the round -> SERVER_TIMEOUT', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('asked'));
     reads.startRound(1n, 0);

@@ -33,7 +33,7 @@ describe('heartbeat pace', () => {
     assert.equal(first?.fields['exceeded-duration'], '1ms');
   });
 
-  it('other messages -> do not count; a new leader -> begins anew', () => {
+  it('other messages -> are ignored; a new leader -> earlier heartbeats are forgotten', () => {
     const { pace, sendAt } = setUp();
     sendAt(0, MsgHeartbeat, 2n);
     sendAt(150, MsgApp, 2n);

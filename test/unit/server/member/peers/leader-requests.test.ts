@@ -75,7 +75,7 @@ describe('what only a leader can answer', () => {
     assert.deepEqual(answers, ['http://2:2380', 'LEASE_NOT_FOUND']);
   });
 
-  it('no answer -> asked again every 50 ms, until the request time-out', async () => {
+  it('no response -> retried every 50 ms until the request timeout', async () => {
     const { answers, ask, pass } = follower();
     let asked = 0;
     ask({
@@ -143,7 +143,7 @@ describe('what only a leader can answer', () => {
     assert.deepEqual([answers, asked], [['SERVER_NO_LEADER'], 1]);
   });
 
-  it('NODE-I13: leads no more, as it turns out -> whoever leads then is asked', async () => {
+  it('NODE-I13: the member turns out to have lost leadership -> the request goes to the new leader', async () => {
     const { raft, leads, answers, ask, pass } = follower();
     Object.assign(raft, { isLeader: true, leader: 1n });
     leads.confirmed = false;

@@ -36,7 +36,7 @@ describe('leader transfers', () => {
     assert.deepEqual([asked, ends], [[], ['1 leads']]);
   });
 
-  it('the target does not come to lead -> a time-out of its own; a stop -> server stopped', () => {
+  it('the target does not become leader -> SERVER_TRANSFER_TIMEOUT; a shutdown -> SERVER_STOPPED', () => {
     const { ends, time, transfers, begin } = observed();
     begin(2n);
     time.nowMs = 6999;

@@ -92,7 +92,7 @@ describe('member peers: handing over before a stop', () => {
     assert.deepEqual(handedOver, ['after 200 ms']);
   });
 
-  it('nobody takes it -> given up after an election time-out', async () => {
+  it('no member becomes leader -> the transfer is aborted after an election timeout', async () => {
     const { active, handOver, handedOver, pass } = setUp();
     active.set(2n, 50);
     handOver();
@@ -158,7 +158,7 @@ describe('member peers', () => {
     assert.deepEqual(connected, ['+7', '+2', '+3', '+4', '-3']);
   });
 
-  it('time-outs -> by the leader and the connections as they are then', () => {
+  it('a timeout -> its error code depends on the current leader and peer connections', () => {
     const { peers, raft, active } = setUp();
     assert.equal(peers.timeoutError(5).code, 'SERVER_TIMEOUT_CONNECTION_LOST');
     active.set(2n, 1).set(3n, 1);

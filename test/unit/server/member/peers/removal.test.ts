@@ -28,7 +28,7 @@ describe('a member that was removed', () => {
     [500, 1000],
     [3000, 3000],
   ] as const) {
-    it(`election time-out ${electionTimeoutMs} ms -> ends after ${ms} ms, once`, async () => {
+    it(`election timeout ${electionTimeoutMs} ms -> the member stops after ${ms} ms, once`, async () => {
       const { removal, ends, pass } = setUp(electionTimeoutMs);
       removal.applied();
       removal.applied();

@@ -190,7 +190,7 @@ describe('PeerTls: dialling', () => {
     await withPeer({ config }, async ({ dial }) => assert.equal(await dial(), 'first'));
   });
 
-  it('--peer-auto-tls -> one pair for both roles, and whoever answers is taken', async () => {
+  it('--peer-auto-tls -> one key pair for client and server, and any server certificate is accepted', async () => {
     const config = (files: TlsFiles): PeerTlsConfig => {
       const { accepting, dialling } = configOf(files, { verifiesServer: false, trustedCaFile: '' });
       const folder = files.path('fixtures');

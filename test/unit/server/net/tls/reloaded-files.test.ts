@@ -29,7 +29,7 @@ describe('ReloadedFiles', () => {
     });
   });
 
-  it('TLS-I1: one of them changes, even to the same size -> built anew', async () => {
+  it('TLS-I1: a file changes, even if its size does not -> reloaded', async () => {
     await withFiles((files) => {
       files.write(files.certFile, 'a');
       files.write(files.keyFile, 'b');

@@ -24,7 +24,7 @@ describe('url picker', () => {
     assert.equal(picker.pick().text, 'http://b:1');
   });
 
-  it('updated -> begins anew', () => {
+  it('the URLs are updated -> starts again with the first', () => {
     const picker = new UrlPicker(urls);
     picker.unreachable(picker.pick());
     picker.update(parsePeerUrls(['http://d:1']));
