@@ -81,7 +81,7 @@ export class Faults {
   end(): void {
     this.#isOver = true;
     const { network, machines, control } = this.#cluster;
-    network.heal();
+    network.healAll();
     network.snapshotAbortPermille = 0;
     network.snapshotPartMs = 0;
     for (const machine of machines) {
@@ -126,7 +126,7 @@ export class Faults {
       ]);
       for (const [from, to] of links) network.cut(from, to, 'refused');
       control.after(0.8 * ms, () => {
-        for (const [from, to] of links) network.mend(from, to);
+        for (const [from, to] of links) network.heal(from, to);
       });
     } else if (fault !== 'none') {
       this.#cluster.control.after(this.#random.upTo(ms), () => {
@@ -314,7 +314,7 @@ export class Faults {
       : [...pairs, ...pairs.map(([from, to]) => [to, from] as const)];
     for (const [from, to] of all) network.cut(from, to, how.kind);
     this.#later(() => {
-      for (const [from, to] of all) network.mend(from, to);
+      for (const [from, to] of all) network.heal(from, to);
     });
   }
 

@@ -128,13 +128,13 @@ export class SimNetwork {
     this.#link(from, to).cut = kind;
   }
 
-  /** Things get from `from` to `to` again. */
-  mend(from: Host, to: Host): void {
+  /** Undoes `cut` for the link from `from` to `to`. The link keeps its quality. */
+  heal(from: Host, to: Host): void {
     this.#link(from, to).cut = undefined;
   }
 
-  /** All links are whole and good again. */
-  heal(): void {
+  /** Undoes every cut, and resets every link to good quality. */
+  healAll(): void {
     for (const link of this.#links.values()) {
       link.cut = undefined;
       link.quality = GOOD_LINK;

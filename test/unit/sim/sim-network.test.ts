@@ -47,7 +47,7 @@ describe('simulated network', () => {
     assert.deepEqual(part, numbers(50));
   });
 
-  it('cut one way -> lost there, silently or told; the other way works; mended -> works again', () => {
+  it('a one-way partition -> drops or refuses messages in that direction only, until it is healed', () => {
     const { network, a, b, post, arrived, settle } = setUp();
     network.cut(a, b, 'silent');
     assert.deepEqual(post(1), ['lost']);
@@ -60,7 +60,7 @@ describe('simulated network', () => {
     network.post(b, a, () => arrived.push(99));
     settle();
     assert.deepEqual(arrived, [99]);
-    network.mend(a, b);
+    network.heal(a, b);
     post(1);
     settle();
     assert.deepEqual(arrived, [99, 0]);
