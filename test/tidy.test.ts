@@ -37,6 +37,7 @@ const SOURCES = [
   ...filesUnder('bin', '.ts'),
 ];
 const TESTS = filesUnder('test', '.ts');
+const BENCH = filesUnder('bench', '.ts');
 const READMES = filesUnder('src', 'README.md');
 
 /** The packages of the server from the bottom up: each imports from itself and from lower ones only. */
@@ -176,7 +177,13 @@ function looseFiles(files: readonly SourceFile[]): string[] {
     .filter((path) => !SERVER_PACKAGES.some((name) => path.startsWith(`${name}/`)));
 }
 
-const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] = [
+interface BannedForm {
+  readonly pattern: RegExp;
+  readonly instead: string;
+}
+
+/** Banned in the product only: tests and benchmarks may use these. */
+const BANNED_CODE: readonly BannedForm[] = [
   { pattern: /\bnew Error\(/, instead: 'a subclass of CodedError, or assert' },
   { pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'an issue' },
   { pattern: /@ts-(ignore|expect-error|nocheck)/, instead: 'a type that fits' },
@@ -185,6 +192,10 @@ const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] 
     instead: 'nodes: markup can run',
   },
   { pattern: /\bas any\b/, instead: 'unknown and a check' },
+];
+
+/** Banned in the product, its READMEs, tests and benchmarks. */
+const BANNED_WORDING: readonly BannedForm[] = [
   {
     pattern: /^\s*(\/\*\*|\*|\/\/).*\b(first API|anew|mends?|time-outs?|whoever|lies? in)\b/i,
     instead: 'the standard term: v2 API, again, repair, timeout, the caller, is stored in',
@@ -193,15 +204,17 @@ const BANNED: readonly { readonly pattern: RegExp; readonly instead: string }[] 
 ];
 
 function bannedWords(files: readonly SourceFile[]): string[] {
-  return files.flatMap((file) =>
-    file.text
+  return files.flatMap((file) => {
+    const isProductCode = /^(src|bin)\/.*\.tsx?$/.test(file.path);
+    const rules = isProductCode ? [...BANNED_CODE, ...BANNED_WORDING] : BANNED_WORDING;
+    return file.text
       .split('\n')
       .flatMap((line, at) =>
-        BANNED.filter((rule) => rule.pattern.test(line)).map(
-          (rule) => `${file.path}:${at + 1}: use ${rule.instead}`,
-        ),
-      ),
-  );
+        rules
+          .filter((rule) => rule.pattern.test(line))
+          .map((rule) => `${file.path}:${at + 1}: use ${rule.instead}`),
+      );
+  });
 }
 
 const VAGUE_NAMES = /(^|\/)(utils?|helpers?|common|types|misc)\.ts$/;
@@ -270,8 +283,7 @@ describe('tidy: the tree', () => {
 
   it('no banned words', () => {
     const tests = TESTS.filter((file) => file.path !== 'test/tidy.test.ts');
-    const cited = bannedWords([...READMES, ...tests]).filter((found) => found.includes('text'));
-    assert.deepEqual([...bannedWords(SOURCES), ...cited], []);
+    assert.deepEqual(bannedWords([...SOURCES, ...READMES, ...tests, ...BENCH]), []);
   });
 
   it('no vague file names', () => {
@@ -367,6 +379,17 @@ describe('tidy: the rules themselves', () => {
       '// As etcd does (compat-facts 3).',
     ];
     assert.equal(bannedWords([file('src/a.ts', bad.join('\n'))]).length, bad.length);
+  });
+
+  it('bannedWords: in tests and benchmarks, banned wording is found and banned code is not', () => {
+    const text = ['throw new Error("x")', '// Starts anew.', 'x as any', ' * A time-out.'].join(
+      '\n',
+    );
+    const found = bannedWords([file('test/a.test.ts', text), file('bench/a.ts', text)]);
+    assert.deepEqual(
+      found.map((message) => message.split(': ')[0]),
+      ['test/a.test.ts:2', 'test/a.test.ts:4', 'bench/a.ts:2', 'bench/a.ts:4'],
+    );
   });
 
   it('deadFiles: a file that nobody imports is found, a worker entry is not', () => {
