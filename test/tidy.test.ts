@@ -382,9 +382,7 @@ describe('tidy: the rules themselves', () => {
   });
 
   it('bannedWords: in tests and benchmarks, banned wording is found and banned code is not', () => {
-    const text = ['throw new Error("x")', '// Starts anew.', 'x as any', ' * A time-out.'].join(
-      '\n',
-    );
+    const text = ['throw new Error("x")', '// Anew.', 'x as any', ' * A time-out.'].join('\n');
     const found = bannedWords([file('test/a.test.ts', text), file('bench/a.ts', text)]);
     assert.deepEqual(
       found.map((message) => message.split(': ')[0]),
