@@ -19,6 +19,7 @@ x-environment: &environment
   ETCD_LISTEN_CONSOLE_URLS: http://0.0.0.0:2382
   ETCD_CONSOLE_ACCESS: full
 
+# The volumes use the long syntax, because Compose 2 reads "a:/var/lib/etcd" as a Windows path.
 services:
   a:
     <<: *member
@@ -28,7 +29,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://a:2380
     ports: ["2379:2379", "127.0.0.1:2382:2382"]
-    volumes: ["a:/var/lib/etcd"]
+    volumes: [{ type: volume, source: a, target: /var/lib/etcd }]
   b:
     <<: *member
     environment:
@@ -37,7 +38,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:22379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://b:2380
     ports: ["22379:2379", "127.0.0.1:22382:2382"]
-    volumes: ["b:/var/lib/etcd"]
+    volumes: [{ type: volume, source: b, target: /var/lib/etcd }]
   c:
     <<: *member
     environment:
@@ -46,6 +47,6 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:32379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://c:2380
     ports: ["32379:2379", "127.0.0.1:32382:2382"]
-    volumes: ["c:/var/lib/etcd"]
+    volumes: [{ type: volume, source: c, target: /var/lib/etcd }]
 
 volumes: { a: {}, b: {}, c: {} }
