@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { type Alteration, alterOurs, alterReal } from '../support/altered-state.ts';
 import { call, type Fields, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
+import { untilLogged } from '../support/member-log.ts';
 import {
   etcdLine,
   freePort,
@@ -19,6 +20,8 @@ import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
 type Kind = 'etcd' | 'etcd-ts';
+/** The flags of the member with this index. */
+type FlagsOf = (at: number) => readonly string[];
 
 /** etcd 3.5 has only the experimental flags, and 3.7 only their successors; etcd-ts takes both. */
 const IS_35 = etcdLine() === '3.5';
@@ -48,8 +51,8 @@ class TestedCluster extends LiveCluster {
     this.kinds = kinds;
   }
 
-  /** A cluster that holds something, led by its first member. */
-  static async of(kinds: readonly Kind[], flags: readonly string[]): Promise<TestedCluster> {
+  /** A cluster with some keys, led by its first member. */
+  static async of(kinds: readonly Kind[], flags: FlagsOf): Promise<TestedCluster> {
     const cluster = new TestedCluster(kinds);
     const ports: number[] = [];
     for (const _ of kinds) ports.push(await freePort());
@@ -60,7 +63,7 @@ class TestedCluster extends LiveCluster {
         name: `m${at}`,
         peerPort: ports[at] ?? 0,
         initialCluster,
-        flags: [...flags, STABLE_LEADER],
+        flags: [...flags(at), STABLE_LEADER],
       }),
     );
     for (const started of await Promise.allSettled(starting)) {
@@ -105,10 +108,12 @@ class TestedCluster extends LiveCluster {
     member.spawn();
   }
 
+  /** Compacts the history, and waits until every member has finished and has its hash. */
   async compact(): Promise<void> {
     const client = this.client(this.member(0));
     const revision = await KV.revision(client);
     await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
+    for (const member of this.members) await untilLogged(member, 'finished scheduled compaction');
   }
 
   /** The members that a CORRUPT alarm names, as soon as there are some. */
@@ -149,7 +154,7 @@ const skip = liveSkipReason('etcd', 'etcdctl');
 describe('corruption', { skip }, () => {
   async function altered(
     kinds: readonly Kind[],
-    flags: readonly string[],
+    flags: FlagsOf,
     alteration: (cluster: TestedCluster) => Promise<void>,
   ): Promise<void> {
     const cluster = await TestedCluster.of(kinds, flags);
@@ -168,12 +173,16 @@ describe('corruption', { skip }, () => {
   ];
   for (const [kinds, named] of periodic) {
     it(`periodic check, ${kinds.join(', ')} -> the alarm of ${named}`, () =>
-      altered(kinds, PERIODIC, async (cluster) => {
-        const { id } = await cluster.status(cluster.member(1));
-        await cluster.alter(1);
-        assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
-        await cluster.assertRefusing();
-      }));
+      altered(
+        kinds,
+        () => PERIODIC,
+        async (cluster) => {
+          const { id } = await cluster.status(cluster.member(1));
+          await cluster.alter(1);
+          assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
+          await cluster.assertRefusing();
+        },
+      ));
   }
 
   const compactions: readonly (readonly [Kind[], number, 'it' | 'nobody'])[] = [
@@ -184,33 +193,44 @@ describe('corruption', { skip }, () => {
   for (const [kinds, wrong, named] of compactions) {
     const title = `member ${wrong} of ${kinds.join(', ')} is wrong -> the alarm of ${named}`;
     it(`check by compactions, ${title}`, () =>
-      altered(kinds, BY_COMPACTION, async (cluster) => {
-        const { id } = await cluster.status(cluster.member(wrong));
-        await cluster.alter(wrong);
-        await cluster.member(wrong).untilServing();
-        await cluster.lead(0);
-        await cluster.compact();
-        assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
-        await cluster.assertRefusing();
-      }));
+      altered(
+        kinds,
+        (at) => (at === 0 ? BY_COMPACTION : []),
+        async (cluster) => {
+          const { id } = await cluster.status(cluster.member(wrong));
+          await cluster.alter(wrong);
+          await cluster.member(wrong).untilServing();
+          // A check skips a member that is still compacting, and then finds no majority. So the only
+          // member that checks becomes the leader after the compaction.
+          await cluster.lead(1);
+          await cluster.compact();
+          await cluster.lead(0);
+          assert.deepEqual(await cluster.alarmed(), [named === 'nobody' ? '0' : id]);
+          await cluster.assertRefusing();
+        },
+      ));
   }
 
   it('initial check of ours and of a real member -> each refuses to start; unaltered, it starts', () =>
-    altered(['etcd-ts', 'etcd-ts', 'etcd'], INITIAL, async (cluster) => {
-      for (const at of [1, 2]) {
-        const member = cluster.member(at);
-        const { id } = await cluster.status(member);
-        await member.stop();
-        await member.restart();
-        assert.match(member.log, /initial corruption checking passed; no corruption/);
-        await cluster.alter(at);
-        assert.equal(await member.exited, 1);
-        const refusal = `${BigInt(id).toString(16)} found data inconsistency with peers`;
-        assert.ok(member.log.includes(refusal), member.log.slice(-3000));
-        assert.match(member.log, /found different hash values from remote peer/);
-        // So that the other one is compared with members that are well.
-        await cluster.alter(at, TO_RIGHT);
-        await member.untilServing();
-      }
-    }));
+    altered(
+      ['etcd-ts', 'etcd-ts', 'etcd'],
+      () => INITIAL,
+      async (cluster) => {
+        for (const at of [1, 2]) {
+          const member = cluster.member(at);
+          const { id } = await cluster.status(member);
+          await member.stop();
+          await member.restart();
+          assert.match(member.log, /initial corruption checking passed; no corruption/);
+          await cluster.alter(at);
+          assert.equal(await member.exited, 1);
+          const refusal = `${BigInt(id).toString(16)} found data inconsistency with peers`;
+          assert.ok(member.log.includes(refusal), member.log.slice(-3000));
+          assert.match(member.log, /found different hash values from remote peer/);
+          // So that the other one is compared with members that are well.
+          await cluster.alter(at, TO_RIGHT);
+          await member.untilServing();
+        }
+      },
+    ));
 });
