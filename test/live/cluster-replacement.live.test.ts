@@ -108,6 +108,14 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     const leader = await cluster.leader();
     await etcdctl(`--endpoints=${leader.endpoint}`, 'move-leader', await hexId(to));
     assert.equal(await cluster.leader(), to);
+    // A new leader drops membership changes until it has applied the log that it was elected with.
+    await catchUp([to]);
+  }
+
+  /** Resolves when these members have applied all committed entries, as a linearizable read does. */
+  async function catchUp(members: readonly MemberProcess[]): Promise<void> {
+    const path = '/etcdserverpb.Cluster/MemberList';
+    for (const member of members) await call(cluster.client(member), path, { linearizable: true });
   }
 
   async function replace(
@@ -121,9 +129,7 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     const peerURLs = `--peer-urls=http://127.0.0.1:${peerPort}`;
     const added = await etcdctl('member', 'add', name, ...learner, peerURLs);
     // The new member exits if the peer that it asks has yet to apply the addition.
-    for (const peer of cluster.members) {
-      await call(cluster.client(peer), '/etcdserverpb.Cluster/MemberList', { linearizable: true });
-    }
+    await catchUp(cluster.members);
     const member = await MemberProcess.start({
       kind,
       name,
@@ -131,7 +137,7 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
       initialCluster: /ETCD_INITIAL_CLUSTER="([^"]*)"/.exec(added)?.[1] ?? '',
       flags: [...FLAGS, '--initial-cluster-state=existing'],
     });
-    if (joins === 'learner') await etcdctl('member', 'promote', await hexId(member));
+    if (joins === 'learner') await promote(member);
     cluster.members.push(member);
     await equalHashUnderLoad();
     if (leads === 'leader, moved') await moveLeader(member);
@@ -141,6 +147,17 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     assert.equal(await former.exited, 0, former.log.slice(-2000));
     await former.dispose();
     await cluster.leader();
+    // A member that has yet to apply the removal would ignore a leadership transfer.
+    await catchUp(cluster.members);
+  }
+
+  async function promote(learner: MemberProcess): Promise<void> {
+    await etcdctl('member', 'promote', await hexId(learner));
+    // The leader has responded. Until the learner applies the entry too, it rejects HashKV.
+    await until('the learner applies its promotion', async () => {
+      const status = await call(cluster.client(learner), '/etcdserverpb.Maintenance/Status', {});
+      return status['isLearner'] === false;
+    });
   }
 
   /** Repeats only a promotion that is rejected because the learner has not caught up yet. */
