@@ -6,10 +6,11 @@ import { untilVersionIsSet } from '../support/cluster-version.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { GATEWAY_SCRIPT } from './gateway-script.ts';
 import { oracleLine } from './grpc-differences.ts';
-import { type HttpAnswer, httpCall } from './http-script.ts';
+import { b64, type HttpAnswer, type HttpStep, httpCall } from './http-script.ts';
 import { KNOWN_HTTP, type KnownHttpDifference } from './known-differences.ts';
 
 const STEPS = Object.values(GATEWAY_SCRIPT).flat();
+const READ: HttpStep = { path: '/v3/kv/range', body: { key: b64('a') } };
 
 async function answersOf(
   kind: 'etcd' | 'etcd-ts',
@@ -24,6 +25,9 @@ async function answersOf(
       answers.push(
         await httpCall(member.endpoint, patienceMs === undefined ? step : { ...step, patienceMs }),
       );
+      // etcd 3.5 responds to a membership change before raft knows that it is applied, and until
+      // then drops the next one. A linearizable read waits for that.
+      if (step.path.startsWith('/v3/cluster/member/')) await httpCall(member.endpoint, READ);
     }
   } finally {
     await member.dispose();
