@@ -124,7 +124,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     // A part has 16 MiB.
     for (let at = 0; at < 20; at++)
       await KV.put(cluster.client(member), Buffer.from(`k${at}`), randomBytes(1e6));
-    await comes(/(?:-r21-[^\n]*size.*){3}removed backup files/s, () => member.log);
+    await comes(/removed backup files.*"superseded-by":"[^"]*-r21-/, () => member.log);
     await ctl(member, 'put', 'just before', 'the stop');
     const [hash] = (await cluster.equalHash()).split(' ');
     await member.stop();
@@ -132,9 +132,10 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
       await utl('restore', url, '--trial', `--work-dir=${member.folder}`),
       new RegExp(`^0 .* revision 22 .* 21 keys and the hash ${hash}`),
     );
+    // If the stop came seconds after the last put, snapshots of revision 22 have superseded the rest.
     assert.match(
       await utl('restore', url, '--trial', '--to-revision=5'),
-      /^1 Error: the backup does not cover the requested time or revision.*from revision 21/s,
+      /^1 Error: the backup does not cover the requested time or revision.*from revision 2[12] /s,
     );
   });
 
