@@ -144,6 +144,8 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
       '--backup-interval=1s',
       '--backup-log-interval=200ms',
     ]);
+    // The backup grows by the value every second, and must leave space for the database at the stop.
+    disk.resize(2000);
     const value = randomBytes(LARGEST_BYTES);
     await KV.put(client, Buffer.from('k'), Buffer.from('old'));
     await KV.put(client, randomBytes(100_000), Buffer.from('of a long key'));
