@@ -79,6 +79,8 @@ describe('the journal', {
   async function entriesOf(unit: string): Promise<Entry[]> {
     const started = await machine.run('systemctl', 'start', unit);
     assert.deepEqual([started.code, started.stderr], [0, '']);
+    // journald finds the unit of an entry in /proc, so it must read some before the process exits.
+    await machine.run('journalctl', '--sync');
     await machine.run('systemctl', 'stop', unit);
     await machine.run('journalctl', '--sync');
     const { stdout } = await machine.run(
