@@ -12,7 +12,7 @@ import { storedAuth } from '../support/auth/stored-auth.ts';
 import { TokenKeys } from '../support/auth/token-keys.ts';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { ETCDCTL_TIMEOUTS, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
@@ -196,7 +196,7 @@ async function played(cluster: LiveCluster): Promise<Run['answers']> {
   await run.disable();
   for (let round = 0; round < ROUNDS; round++) {
     await run.play(STEPS / ROUNDS);
-    await sameRows(cluster, `--user=root:${passwordOf('root')}`);
+    await sameRows(cluster, ...ETCDCTL_TIMEOUTS, `--user=root:${passwordOf('root')}`);
     await run.disable();
     await cluster.equalHash();
     await sameRows(cluster);
