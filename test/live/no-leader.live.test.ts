@@ -177,6 +177,11 @@ const ROWS: readonly Row[] = [
 const ROUND_MS = 7000;
 /** Two calls that are less far apart have waited for the same number of timeouts. */
 const APART_MS_MAX = ROUND_MS / 2;
+/**
+ * Streams are closed by the third check without a leader, 2 s after the first. The first can come as
+ * soon as the leader is missed: 0.9 s after its last heartbeat, which may be older than the stream.
+ */
+const STREAM_MS_MIN = 2700;
 
 interface Alone {
   readonly ends: ReadonlyMap<string, End>;
@@ -190,6 +195,14 @@ async function leaderless(client: GrpcClient): Promise<void> {
     'the member has no leader',
     async () => (await call(client, status, {}))['leader'] === '0',
   );
+}
+
+/** A follower can serve before it is connected to the other follower. */
+async function untilConnectedToBoth({ endpoint }: MemberProcess): Promise<void> {
+  await until('both peers are connected', async () => {
+    const page = await (await fetch(`http://${endpoint}/metrics`)).text();
+    return page.match(/^etcd_network_active_peers\{.*\} 1$/gm)?.length === 2;
+  });
 }
 
 /** SIGSTOP takes effect only when one thread is scheduled; until then the others still serve. */
@@ -271,7 +284,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
         for (const alone of [ours, real]) {
           for (const { what, ms, atMs } of alone?.streams ?? []) {
             assert.equal(what, '14 etcdserver: no leader');
-            assert.ok(ms > 3000, `${ms} ms`);
+            assert.ok(ms > STREAM_MS_MIN, `${ms} ms`);
             assert.ok(atMs < (alone?.ends.get('put')?.atMs ?? 0), 'before a put times out');
           }
         }
@@ -286,6 +299,8 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
       }, async (t) => {
         const cluster = await LiveCluster.start(3, { kind });
         try {
+          // A put that is older than the connection to the next leader fails with "connection lost".
+          await Promise.all(cluster.members.map(untilConnectedToBoth));
           const leader = await cluster.leader();
           const follower = cluster.members.find((member) => member !== leader);
           assert.ok(follower !== undefined);
