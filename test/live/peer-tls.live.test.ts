@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { Metadata } from '@grpc/grpc-js';
 import { changeMembership } from '../support/change-membership.ts';
-import { call } from '../support/grpc-client.ts';
+import { call, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../support/processes.ts';
@@ -249,6 +249,8 @@ describe('peer TLS: members that join later', { skip }, () => {
     const peerPort = await freePort();
     const peer = `https://127.0.0.1:${peerPort}`;
     await changeMembership(cluster.client(first), 'MemberAdd', { peerURLs: [peer] });
+    // The new member may ask any peer for the membership; a linearizable read makes each apply it.
+    for (const member of cluster.members.slice(1)) await KV.revision(cluster.client(member));
     const all = [...cluster.members.map(({ peerUrl }) => peerUrl), peer];
     const member = await MemberProcess.start({
       kind,
