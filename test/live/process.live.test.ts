@@ -253,7 +253,8 @@ describe('process: damage', () => {
       for (let n = 0; n < 50; n++) await KV.put(client, bytes(`k${n}`), bytes('v'.repeat(100)));
       await member.kill();
       const segment = onlySegment(member);
-      flipByte(segment, Math.floor(usedBytes(segment) / 2));
+      // In an entry's data: no checksum covers the padding between records.
+      flipByte(segment, readFileSync(segment).indexOf('k25'));
       const damaged = readFileSync(segment);
       const fatal = await refusalOf(member);
       assert.match(JSON.stringify(fatal), /crc mismatch|unexpected|cannot be decoded|length/);
