@@ -157,7 +157,8 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(victim.log + sound.log, /applying snapshot|cleared the CORRUPT alarm/);
     absent.spawn();
     await comes(/repair finished/, () => victim.log);
-    await comes(/^200/, () => page(victim, '/readyz'));
+    // Any member may clear the alarms, but each resumes serving only after its own comparison.
+    for (const member of cluster.members) await comes(/^200/, () => page(member, '/readyz'));
     assert.equal(await ctl(victim, 'put', 'again', 'v'), 'OK\n');
     for (const member of cluster.members)
       assert.equal(await ctl(member, 'get', 'k'), 'k\nas-written\n');
