@@ -9,7 +9,7 @@ import { LiveCluster } from '../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
-import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP, V2_ETCDCTL_TIMEOUTS } from '../support/v2/etcdctl.ts';
 import { Aliases, type Step, transcript } from '../support/v2/transcript.ts';
 
 const FLAGS = ['--enable-v2'];
@@ -46,7 +46,9 @@ async function runStep(step: Step, side: Side): Promise<Printed> {
     ETCDCTL_API: '2',
     ETCDCTL_ENDPOINTS: `http://${member.endpoint}`,
   };
-  const line = aliases.here(step.command);
+  const line = aliases
+    .here(step.command)
+    .replace('etcdctl ', `etcdctl ${V2_ETCDCTL_TIMEOUTS.join(' ')} `);
   // The interrupt is for etcdctl, not for a shell around it.
   const child = spawn('sh', ['-c', line.startsWith('etcdctl') ? `exec ${line}` : line], { env });
   const printed = { stdout: '', stderr: '' };

@@ -5,7 +5,7 @@ import { LiveCluster } from '../support/live-cluster.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { etcdLine, liveSkipReason, MemberProcess, realTool, run } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
-import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP, V2_ETCDCTL_TIMEOUTS } from '../support/v2/etcdctl.ts';
 
 const skip = liveSkipReason('etcd', 'etcdctl');
 
@@ -63,9 +63,11 @@ describe('proxy for the v2 API', { skip }, () => {
       await put(proxy.endpoint, 'a', '2');
       assert.match(await wait.text(), /"value":"2"/);
 
+      // etcdctl learns the members' own URLs, and reads the local state of any of them.
+      for (const { endpoint } of left) await fetch(`http://${endpoint}/v2/keys/a?quorum=true`);
       const { code, stdout } = await run(
         V2_ETCDCTL ?? 'etcdctl',
-        ['--endpoints', `http://${proxy.endpoint}`, 'get', 'a'],
+        [...V2_ETCDCTL_TIMEOUTS, '--endpoints', `http://${proxy.endpoint}`, 'get', 'a'],
         { env: { ETCDCTL_API: '2' } },
       );
       assert.deepEqual([code, stdout], [0, '2\n']);

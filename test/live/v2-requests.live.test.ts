@@ -49,6 +49,22 @@ async function membersOf({ endpoint }: MemberProcess): Promise<{
   return { cluster: answer.headers.get('x-etcd-cluster-id') ?? '', members, leader };
 }
 
+/**
+ * A `sleep` for the cases of one member, each of whose pauses is for one node to expire. A stalled
+ * member would otherwise serve the next request before it has removed the node.
+ */
+function sleepThroughExpiry({ endpoint }: MemberProcess): (ms: number) => Promise<void> {
+  let pauses = 0;
+  return async (ms) => {
+    pauses++;
+    await sleep(ms);
+    await until(`${pauses} nodes have expired`, async () => {
+      const response = await fetch(`http://${endpoint}/v2/stats/store`);
+      return ((await response.json()) as { expireCount: number }).expireCount >= pauses;
+    });
+  };
+}
+
 describe("the v2 API, compared with etcd's recorded responses", () => {
   it('282 requests to one member', { timeout: 240_000 }, async () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts', flags: FLAGS });
@@ -63,7 +79,11 @@ describe("the v2 API, compared with etcd's recorded responses", () => {
       });
       const cases = CASES.filter((each) => !isForThree(each));
       assert.equal(cases.length, 282);
-      const options = { endpoint: member.endpoint, placeholders, sleep };
+      const options = {
+        endpoint: member.endpoint,
+        placeholders,
+        sleep: sleepThroughExpiry(member),
+      };
       assert.deepEqual(await replay(cases, options), []);
     } finally {
       await member.dispose();

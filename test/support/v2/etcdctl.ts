@@ -13,3 +13,6 @@ export const V2_ETCDCTL: string | undefined = etcdctls().find((path) =>
 export const V2_ETCDCTL_SKIP: string | false =
   V2_ETCDCTL === undefined &&
   skipWithout('etcdctl-v2', 'needs etcdctl 3.4 or 3.5: 3.6 removed ETCDCTL_API=2');
+
+/** A stall can outlast the defaults, which are 2 s for a request and 5 s for a command. */
+export const V2_ETCDCTL_TIMEOUTS = ['--timeout=20s', '--total-timeout=20s'] as const;
