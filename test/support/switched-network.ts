@@ -33,8 +33,7 @@ export class SwitchedNetwork {
   constructor(hosts: number) {
     this.#hosts = hosts;
     this.#bridge = `ets${process.pid}-${created}`;
-    // Of the addresses kept for such tests (RFC 2544), by process, so that runs do not meet.
-    this.#subnet = `198.${18 + (created & 1)}.${process.pid & 255}`;
+    this.#subnet = freeSubnet();
     created++;
     try {
       ip('link', 'add', this.#bridge, 'type', 'bridge');
@@ -115,6 +114,19 @@ export class SwitchedNetwork {
   #namespace(host: number): string {
     return `${this.#bridge}-${host}`;
   }
+}
+
+/**
+ * A /24 of the addresses kept for such tests (RFC 2544). The search begins at the process ID, so that
+ * processes which search at the same moment differ, and skips the subnets of other bridges.
+ */
+function freeSubnet(): string {
+  const inUse = execFileSync('ip', ['-4', '-oneline', 'address'], { encoding: 'utf8' });
+  for (let tries = 0; tries < 256; tries++) {
+    const subnet = `198.${18 + (created & 1)}.${(process.pid + tries) & 255}`;
+    if (!inUse.includes(` ${subnet}.`)) return subnet;
+  }
+  throw new TypeError('no free subnet');
 }
 
 function hardware(host: number): string {
