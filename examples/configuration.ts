@@ -1,4 +1,5 @@
 /** Settings that change while a program runs. */
+import { once } from 'node:events';
 import type { Etcd3, Watcher } from 'etcd3';
 import { connect } from './client.ts';
 
@@ -12,7 +13,7 @@ async function follow(
   const nameOf = (key: Buffer): string => key.toString().slice(prefix.length);
   const { kvs, header } = await client.getAll().prefix(prefix).exec();
   for (const { key, value } of kvs) settings.set(nameOf(key), value.toString());
-  // From the revision behind the one that was read: no change is missed between the two, or seen twice.
+  // From the revision after the one that was read: no change is missed between the two, or seen twice.
   const watcher = await client
     .watch()
     .prefix(prefix)
@@ -36,7 +37,6 @@ const { settings, watcher } = await follow(client, 'settings/', (name, value) =>
 );
 console.log('colour is', settings.get('colour'));
 await client.put('settings/colour').value('green');
-await client.delete().key('settings/colour');
-await new Promise((resolve) => setTimeout(resolve, 200));
+await Promise.all([once(watcher, 'delete'), client.delete().key('settings/colour')]);
 await watcher.cancel();
 client.close();

@@ -1,4 +1,5 @@
 /** Who serves what, and where: an instance is listed for as long as it lives. */
+import { once } from 'node:events';
 import type { Etcd3, Lease, Watcher } from 'etcd3';
 import { connect } from './client.ts';
 
@@ -47,8 +48,6 @@ const { addresses, watcher } = await discover(client, 'shop', (addresses) =>
 );
 console.log('now:', addresses.join());
 const second = await register(client, 'shop', '10.0.0.2:80');
-await first.revoke();
-await second.revoke();
-await new Promise((resolve) => setTimeout(resolve, 200));
+for (const lease of [first, second]) await Promise.all([once(watcher, 'delete'), lease.revoke()]);
 await watcher.cancel();
 client.close();
