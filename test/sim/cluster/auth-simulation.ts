@@ -70,7 +70,7 @@ class AuthSimulation {
         print,
         events: {
           applied: (index, logged) => this.#requests.push({ index, logged }),
-          snapshotSaved: (machine) => this.#faults.snapshotSaved(machine),
+          snapshotSaved: (machine, index) => this.#faults.snapshotSaved(machine, index),
           ended: (machine) => this.#faults.bootLater(machine),
         },
       },

@@ -1,4 +1,5 @@
 /** What goes wrong in a run: kinds and how often are drawn from the seed, each run has its own mix. */
+import type { LogIndex } from '../../../src/base/ids.ts';
 import type { CutKind, Host, LinkQuality } from '../network/sim-network.ts';
 import { GOOD_LINK } from '../network/sim-network.ts';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -97,9 +98,16 @@ export class Faults {
     control.every(LOOK_MS, bootMissing);
   }
 
-  /** The moment when a crash may leave a log and a state that do not belong together. */
-  snapshotSaved(machine: SimMachine): void {
-    if (!this.#strikesSnapshots || this.#isOver || this.#random.below(3) > 0) return;
+  /**
+   * A crash now can leave a WAL and a backend that do not match. Snapshots from the leader are too
+   * rare to fall within a fault's duration, so they are struck throughout a run that has the fault.
+   */
+  snapshotSaved(machine: SimMachine, index: LogIndex): void {
+    const isReceived = index > (machine.member?.raft.appliedIndex ?? index);
+    const isExposed = isReceived
+      ? this.#kinds.includes('power-at-snapshot')
+      : this.#strikesSnapshots;
+    if (!isExposed || this.#isOver || !this.#random.chance(isReceived ? 667 : 333)) return;
     machine.losePowerAfter(this.#random.below(SNAPSHOT_CALLS));
   }
 

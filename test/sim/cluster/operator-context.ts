@@ -67,7 +67,8 @@ export class OperatorContext {
     };
     const events = {
       applied: () => undefined,
-      snapshotSaved: (machine: SimMachine) => this.faults.snapshotSaved(machine),
+      snapshotSaved: (machine: SimMachine, index: number) =>
+        this.faults.snapshotSaved(machine, index),
       ended: (machine: SimMachine) => this.faults.bootLater(machine),
     };
     this.random = random;

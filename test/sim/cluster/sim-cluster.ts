@@ -1,6 +1,7 @@
 /** A cluster of machines, the network between them, and the clients: everything of one run. */
 
 import type { LogIndex } from '../../../src/base/ids.ts';
+import { Snapshot } from '../../../src/pb/index.ts';
 import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import type { Config } from '../../../src/server/config/config.ts';
@@ -42,7 +43,7 @@ export interface SimClusterEvents {
   /** An entry with a request was applied for the first time. */
   applied(index: LogIndex, logged: LoggedRequest): void;
   /** A snapshot, its own or another member's, is in the log of a machine. */
-  snapshotSaved(machine: SimMachine): void;
+  snapshotSaved(machine: SimMachine, index: LogIndex): void;
   /** A write has changed keys, and is about to yield its turn. */
   writeSuspended?(machine: SimMachine): void;
   /** A life has ended by itself. */
@@ -205,7 +206,8 @@ export class SimCluster {
         },
         logged: (_, command) => {
           this.#promises.logged(machine, command);
-          if (command.kind === 'snapshot') this.#events.snapshotSaved(machine);
+          if (command.kind !== 'snapshot') return;
+          this.#events.snapshotSaved(machine, Snapshot.decode(command.bytes).metadata.index);
         },
         sends: (_, messages) => {
           this.monitor.sends(machine, messages);

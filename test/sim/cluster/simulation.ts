@@ -114,7 +114,7 @@ class Simulation {
           if (kind !== 'leaseRevoke') return;
           this.#ends.push({ lease: request.ID, kind: 'gone', atMs: this.#cluster.time.nowMs });
         },
-        snapshotSaved: (machine) => this.#faults.snapshotSaved(machine),
+        snapshotSaved: (machine, index) => this.#faults.snapshotSaved(machine, index),
         writeSuspended: (machine) => this.#faults.writeSuspended(machine),
         ended: (machine) => this.#faults.bootLater(machine),
       },
