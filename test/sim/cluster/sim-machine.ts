@@ -10,6 +10,7 @@ import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Entry, Message } from '../../../src/pb/index.ts';
 import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/server/backup/archive/stored-entries.ts';
+import { ServerError } from '../../../src/server/cluster/server-error.ts';
 import type { Config } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
@@ -364,6 +365,9 @@ export class SimMachine {
     const { network, host } = this.#ports;
     const { member, cluster } = opened;
     const onSaveError = (error: unknown): void => {
+      // A graceful stop aborts the row streams that are arriving.
+      const isAborted = error instanceof ServerError && error.code === 'SERVER_STOPPED';
+      if (isAborted && this.isStopping) return;
       if (error instanceof PowerLossError) this.#ends(process, error);
       else if (!(error instanceof FileError || error instanceof RepairError))
         this.#ports.events.failed('a bad snapshot came', error);

@@ -19,4 +19,8 @@ export const FAILING_SEEDS: readonly FailingSeed[] = [
     seed: 269,
     found: 'a cluster that waits for the version of a member which waits for that of the cluster',
   },
+  {
+    seed: 966,
+    found: 'a simulator that took a row stream aborted by a graceful stop for a corrupt snapshot',
+  },
 ];
