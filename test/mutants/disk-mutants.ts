@@ -45,6 +45,20 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     breaks: 'raft hears of a snapshot whose snapshot a power loss takes',
   },
   {
+    name: 'rows-directory-unsynced',
+    file: 'src/server/backend/state-dir.ts',
+    text: '      files.syncDirectory(folder);\n      files.syncDirectory(path);\n',
+    replacement: '      files.syncDirectory(folder);\n',
+    breaks: 'acknowledges a row stream whose directory a power loss can remove',
+  },
+  {
+    name: 'rows-removed-at-start',
+    file: 'src/server/backend/state-dir.ts',
+    text: '  for (const other of others) files.removeTree(',
+    replacement: '  for (const other of othersThan(files, path, number)) files.removeTree(',
+    breaks: 'removes a received row stream at startup, although the WAL already depends on it',
+  },
+  {
     name: 'install-halfway',
     file: 'src/server/snapshot/import-snapshot.ts',
     text: '    this.buffer.put(bucket, key, value);\n',
