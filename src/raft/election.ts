@@ -224,7 +224,7 @@ function becomeLeader(state: RaftState): void {
     pendingConfChange: lastIndex,
     waitingChanges: [],
     transferee: NO_MEMBER,
-    reads: new ReadOnlyQueue(),
+    reads: new ReadOnlyQueue(id),
     earlyReads: [],
   };
   state.role = leader;

@@ -5,11 +5,11 @@ import type { RaftState } from './raft-state.ts';
 import type { LeaderRole } from './role.ts';
 
 /**
- * Sends every member a heartbeat. It carries the newest pending read, so that reads whose own
- * round was lost are proven by a later one, and no more commit than the member is known to hold.
+ * Sends every member a heartbeat. Its context covers all pending reads, so a later heartbeat makes
+ * up for a lost one. Its commit index is limited to the entries that the member is known to have.
  */
 export function broadcastHeartbeat(state: RaftState, leader: LeaderRole): void {
-  const context = leader.reads.lastContext;
+  const context = leader.reads.heartbeatContext;
   for (const [to, progress] of leader.progress) {
     if (to === state.id) continue;
     const commit = Math.min(progress.match, state.log.commit);

@@ -8,7 +8,7 @@ import { broadcastAppend, sendBacklog } from './appends.ts';
 import { isVoter, membersOf, withChange } from './configuration.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
-import { recheckReads } from './reads.ts';
+import { releaseConfirmedReads } from './reads.ts';
 import { advanceCommit } from './replication.ts';
 import { type LeaderRole, NO_MEMBER } from './role.ts';
 
@@ -28,7 +28,7 @@ export function applyConfChange(state: RaftState, change: ConfChange | ConfChang
   if (!isVoter(configuration, role.transferee)) role.transferee = NO_MEMBER;
   // Fewer voters may make a majority of what was too few before; a newcomer needs the log.
   const hasCommitted = advanceCommit(state, role);
-  recheckReads(state, role);
+  releaseConfirmedReads(state, role);
   if (hasCommitted) broadcastAppend(state, role);
   for (const [id, progress] of role.progress) {
     if (id !== state.id) sendBacklog(state, id, progress);

@@ -140,8 +140,9 @@ export class Raft {
   }
 
   /**
-   * Asks for an index such that a read after applying it is linearizable; `context` (unique, a
-   * few bytes, owned by this from now on) comes back with it in a ReadState.
+   * Requests an index such that a read after applying it is linearizable. Takes ownership of
+   * `context`, and returns it with the index in a ReadState. Every call needs a new context, a retry
+   * too: leaders before etcd 3.7 confirm reads by it (RAFT-I13).
    */
   readIndex(context: Uint8Array): ReadOutcome {
     return requestRead(this.#state, { context, from: this.#state.id });

@@ -1,78 +1,90 @@
 /**
- * Reads that wait for proof that their leader still leads (ReadIndex, Raft thesis §6.4).
+ * Reads that wait until a quorum confirms that their leader still leads (ReadIndex, Raft thesis
+ * §6.4).
  *
- * Each read carries the commit index of the moment it was asked. A heartbeat round with the
- * read's context that reaches a quorum proves leadership for that read and all before it.
+ * The leader numbers the reads of its term, and sends the newest number as the context of its
+ * heartbeats. A member that echoes number n was still in this term after read n arrived, so its
+ * response counts for the reads up to n and for no later one (RAFT-I13).
+ *
+ * A request's own context cannot serve this purpose: some followers repeat it in a retry, and a
+ * delayed response to the first attempt's heartbeat would confirm the retry and all reads before it.
  */
 import { assert } from '../base/assert.ts';
-import { latin1 } from '../base/bytes.ts';
+import { readU64Be, writeU64Be } from '../base/bytes.ts';
 import type { LogIndex, MemberId } from '../base/ids.ts';
-import { isQuorum, type Voters } from './quorum.ts';
+import { quorumIndex, type Voters } from './quorum.ts';
+
+const HEARTBEAT_CONTEXT_BYTES = 8;
 
 export interface ReadRequest {
-  /** Opaque bytes that name the read; unique among the reads under way. */
+  /** Opaque bytes that are returned to the requester with the read index. */
   readonly context: Uint8Array;
-  /** The member that asked: the leader itself or a follower. */
+  /** The requester: the leader itself or a follower. */
   readonly from: MemberId;
 }
 
 export interface PendingRead extends ReadRequest {
-  /** Index up to which the reader must have applied the log before it answers. */
+  /** The commit index when the read was queued. */
   readonly index: LogIndex;
-  /** The context as text. */
-  readonly key: string;
-  readonly acknowledged: Set<MemberId>;
 }
 
-/** A read that may be answered once `index` is applied. */
+/** A read that may be served once `index` is applied. */
 export interface ReadState {
   readonly index: LogIndex;
   /** The bytes that `readIndex` was given. */
   readonly context: Uint8Array;
 }
 
+/** Belongs to one term of one leader. Only responses of that term may be passed to it. */
 export class ReadOnlyQueue {
+  readonly #leader: MemberId;
   readonly #pending: PendingRead[] = [];
-  readonly #contexts = new Set<string>();
+  /** The number of the newest read, counted from 1. */
+  #newest = 0;
+  /** `match` is the highest read number that the member has acknowledged. */
+  readonly #acknowledged = new Map<MemberId, { readonly match: number }>();
+
+  constructor(leader: MemberId) {
+    this.#leader = leader;
+  }
 
   get size(): number {
     return this.#pending.length;
   }
 
-  /** Context of the newest read: a heartbeat with it vouches for all of them. */
-  get lastContext(): Uint8Array | undefined {
-    return this.#pending.at(-1)?.context;
+  /** The context for a heartbeat that is sent now; undefined if no read is pending. */
+  get heartbeatContext(): Uint8Array | undefined {
+    if (this.#pending.length === 0) return undefined;
+    const context = new Uint8Array(HEARTBEAT_CONTEXT_BYTES);
+    writeU64Be(context, 0, this.#newest);
+    return context;
   }
 
-  /** Appends a read at the commit index `index`; false when its context is there already. */
-  add({ from, context }: ReadRequest, index: LogIndex): boolean {
-    const key = latin1(context);
-    if (this.#contexts.has(key)) return false;
+  /** Appends a read at the commit index `index`. The leader acknowledges it at once. */
+  add({ from, context }: ReadRequest, index: LogIndex): void {
     assert(index >= (this.#pending.at(-1)?.index ?? 0), 'commit indexes of reads never go back');
-    this.#contexts.add(key);
-    this.#pending.push({ from, context, key, index, acknowledged: new Set() });
-    return true;
+    this.#pending.push({ from, context, index });
+    this.#acknowledged.set(this.#leader, { match: ++this.#newest });
   }
 
-  /**
-   * Counts the answer of `from` to the heartbeat round of the read that `context` names. Takes out
-   * and returns, in order, the reads that this proves; unknown contexts prove nothing.
-   */
-  acknowledge(context: Uint8Array, from: MemberId, voters: Voters): readonly PendingRead[] {
-    const key = latin1(context);
-    if (!this.#contexts.has(key)) return [];
-    const at = this.#pending.findIndex((read) => read.key === key);
-    const read = this.#pending[at];
-    assert(read !== undefined, 'a known context names a pending read');
-    read.acknowledged.add(from);
-    if (!isQuorum(voters, read.acknowledged)) return [];
-    const proven = this.#pending.splice(0, at + 1);
-    for (const each of proven) this.#contexts.delete(latin1(each.context));
-    return proven;
+  /** Records a heartbeat response. Ignores a context that this queue cannot have generated. */
+  acknowledge(from: MemberId, context: Uint8Array): void {
+    if (context.length !== HEARTBEAT_CONTEXT_BYTES) return;
+    const match = readU64Be(context, 0);
+    if (match > this.#newest || match <= (this.#acknowledged.get(from)?.match ?? 0)) return;
+    this.#acknowledged.set(from, { match });
+  }
+
+  /** Removes and returns, oldest first, the reads that a quorum of `voters` has acknowledged. */
+  takeConfirmed(voters: Voters): readonly PendingRead[] {
+    const unconfirmed = this.#newest - quorumIndex(voters, this.#acknowledged);
+    return this.#pending.splice(0, Math.max(0, this.#pending.length - unconfirmed));
   }
 
   checkInvariants(): void {
-    assert(this.#contexts.size === this.#pending.length, 'one context per pending read');
+    for (const { match } of this.#acknowledged.values()) {
+      assert(match <= this.#newest, 'no read is acknowledged before it arrives');
+    }
     let index = 0;
     for (const read of this.#pending) {
       assert(read.index >= index, 'commit indexes of reads never go back');

@@ -58,31 +58,21 @@ export function releaseEarlyReads(state: RaftState, leader: LeaderRole): void {
 function startReads(state: RaftState, leader: LeaderRole, requests: readonly ReadRequest[]): void {
   if (requests.length === 0) return;
   for (const request of requests) leader.reads.add(request, state.log.commit);
-  recheckReads(state, leader);
+  releaseConfirmedReads(state, leader);
   if (leader.reads.size > 0) broadcastHeartbeat(state, leader);
 }
 
 /**
- * Answers the reads that are proven now that a member has answered the heartbeat round of one: it
- * still follows this leader.
+ * Responds to the reads that a quorum has confirmed. To be called after a heartbeat response, and
+ * whenever the quorum may be complete without one: the leader is the only voter, or voters changed.
  */
-export function proveReads(state: RaftState, leader: LeaderRole, answer: ReadRequest): void {
-  const { context, from } = answer;
-  for (const read of leader.reads.acknowledge(context, from, state.configuration)) {
-    answerRead(state, leader, read);
+export function releaseConfirmedReads(state: RaftState, leader: LeaderRole): void {
+  for (const read of leader.reads.takeConfirmed(state.configuration)) {
+    respondToRead(state, leader, read);
   }
 }
 
-/**
- * Counts the leader itself for the pending reads. It can be majority enough: alone from the start,
- * or after a change of voters.
- */
-export function recheckReads(state: RaftState, leader: LeaderRole): void {
-  const context = leader.reads.lastContext;
-  if (context !== undefined) proveReads(state, leader, { context, from: state.id });
-}
-
-function answerRead(state: RaftState, leader: LeaderRole, read: PendingRead): void {
+function respondToRead(state: RaftState, leader: LeaderRole, read: PendingRead): void {
   const { context, from, index } = read;
   if (from === state.id) {
     state.readStates.push({ index, context });

@@ -11,7 +11,7 @@ import {
 } from './appends.ts';
 import { quorumIndex } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
-import { proveReads, releaseEarlyReads } from './reads.ts';
+import { releaseConfirmedReads, releaseEarlyReads } from './reads.ts';
 import type { LeaderRole } from './role.ts';
 
 /**
@@ -86,5 +86,7 @@ export function handleHeartbeatResponse(
     sendAppend(state, answer.from, progress);
   }
   const { context, from } = answer;
-  if (context !== undefined && context.length > 0) proveReads(state, leader, { context, from });
+  if (context === undefined) return;
+  leader.reads.acknowledge(from, context);
+  releaseConfirmedReads(state, leader);
 }

@@ -124,8 +124,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'reads-unconfirmed',
     file: 'src/raft/read-only-queue.ts',
-    text: '    if (!isQuorum(voters, read.acknowledged)) return [];\n',
-    replacement: '',
+    text: 'const unconfirmed = this.#newest - quorumIndex(voters, this.#acknowledged);',
+    replacement: 'const unconfirmed = 0;',
     breaks: 'a leader answers reads without knowing that it still leads',
   },
   {

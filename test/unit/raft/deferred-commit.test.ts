@@ -78,8 +78,8 @@ describe('a leader that may keep the commit index back', () => {
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
     const context = payload('read');
     leader.receive({ type: MsgReadIndex, from: 3n, entries: [Entry.create({ data: context })] });
-    leader.sent();
-    leader.receive({ type: MsgHeartbeatResp, from: 3n, context });
+    const heartbeat = leader.sent().find(({ type }) => type === MessageType.MsgHeartbeat);
+    leader.receive({ type: MsgHeartbeatResp, from: 3n, context: heartbeat?.context });
     const messages = leader.sent().filter(({ to }) => to === 3n);
     assert.deepEqual(
       messages.map(({ type }) => type),

@@ -33,9 +33,9 @@ describe('reads', () => {
     leader.raft.readIndex(context(1));
     leader.raft.propose([payload('a')]);
     leader.raft.readIndex(context(2));
-    leader.settle();
+    const heartbeat = leader.sent().findLast(({ type }) => type === MessageType.MsgHeartbeat);
     assert.deepEqual(answers(leader), []);
-    leader.receive({ type: MessageType.MsgHeartbeatResp, from: 3n, context: context(2) });
+    leader.receive({ type: MessageType.MsgHeartbeatResp, from: 3n, context: heartbeat?.context });
     assert.deepEqual(answers(leader), [
       [1, 1],
       [2, 1],
@@ -48,6 +48,47 @@ describe('reads', () => {
     network.isolated.add(1n);
     leader.raft.readIndex(context(1));
     network.settle();
+    assert.deepEqual(answers(leader), []);
+  });
+
+  it('RAFT-I13: a deposed leader gets a repeated request and an old response -> no read index', () => {
+    const network = new Network(3);
+    const [leader, slow] = [network.elect(1n), network.member(2n)];
+    // Like etcd before 3.6.9, the follower retries with the same context. Its link delivers the
+    // first request, and delays all that follows.
+    slow.raft.readIndex(context(7));
+    slow.raft.readIndex(context(7));
+    const [request, ...delayed] = slow.sent();
+    leader.receive({ ...request });
+    for (const heartbeat of leader.sent()) network.member(heartbeat.to).receive(heartbeat);
+    delayed.push(...slow.sent());
+    network.settle();
+    assert.deepEqual(answers(slow), [[7, 1]]);
+
+    network.isolated.add(1n);
+    assert.equal(network.elect(3n).raft.commitIndex, 2);
+    leader.raft.readIndex(context(8));
+    assert.deepEqual(
+      delayed.map(({ type }) => type),
+      [MessageType.MsgReadIndex, MessageType.MsgHeartbeatResp],
+    );
+    for (const message of delayed) leader.receive(message);
+    assert.equal(leader.raft.role, 'leader');
+    assert.deepEqual(answers(leader), []);
+  });
+
+  it('RAFT-I13: a response from an earlier term of the same leader -> confirms nothing', () => {
+    const network = new Network(3);
+    const [leader, slow] = [network.elect(1n), network.member(2n)];
+    leader.raft.readIndex(context(1));
+    slow.receive({ ...leader.sent().find(({ to }) => to === 2n) });
+    const [delayed] = slow.sent();
+    network.elect(3n);
+    network.elect(1n);
+    leader.raft.readIndex(context(2));
+    const heartbeat = leader.sent().find(({ type }) => type === MessageType.MsgHeartbeat);
+    assert.deepEqual(heartbeat?.context, delayed?.context, 'each term counts from the start');
+    leader.receive({ ...delayed });
     assert.deepEqual(answers(leader), []);
   });
 
