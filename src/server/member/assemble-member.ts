@@ -248,7 +248,7 @@ function applyEvents(
       }),
     termStarted: (term) => {
       member.shared.changed();
-      member.raft.askReadsAgain();
+      member.raft.retryReadIndex();
       if (!member.raft.isLeader || term !== member.raft.term) return;
       // Everything of earlier terms is applied: this leader's leases may expire from now on.
       member.lessor.promote(clock.monotonicMs(), electionTicks * heartbeatIntervalMs);

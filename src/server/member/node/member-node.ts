@@ -84,7 +84,10 @@ export class MemberNode {
     this.#ports = ports;
     this.#requestTimeoutMs = options.requestTimeoutMs;
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
-    this.#reads = new LinearizableReads(options.requestTimeoutMs, ports.logger);
+    this.#reads = new LinearizableReads(options.requestTimeoutMs, {
+      logger: ports.logger,
+      requestReadIndex: () => this.#requestReadIndex(),
+    });
     this.resync = new StateResync({ ...ports, wake: () => this.wake() });
     this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
@@ -220,9 +223,9 @@ export class MemberNode {
     this.wake();
   }
 
-  /** Resends ReadIndex for the unconfirmed round. Called when a term's first entry is applied. */
-  askReadsAgain(): void {
-    this.#requestReadIndex(this.#reads.unconfirmed());
+  /** Retries ReadIndex for the unconfirmed round. Called when a term's first entry is applied. */
+  retryReadIndex(): void {
+    this.#reads.retry(this.#ports.clock.monotonicMs());
     this.wake();
   }
 
@@ -254,7 +257,7 @@ export class MemberNode {
     const neverTaken = this.#pending.dropOverdue(nowMs - this.#requestTimeoutMs);
     this.#reads.expire(nowMs);
     this.#appliedReads.expire(nowMs);
-    this.#requestReadIndex(this.#reads.overdue(nowMs));
+    this.#reads.retryIfOverdue(nowMs);
     this.wake();
     return neverTaken;
   }
@@ -285,22 +288,21 @@ export class MemberNode {
   /** Gives raft all input since the last turn; messages first, since they may change the leader. */
   #turn(): void {
     if (this.#isStopped) return;
-    const { raft, confChanges, ids } = this.#ports;
+    const { raft, confChanges, clock } = this.#ports;
     const received = this.#received;
     this.#received = [];
     for (const message of received) raft.step(message);
     this.#pending.offerTo(raft, this.#local);
     confChanges.offerTo(raft);
-    if (this.#reads.canStartRound) {
-      const context = ids.next();
-      this.#reads.startRound(context, this.#ports.clock.monotonicMs());
-      this.#requestReadIndex([context]);
-    }
+    if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
   }
 
-  #requestReadIndex(contexts: readonly bigint[]): void {
-    for (const context of contexts) this.#ports.raft.readIndex(readContext(context));
+  /** A request that raft drops, for example without a leader, is retried like a lost one. */
+  #requestReadIndex(): bigint {
+    const id = this.#ports.ids.next();
+    this.#ports.raft.readIndex(readContext(id));
+    return id;
   }
 
   /** Handles the available Readys, then applies entries and runs reads for one time slice. */

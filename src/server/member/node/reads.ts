@@ -4,8 +4,8 @@
  * A linearizable read must see every write that any member acknowledged before the read arrived.
  * The leader confirms its commit index with a quorum (ReadIndex, Raft thesis §6.4), and the read
  * runs once that index is applied locally. As in etcd's `linearizableReadLoop`, reads are batched:
- * a *round* is one ReadIndex request and the reads that share it. A read never joins a round that
- * has started, because that round's index may predate a write that the read must see.
+ * a *round* is one ReadIndex request, its retries, and the reads that share them. A read never joins
+ * a round that has started, because that round's index may predate a write that the read must see.
  */
 import { assert, defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
@@ -30,10 +30,18 @@ export interface WaitingRead {
   fail(error: ServerError): void;
 }
 
-/** One ReadIndex request and the reads that share it. */
+export interface LinearizableReadsPorts {
+  readonly logger: Pick<Logger, 'warn'>;
+  /** Sends a ReadIndex request with an ID that was never used before (NODE-I26), and returns it. */
+  readonly requestReadIndex: () => bigint;
+}
+
 interface Round {
-  /** The request context, which matches a ReadState to its round. */
-  readonly context: bigint;
+  /**
+   * The IDs of the first request and of each retry. A response to any of them confirms the round;
+   * otherwise a round trip above {@link RETRY_MS} would confirm none.
+   */
+  readonly requestIds: bigint[];
   readonly deadlineMs: number;
   readonly reads: readonly WaitingRead[];
   /** How many of `reads` have run. A large round can take several turns. */
@@ -45,8 +53,8 @@ interface Round {
 }
 
 /**
- * Tracks the rounds; `MemberNode` sends their requests. At most one round is unconfirmed at a time,
- * while any number of confirmed rounds may wait for their index to be applied (NODE-I2).
+ * At most one round is unconfirmed at a time, while any number of confirmed rounds may wait for
+ * their index to be applied (NODE-I2).
  */
 export class LinearizableReads {
   /** Rounds that timed out unconfirmed: `etcd_server_slow_read_indexes_total`. */
@@ -54,7 +62,7 @@ export class LinearizableReads {
   /** Rounds that were failed by a leader change: `etcd_server_read_indexes_failed_total`. */
   failedRounds = 0;
   readonly #timeoutMs: number;
-  readonly #logger: Pick<Logger, 'warn'>;
+  readonly #ports: LinearizableReadsPorts;
   /**
    * Reads for the next round. Their timeout starts with that round; until then, the timeout of the
    * unconfirmed round bounds their wait.
@@ -64,17 +72,17 @@ export class LinearizableReads {
   readonly #rounds: Round[] = [];
   /** The number of reads in `#rounds` and `#nextRound` that have not run. */
   #waiting = 0;
-  /** The context of the last round that timed out unconfirmed, to log a late response; or 0. */
-  #lastTimedOut = 0n;
+  /** The request IDs of the last round that timed out unconfirmed, to log a late response. */
+  #timedOutIds: readonly bigint[] = [];
 
-  constructor(timeoutMs: number, logger: Pick<Logger, 'warn'>) {
+  constructor(timeoutMs: number, ports: LinearizableReadsPorts) {
     this.#timeoutMs = timeoutMs;
-    this.#logger = logger;
+    this.#ports = ports;
   }
 
   /** Whether reads are waiting for a round, and no round is unconfirmed. */
   get canStartRound(): boolean {
-    return this.#nextRound.length > 0 && !this.#rounds.some((round) => round.index === undefined);
+    return this.#nextRound.length > 0 && this.#unconfirmed === undefined;
   }
 
   /** Adds a read to the next round. */
@@ -87,45 +95,49 @@ export class LinearizableReads {
     this.#nextRound.push(read);
   }
 
-  /** Starts a round with all queued reads. The caller must send ReadIndex with `context`. */
-  startRound(context: bigint, nowMs: number): void {
-    assert(this.#nextRound.length > 0, 'a round has reads');
+  /** Starts a round with all queued reads, and sends its request. */
+  startRound(nowMs: number): void {
+    assert(this.canStartRound, 'a round has reads, and the previous round is confirmed');
     const reads = this.#nextRound;
     this.#nextRound = [];
+    const requestIds = [this.#ports.requestReadIndex()];
     const deadlineMs = nowMs + this.#timeoutMs;
-    this.#rounds.push({ context, deadlineMs, reads, ran: 0, sentMs: nowMs, index: undefined });
+    this.#rounds.push({ requestIds, deadlineMs, reads, ran: 0, sentMs: nowMs, index: undefined });
   }
 
-  /** The contexts of the rounds that the leader has not confirmed. */
-  unconfirmed(): bigint[] {
-    return this.#unconfirmed.map(({ context }) => context);
+  /** Sends another request for the unconfirmed round, if there is one. */
+  retry(nowMs: number): void {
+    const round = this.#unconfirmed;
+    if (round === undefined) return;
+    round.requestIds.push(this.#ports.requestReadIndex());
+    round.sentMs = nowMs;
   }
 
-  /** The contexts that are unconfirmed after {@link RETRY_MS}. The caller must resend them. */
-  overdue(nowMs: number): bigint[] {
-    const overdue = this.#unconfirmed.filter(({ sentMs }) => sentMs + RETRY_MS <= nowMs);
-    for (const round of overdue) {
-      round.sentMs = nowMs;
-      this.#logger.warn('waiting for ReadIndex response took too long, retrying', {
-        'sent-request-id': round.context,
-        'retry-timeout': goDurationText(RETRY_MS),
-      });
-    }
-    return overdue.map(({ context }) => context);
+  /** Retries if the last request has had no response for {@link RETRY_MS}. */
+  retryIfOverdue(nowMs: number): void {
+    const round = this.#unconfirmed;
+    if (round === undefined || nowMs < round.sentMs + RETRY_MS) return;
+    this.#ports.logger.warn('waiting for ReadIndex response took too long, retrying', {
+      'sent-request-id': round.requestIds.at(-1),
+      'retry-timeout': goDurationText(RETRY_MS),
+    });
+    this.retry(nowMs);
   }
 
-  get #unconfirmed(): Round[] {
-    return this.#rounds.filter(({ index }) => index === undefined);
+  /** The round that waits for its read index. Only the newest round can. */
+  get #unconfirmed(): Round | undefined {
+    const round = this.#rounds.at(-1);
+    return round?.index === undefined ? round : undefined;
   }
 
   /** Handles a ReadState. Retries can yield several for one round; the first is kept. */
-  confirmed(context: bigint, index: LogIndex): void {
-    const round = this.#rounds.find((candidate) => candidate.context === context);
-    if (round !== undefined) round.index ??= index;
-    else if (context === this.#lastTimedOut) {
-      this.#logger.warn(
+  confirmed(requestId: bigint, index: LogIndex): void {
+    const round = this.#unconfirmed;
+    if (round?.requestIds.includes(requestId) === true) round.index = index;
+    else if (this.#timedOutIds.includes(requestId)) {
+      this.#ports.logger.warn(
         'ignored out-of-date read index response; local node read indexes queueing up and waiting to be in sync with leader',
-        { 'received-request-id': context },
+        { 'received-request-id': requestId },
       );
     }
   }
@@ -162,12 +174,11 @@ export class LinearizableReads {
    * Confirmed rounds stay: their index is committed, whichever member leads.
    */
   leaderChanged(): void {
-    const error = new ServerError('SERVER_LEADER_CHANGED', 'leader changed');
-    for (const round of this.#rounds.filter((candidate) => candidate.index === undefined)) {
-      this.failedRounds++;
-      this.#rounds.splice(this.#rounds.indexOf(round), 1);
-      this.#fail(round.reads, error);
-    }
+    const round = this.#unconfirmed;
+    if (round === undefined) return;
+    this.failedRounds++;
+    this.#rounds.pop();
+    this.#fail(round.reads, new ServerError('SERVER_LEADER_CHANGED', 'leader changed'));
   }
 
   /** Fails all reads, at shutdown. */
@@ -176,10 +187,10 @@ export class LinearizableReads {
     this.#fail(this.#nextRound.splice(0), error);
   }
 
-  #timedOut({ context }: Round): void {
+  #timedOut({ requestIds }: Round): void {
     this.slowRounds++;
-    this.#lastTimedOut = context;
-    this.#logger.warn(
+    this.#timedOutIds = requestIds;
+    this.#ports.logger.warn(
       'timed out waiting for read index response (local node might have slow network)',
       { timeout: goDurationText(this.#timeoutMs) },
     );
@@ -191,7 +202,7 @@ export class LinearizableReads {
   }
 }
 
-/** Encodes a round's ID as a ReadIndex request context: 8 bytes, big-endian, as in etcd. */
+/** Encodes a request ID as a ReadIndex request context: 8 bytes, big-endian, as in etcd. */
 export function readContext(id: bigint): Uint8Array {
   return u64BeBytes(id);
 }

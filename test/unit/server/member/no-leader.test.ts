@@ -26,6 +26,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
+import { Raft } from '../../../../src/raft/index.ts';
 import { FOUNDER, SimMember } from '../../../sim/sim-member.ts';
 import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, written } from '../../../support/server/requests.ts';
@@ -185,6 +186,16 @@ describe('a leader that has lost its majority, and does not know it yet', () => 
     const call = RANGE.ask(sim);
     await sim.stop();
     assert.equal(call.failure?.message, 'etcdserver: server stopped');
+  });
+
+  it('NODE-I26: a read -> retried until it times out, with a new context each time', async (t) => {
+    const sim = await alone({ leads: true });
+    const readIndex = t.mock.method(Raft.prototype, 'readIndex');
+    await end(sim, RANGE);
+    const contexts = readIndex.mock.calls.map(({ arguments: [context] }) => context.join());
+    assert.ok(contexts.length >= 10, String(contexts.length));
+    assert.equal(new Set(contexts).size, contexts.length);
+    await sim.stop();
   });
 
   it('held up, then asked for a lease -> not answered from what it knew: no leader', async () => {

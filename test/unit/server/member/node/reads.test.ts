@@ -28,7 +28,7 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
     reads.add(read('b'));
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.add(read('c'));
     assert.equal(reads.canStartRound, false, 'one round is asked for at a time');
     reads.confirmed(1n, 5);
@@ -42,18 +42,18 @@ describe('linearizable reads', () => {
   it('no answer of the leader -> what etcd logs: at each new try, at the end, and when it comes too late', () => {
     const { logger, reads, read } = withReads();
     reads.add(read('a'));
-    reads.startRound(7n, 0);
-    assert.deepEqual(reads.overdue(499), []);
-    assert.deepEqual(reads.overdue(500), [7n]);
+    reads.startRound(0);
+    reads.retryIfOverdue(499);
+    reads.retryIfOverdue(500);
     reads.expire(1000);
     reads.confirmed(6n, 1);
-    reads.confirmed(7n, 1);
+    reads.confirmed(2n, 1);
     assert.deepEqual(
       logger.lines.map(({ message, fields }) => [message, fields]),
       [
         [
           'waiting for ReadIndex response took too long, retrying',
-          { 'sent-request-id': 7n, 'retry-timeout': '500ms' },
+          { 'sent-request-id': 1n, 'retry-timeout': '500ms' },
         ],
         [
           'timed out waiting for read index response (local node might have slow network)',
@@ -61,7 +61,7 @@ describe('linearizable reads', () => {
         ],
         [
           'ignored out-of-date read index response; local node read indexes queueing up and waiting to be in sync with leader',
-          { 'received-request-id': 7n },
+          { 'received-request-id': 2n },
         ],
       ],
     );
@@ -70,7 +70,7 @@ describe('linearizable reads', () => {
   it('reads that take too long -> the rest in turns to come, each run or failed once', () => {
     const { seen, reads, read } = withReads();
     for (let at = 0; at < 10; at++) reads.add(read(String(at)));
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.confirmed(1n, 5);
     assert.equal(
       reads.applied(5, () => true),
@@ -92,7 +92,7 @@ describe('linearizable reads', () => {
   it('NODE-I2: an answer that comes twice, or to an unknown round -> the first counts', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.confirmed(1n, 5);
     reads.confirmed(1n, 3);
     reads.confirmed(9n, 1);
@@ -103,14 +103,14 @@ describe('linearizable reads', () => {
   it('NODE-I2: no response within the timeout, counted from the start of the round -> SERVER_TIMEOUT', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('asked'));
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.add(read('forming'));
     reads.expire(999);
     assert.deepEqual(seen, []);
     reads.expire(1000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT']);
     assert.equal(reads.canStartRound, true, 'the next round has all its time');
-    reads.startRound(2n, 1000);
+    reads.startRound(1000);
     reads.expire(1999);
     assert.equal(seen.length, 1);
     reads.expire(2000);
@@ -124,10 +124,10 @@ describe('linearizable reads', () => {
   it('the leader changed -> rounds it was asked for fail; others go on', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('confirmed'));
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.confirmed(1n, 7);
     reads.add(read('asked'));
-    reads.startRound(2n, 0);
+    reads.startRound(0);
     reads.add(read('forming'));
     reads.leaderChanged();
     assert.deepEqual(seen, ['asked: SERVER_LEADER_CHANGED']);
@@ -137,14 +137,25 @@ describe('linearizable reads', () => {
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [0, 1], 'counted by round');
   });
 
-  it('no answer yet -> asked again', () => {
-    const { reads, read } = withReads();
-    reads.add(read('a'));
-    reads.startRound(1n, 0);
-    assert.deepEqual(reads.unconfirmed(), [1n]);
-    reads.confirmed(1n, 1);
-    assert.deepEqual(reads.unconfirmed(), []);
-  });
+  for (const id of [1n, 2n, 3n]) {
+    it(`NODE-I26: two retries -> a response to request ${id} confirms the round, and no later one`, () => {
+      const { seen, sent, reads, read } = withReads();
+      reads.add(read('a'));
+      reads.startRound(0);
+      reads.retry(100);
+      reads.retryIfOverdue(599);
+      assert.deepEqual(sent, [1n, 2n], 'any retry restarts the timer');
+      reads.retryIfOverdue(600);
+      reads.confirmed(id, 1);
+      reads.retry(700);
+      assert.deepEqual(sent, [1n, 2n, 3n], 'a confirmed round is not retried');
+      reads.add(read('b'));
+      reads.startRound(700);
+      for (const late of [1n, 2n, 3n]) reads.confirmed(late, 1);
+      reads.applied(1);
+      assert.deepEqual(seen, ['a']);
+    });
+  }
 
   it('READS_WAITING_MAX reads wait -> SERVER_TOO_MANY_REQUESTS until some have ended', () => {
     const { seen, reads, read } = withReads();
@@ -152,7 +163,7 @@ describe('linearizable reads', () => {
     for (let i = 0; i < READS_WAITING_MAX; i++) reads.add(waiting);
     reads.add(read('one more'));
     assert.deepEqual(seen, ['one more: SERVER_TOO_MANY_REQUESTS']);
-    reads.startRound(1n, 0);
+    reads.startRound(0);
     reads.confirmed(1n, 1);
     reads.applied(1);
     reads.add(read('then'));
@@ -209,10 +220,17 @@ describe('applied reads', () => {
 function withReads() {
   const noted = new Noted();
   const logger = new RecordingLogger();
+  const sent: bigint[] = [];
+  const requestReadIndex = (): bigint => {
+    const id = BigInt(sent.length + 1);
+    sent.push(id);
+    return id;
+  };
   return {
     seen: noted.seen,
     logger,
-    reads: new LinearizableReads(1000, logger),
+    sent,
+    reads: new LinearizableReads(1000, { logger, requestReadIndex }),
     read: (name: string) => noted.read(name),
   };
 }
