@@ -12,7 +12,7 @@ import { storedAuth } from '../support/auth/stored-auth.ts';
 import { TokenKeys } from '../support/auth/token-keys.ts';
 import { type CallError, call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { ETCDCTL_TIMEOUTS, freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { ETCDCTL_TIMEOUTS, liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
@@ -21,31 +21,8 @@ const STEPS = Number(process.env['STEPS'] ?? 600);
 const ROUNDS = 3;
 
 async function mixedCluster(tokenFlag: string): Promise<LiveCluster> {
-  const cluster = new LiveCluster();
-  const ports = [await freePort(), await freePort(), await freePort()];
-  const initialCluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join(',');
-  const starting = ports.map((peerPort, at) =>
-    MemberProcess.start({
-      kind: at === 2 ? 'etcd-ts' : 'etcd',
-      name: `m${at}`,
-      peerPort,
-      initialCluster,
-      flags: ['--bcrypt-cost=4', tokenFlag, STABLE_LEADER],
-    }),
-  );
-  const started = await Promise.allSettled(starting);
-  for (const one of started) if (one.status === 'fulfilled') cluster.members.push(one.value);
-  if (cluster.members.length === ports.length) return cluster;
-  await cluster.dispose();
-  return assert.fail('a member did not start');
-}
-
-async function lead(cluster: LiveCluster, member: MemberProcess): Promise<void> {
-  const [leader, { id }] = [await cluster.leader(), await cluster.status(member)];
-  if (leader === member) return;
-  const path = '/etcdserverpb.Maintenance/MoveLeader';
-  await call(cluster.client(leader), path, { targetID: id });
-  assert.equal(await cluster.leader(), member);
+  const flags = ['--bcrypt-cost=4', tokenFlag, STABLE_LEADER];
+  return LiveCluster.start(3, { kind: ['etcd', 'etcd', 'etcd-ts'], flags });
 }
 
 async function sameRows(cluster: LiveCluster, ...flags: string[]): Promise<void> {
@@ -191,7 +168,7 @@ async function played(cluster: LiveCluster): Promise<Run['answers']> {
   await run.prepare();
   const [, , ours] = cluster.members;
   assert.ok(ours !== undefined);
-  await lead(cluster, ours);
+  await cluster.moveLeader(ours);
   await run.seeLeaseEnd();
   await run.disable();
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,6 +1,8 @@
 /** A cluster of several processes on this machine. */
+import assert from 'node:assert/strict';
 import { Metadata } from '@grpc/grpc-js';
 import { call, type Fields, type GrpcClient, grpcClient } from './grpc-client.ts';
+import type { PeerLinks } from './peer-links.ts';
 import { freePort, type MemberOptions, MemberProcess, type Place } from './processes.ts';
 import { until } from './until.ts';
 
@@ -14,7 +16,10 @@ export interface MemberStatus {
 }
 
 export interface ClusterOptions extends Pick<MemberOptions, 'servesTls'> {
-  readonly kind?: 'etcd-ts' | 'etcd';
+  /** Of all members, or of each. */
+  readonly kind?: MemberOptions['kind'] | readonly MemberOptions['kind'][];
+  /** Relays all peer connections. */
+  readonly links?: PeerLinks;
   readonly flags?: readonly string[];
   /** One for each member; all on this machine as it is unless given. */
   readonly places?: readonly Place[];
@@ -35,7 +40,10 @@ export class LiveCluster {
     const cluster = new LiveCluster();
     const ports: number[] = [];
     for (let at = 0; at < size; at++) ports.push(await freePort());
-    const initialCluster = ports
+    const advertised = await Promise.all(
+      ports.map(async (port) => (await options.links?.relay(port)) ?? port),
+    );
+    const initialCluster = advertised
       .map((port, at) => `m${at}=http://${places[at]?.address ?? '127.0.0.1'}:${port}`)
       .join(',');
     const starting = ports.map(async (peerPort, at) => {
@@ -46,9 +54,10 @@ export class LiveCluster {
         ...(folder === undefined ? {} : { folder }),
       };
       return MemberProcess.start({
-        kind,
+        kind: typeof kind === 'string' ? kind : (kind[at] ?? 'etcd-ts'),
         name: `m${at}`,
         peerPort,
+        advertisedPeerPort: advertised[at] ?? peerPort,
         initialCluster,
         flags,
         servesTls,
@@ -105,6 +114,14 @@ export class LiveCluster {
       const isAgreed = found.every((other) => other.leader === leader);
       return isAgreed && members[found.findIndex(({ id }) => id === leader)];
     });
+  }
+
+  /** Makes `member` the leader, unless it is already. */
+  async moveLeader(member: MemberProcess): Promise<void> {
+    const [leader, { id }] = [await this.leader(), await this.status(member)];
+    if (leader === member) return;
+    await call(this.client(leader), '/etcdserverpb.Maintenance/MoveLeader', { targetID: id });
+    assert.equal(await this.leader(), member);
   }
 
   /** The hash of every member, when all have applied the same; fails when they differ. */

@@ -115,6 +115,8 @@ export interface MemberOptions {
   readonly folder?: string;
   readonly clientPort?: number;
   readonly peerPort?: number;
+  /** The port that peers dial, if a relay is in front of `peerPort`. */
+  readonly advertisedPeerPort?: number;
   /** `http` unless given. */
   readonly peerScheme?: 'http' | 'https';
   /** Serves clients over TLS as well, on a port of its own; the certificate is among the flags. */
@@ -122,6 +124,10 @@ export interface MemberOptions {
   /** The cluster it starts with; itself alone unless given. */
   readonly initialCluster?: string;
   readonly flags?: readonly string[];
+}
+
+function serverCommand(kind: MemberOptions['kind']): string[] {
+  return kind === 'etcd' ? [realTool('etcd') ?? 'etcd'] : ownCommand('etcd-ts');
 }
 
 interface MemberUrls {
@@ -169,20 +175,20 @@ export class MemberProcess {
     const client = `http://${address}:${options.clientPort ?? (await freePort())}`;
     const secure = options.servesTls === true ? [`https://${address}:${await freePort()}`] : [];
     const peerPort = options.peerPort ?? (await freePort());
-    const peer = `${options.peerScheme ?? 'http'}://${address}:${peerPort}`;
+    const peerHost = `${options.peerScheme ?? 'http'}://${address}`;
+    const peer = `${peerHost}:${options.advertisedPeerPort ?? peerPort}`;
     const name = options.name ?? 'default';
     const flags = [
       `--name=${name}`,
       `--data-dir=${join(folder, 'data')}`,
       `--listen-client-urls=${[client, ...secure].join()}`,
       `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`,
+      `--listen-peer-urls=${peerHost}:${peerPort}`,
       `--initial-advertise-peer-urls=${peer}`,
       `--initial-cluster=${options.initialCluster ?? `${name}=${peer}`}`,
       ...(options.flags ?? []),
     ];
-    const program = options.kind === 'etcd' ? [realTool('etcd') ?? 'etcd'] : ownCommand('etcd-ts');
-    const line = [...(options.place?.command ?? []), ...program, ...flags];
+    const line = [...(options.place?.command ?? []), ...serverCommand(options.kind), ...flags];
     const member = new MemberProcess(line, folder, { client, secure: secure[0], peer });
     member.spawn();
     return member;
