@@ -3,8 +3,8 @@
  * issue 20418). A follower's ReadIndex retry and its response to the first attempt's heartbeat are
  * delayed until then. If they carry the same context, the old response can confirm a new read.
  *
- * Either side can prevent this. An etcd leader before 3.7 relies on the follower (NODE-I26), and an
- * etcd follower before 3.5.28 or 3.6.9 relies on the leader (RAFT-I13).
+ * An etcd leader before 3.7 is safe only if no member repeats a request ID (NODE-I26). An etcd-ts
+ * leader is safe even with members that do, such as etcd before 3.5.28 and 3.6.9 (RAFT-I13).
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
