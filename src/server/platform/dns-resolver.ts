@@ -14,7 +14,7 @@ const RESOLV_CONF = '/etc/resolv.conf';
  */
 export function dnsNames(
   servers?: readonly string[],
-  settings: () => string = systemSettings,
+  settings = (): string => systemFile(RESOLV_CONF),
 ): NameResolver {
   const resolver = new Resolver();
   if (servers !== undefined) resolver.setServers(servers);
@@ -36,9 +36,10 @@ export function dnsNames(
 
 export const dnsResolver: NameResolver = dnsNames();
 
-function systemSettings(): string {
+/** The text of a configuration file of the system; empty if the file cannot be read. */
+export function systemFile(path: string): string {
   try {
-    return readFileSync(RESOLV_CONF, 'utf8');
+    return readFileSync(path, 'utf8');
   } catch {
     return '';
   }
@@ -73,7 +74,7 @@ export function searchedNames(name: string, settings: string): string[] {
 }
 
 /** The first answer; rejects with the last error when no name has one. */
-async function firstKnown<T>(
+export async function firstKnown<T>(
   names: readonly string[],
   ask: (name: string) => Promise<T>,
 ): Promise<T> {

@@ -1,14 +1,17 @@
 /**
- * Looks up the addresses of hosts to connect to, with one lookup for all who ask for the same host
- * at the same time.
+ * Looks up the addresses of hosts to connect to, so that one host's slow lookup delays no other.
  *
- * A lookup holds one of the four threads of Node's pool, for ten seconds while name servers are
- * away. Each peer is dialled by several connections that try again and again: with a lookup for
- * each, one peer without an address would keep all others from being reached, and LevelDB, which
- * uses the same threads, from working.
+ * A system lookup occupies a thread of libuv's pool, for ten seconds if the name server does not
+ * respond. libuv runs only two at a time, which leaves two threads for disk I/O, and queues the
+ * rest. Concurrent lookups of one host are therefore shared, and a lookup that would be queued is
+ * also made without the pool.
  */
 import { type LookupAddress, type LookupOptions, lookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
+import { directLookup } from './direct-lookup.ts';
+
+/** Half of libuv's default pool. */
+const SYSTEM_LOOKUPS_MAX = 2;
 
 type Answered = Parameters<LookupFunction>[2];
 type Lookup = (name: string, options: LookupOptions, answered: Answered) => void;
@@ -32,7 +35,36 @@ export function shared(ask: Lookup): LookupFunction {
   };
 }
 
-export const sharedLookup: LookupFunction = shared(lookup);
+/**
+ * Uses `system`, and also `direct` if the system lookup may have to wait for a thread. The first
+ * success is the result. Only the system's failure counts, since the system knows more names.
+ */
+export function withBypass(system: Lookup, direct: Lookup): LookupFunction {
+  let inFlight = 0;
+  const sharedDirect = shared(direct);
+  const sharedSystem = shared((name, options, answered) => {
+    inFlight++;
+    system(name, options, (...result) => {
+      inFlight--;
+      answered(...result);
+    });
+  });
+  return (name, options, answered) => {
+    let isDone = false;
+    const finish: Answered = (...result) => {
+      if (isDone) return;
+      isDone = true;
+      answered(...result);
+    };
+    sharedSystem(name, options, finish);
+    if (inFlight <= SYSTEM_LOOKUPS_MAX) return;
+    sharedDirect(name, options, (error, address, family) => {
+      if (error === null) finish(null, address, family);
+    });
+  };
+}
+
+export const sharedLookup: LookupFunction = withBypass(lookup, directLookup());
 
 /** All addresses of a name; rejects when there are none. */
 export function addressesOf(name: string): Promise<readonly string[]> {

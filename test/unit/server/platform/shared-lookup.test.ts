@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { LookupFunction } from 'node:net';
 import { describe, it } from 'node:test';
-import { shared } from '../../../../src/server/platform/shared-lookup.ts';
+import { shared, withBypass } from '../../../../src/server/platform/shared-lookup.ts';
 
 type Answered = Parameters<LookupFunction>[2];
 
@@ -30,5 +30,44 @@ describe('shared lookup', () => {
     assert.equal(answers.at(-1)?.[0], error);
     for (const name of ['a', 'b']) lookup(name, {}, hear);
     assert.equal(asked.length, 5);
+  });
+});
+
+describe('lookups while libuv runs as many as it can', () => {
+  function busyPool() {
+    const [system, direct] = [new Map<string, Answered>(), new Map<string, Answered>()];
+    const lookup = withBypass(
+      (name, _options, answered) => void system.set(name, answered),
+      (name, _options, answered) => void direct.set(name, answered),
+    );
+    const results: unknown[] = [];
+    const ask = (name: string): void =>
+      lookup(name, {}, (error, address) => void results.push(error?.message ?? address));
+    for (const name of ['dead1', 'dead2', 'dead1']) ask(name);
+    return { system, direct, results, ask };
+  }
+
+  it('a third host is also looked up directly, and gets the first success once', () => {
+    const { system, direct, results, ask } = busyPool();
+    ask('live');
+    assert.deepEqual([...direct.keys()], ['live']);
+    direct.get('live')?.(null, '10.0.0.1', 4);
+    system.get('live')?.(null, '10.0.0.2', 4);
+    assert.deepEqual(results, ['10.0.0.1']);
+  });
+
+  it('the direct lookup fails -> the system decides', () => {
+    const { system, direct, results, ask } = busyPool();
+    ask('printer.local');
+    direct.get('printer.local')?.(new Error('not in DNS'), '');
+    system.get('printer.local')?.(null, '10.0.0.3', 4);
+    assert.deepEqual(results, ['10.0.0.3']);
+  });
+
+  it('a thread is free again -> only the system is used', () => {
+    const { system, direct, ask } = busyPool();
+    system.get('dead2')?.(new Error('EAI_AGAIN'), '');
+    ask('live');
+    assert.deepEqual([system.has('live'), direct.size], [true, 0]);
   });
 });
