@@ -56,6 +56,8 @@ function deliver({ to, bytes }: HeldChunk): void {
 }
 
 export class PeerLinks {
+  /** Delays all bytes between members, in each direction. It may be raised, but not lowered. */
+  delayMs = 0;
   readonly #links = new Map<string, Link>();
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
@@ -65,20 +67,21 @@ export class PeerLinks {
     const port = await freePort();
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => {
       this.#track(near).once('data', (head: Buffer) => {
-        // Raft connections name their dialler. Probes and other requests are never delayed.
+        // Raft connections name their dialler. Probes and other requests are never held.
         const dialler = /x-peerurls: (\S+)/i.exec(head.toString('latin1'))?.[1] ?? '';
         const listener = `http://127.0.0.1:${port}`;
         const far = this.#track(
           connect({ port: peerPort, host: '127.0.0.1', allowHalfOpen: true, noDelay: true }),
         );
         const outbound = this.#link(dialler, listener);
-        outbound.carry({ to: far, bytes: head });
-        pipe(near, far, outbound);
-        pipe(far, near, this.#link(listener, dialler));
+        this.#send(outbound, { to: far, bytes: head });
+        this.#pipe(near, far, outbound);
+        this.#pipe(far, near, this.#link(listener, dialler));
       });
     });
     this.#servers.push(server);
-    await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
+    const address = { port, host: '127.0.0.1', backlog: 4096 };
+    await new Promise<void>((resolve) => server.listen(address, resolve));
     return port;
   }
 
@@ -103,9 +106,16 @@ export class PeerLinks {
     // 'close' follows every error.
     return socket.on('error', () => undefined).on('close', () => this.#sockets.delete(socket));
   }
-}
 
-function pipe(from: Socket, to: Socket, link: Link): void {
-  from.on('data', (bytes: Buffer) => link.carry({ to, bytes }));
-  for (const event of ['end', 'close']) from.on(event, () => link.carry({ to, bytes: undefined }));
+  #pipe(from: Socket, to: Socket, link: Link): void {
+    from.on('data', (bytes: Buffer) => this.#send(link, { to, bytes }));
+    for (const event of ['end', 'close']) {
+      from.on(event, () => this.#send(link, { to, bytes: undefined }));
+    }
+  }
+
+  #send(link: Link, chunk: HeldChunk): void {
+    if (this.delayMs === 0) link.carry(chunk);
+    else setTimeout(() => link.carry(chunk), this.delayMs);
+  }
 }

@@ -27,6 +27,8 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   readonly #network: SimNetwork;
   readonly #host: Host;
   readonly #timeoutMs: number;
+  /** Each rejects a pending lease request. */
+  readonly #leaseAborts = new Set<() => void>();
 
   /** `timeoutMs`: of a question to the leader, and for a hash. */
   constructor(network: SimNetwork, host: Host, timeoutMs: number) {
@@ -36,7 +38,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   renew(peerURLs: readonly string[], id: LeaseId): Promise<number> {
-    return this.#askLeader(peerURLs, async ({ leases }, host) => {
+    return this.#askAboutLease(peerURLs, async ({ leases }, host) => {
       await applied(leases, host);
       return leases.renew(id);
     });
@@ -47,7 +49,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     id: LeaseId,
     withKeys: boolean,
   ): Promise<LeaseInfo | undefined> {
-    return this.#askLeader(peerURLs, async ({ leases }, host) => {
+    return this.#askAboutLease(peerURLs, async ({ leases }, host) => {
       await applied(leases, host);
       return leases.timeToLive(id, { withKeys });
     });
@@ -55,6 +57,11 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
 
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
     return this.#askLeader(peerURLs, ({ membership }) => membership.promote(id, undefined));
+  }
+
+  abortLeaseRequests(): void {
+    for (const abort of this.#leaseAborts) abort();
+    this.#leaseAborts.clear();
   }
 
   cluster(peerURL: string, timeoutMs: number): Promise<FoundCluster> {
@@ -90,6 +97,16 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
       const response = await selfHealing?.serve(question, text);
       return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
     });
+
+  #askAboutLease<T>(peerURLs: readonly string[], answer: Answer<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const abort = (): void => reject(unusable());
+      this.#leaseAborts.add(abort);
+      void this.#askLeader(peerURLs, answer)
+        .then(resolve, reject)
+        .then(() => this.#leaseAborts.delete(abort));
+    });
+  }
 
   #askLeader<T>(peerURLs: readonly string[], answer: Answer<T>): Promise<T> {
     return this.#ask(peerURLs, this.#timeoutMs, answer);

@@ -8,6 +8,7 @@ import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { ServerError } from '../../cluster/server-error.ts';
@@ -32,6 +33,8 @@ export interface LeaderRequests {
   ): Promise<LeaseInfo | undefined>;
   /** Makes a learner a voter, and resolves with all members as they are then. */
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]>;
+  /** Makes all pending lease requests reject. Promotions continue: they are not idempotent. */
+  abortLeaseRequests(): void;
 }
 
 /** Codes of errors that are a leader's answer, not a failure to get one. */
@@ -83,6 +86,7 @@ export interface LeaderRequestHandlerPorts {
 export class LeaderRequestHandler {
   readonly #ports: LeaderRequestHandlerPorts;
   readonly #timeoutMs: number;
+  #lastLeader: MemberId = NO_MEMBER;
   #isStopped = false;
 
   constructor(options: { readonly requestTimeoutMs: number }, ports: LeaderRequestHandlerPorts) {
@@ -98,6 +102,16 @@ export class LeaderRequestHandler {
   ask<T>(question: LeaderRequest<T>, done: (answer: LeaderAnswer<T>) => void): void {
     const deadlineMs = this.#ports.clock.monotonicMs() + this.#timeoutMs;
     this.#try(question, done, { deadlineMs, wasAsked: false });
+  }
+
+  /**
+   * To be called when raft reports a leader. Lease requests that wait for the previous leader are
+   * retried, since a paused leader would hold them for longer than a short lease lasts.
+   */
+  leaderIs(leader: MemberId): void {
+    if (leader === NO_MEMBER || leader === this.#lastLeader) return;
+    this.#lastLeader = leader;
+    this.#ports.requests?.abortLeaseRequests();
   }
 
   /** Asks nobody any more. Questions without an answer fail when they would be asked again. */

@@ -122,6 +122,7 @@ export class MemberPeers {
   /** To be called when `leader` has begun to lead. */
   leaderIs(leader: MemberId): void {
     this.#transfers.leaderIs(leader);
+    this.atLeader.leaderIs(leader);
   }
 
   /** Fails transfers of leadership whose time is over. */

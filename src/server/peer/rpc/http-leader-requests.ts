@@ -12,18 +12,13 @@ import {
 } from '../../../pb/index.ts';
 import { decodeInternalResponse } from '../../api/lease-keys.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
-import {
-  type PeerResponse,
-  REMOTE_ANSWER_BYTES_MAX,
-  requestPeer,
-} from '../../client/peer-request.ts';
+import { type PeerRequest, type PeerResponse, requestPeer } from '../../client/peer-request.ts';
 import { type ClusterMember, parseMembers } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
+import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
 
-/** Connections per peer address of the leader; further requests wait for a free one. */
-const CONNECTIONS_MAX = 8;
 /**
  * Idle connections are closed after this time. It is below the server's 5 s, since a request that
  * is sent just as the server closes the connection would fail.
@@ -33,22 +28,27 @@ const IDLE_MS = 4000;
 /** The keys of a lease become one gRPC message, which cannot be longer than this. */
 const LEASE_KEYS_BYTES_MAX = 2 ** 31 - 1;
 
-const PROTOBUF = { 'Content-Type': 'application/protobuf' };
+const POST = { method: 'POST', headers: { 'Content-Type': 'application/protobuf' } } as const;
 
 export class HttpLeaderRequests implements LeaderRequests {
   readonly #timeoutMs: number;
-  readonly #agents: PeerAgents;
+  readonly #leaseAgents: PeerAgents;
+  readonly #promoteAgents: PeerAgents;
+  readonly #slots = new ConnectionSlots();
+  /** Counts the calls of {@link abortLeaseRequests}. */
+  #aborts = 0;
 
   /** `timeoutMs` applies to each request; `tls` is used for `https` URLs. */
   constructor(timeoutMs: number, tls?: DialTls) {
     this.#timeoutMs = timeoutMs;
-    const pool = { keepAlive: true, maxSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
-    this.#agents = new PeerAgents(tls, pool);
+    const pool = { keepAlive: true, maxFreeSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
+    this.#leaseAgents = new PeerAgents(tls, pool);
+    this.#promoteAgents = new PeerAgents(tls);
   }
 
   async renew(peerURLs: readonly string[], ID: LeaseId): Promise<number> {
     const body = LeaseKeepAliveRequest.encode({ ID });
-    const response = await this.#post(peerURLs, '/leases', body);
+    const response = await this.#postLease(peerURLs, { path: '/leases', body });
     if (response.status === 404) throw noLease();
     return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
   }
@@ -60,7 +60,11 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<LeaseInfo | undefined> {
     const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID, keys });
     const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
-    const response = await this.#post(peerURLs, '/leases/internal', body, LEASE_KEYS_BYTES_MAX);
+    const response = await this.#postLease(peerURLs, {
+      path: '/leases/internal',
+      body,
+      responseBytesMax: LEASE_KEYS_BYTES_MAX,
+    });
     if (response.status === 404) return undefined;
     const found = decodeInternalResponse(bodyOf(response));
     if (found === undefined) throw leaderError('sent a response without the lease');
@@ -68,7 +72,10 @@ export class HttpLeaderRequests implements LeaderRequests {
   }
 
   async promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
-    const response = await this.#post(peerURLs, `/members/promote/${id}`, undefined);
+    const request = { ...POST, path: `/members/promote/${id}`, timeoutMs: this.#timeoutMs };
+    const response = await firstResponse(peerURLs, (peerURL) =>
+      requestPeer({ ...request, peerURL }, this.#promoteAgents),
+    );
     const text = response.body.toString();
     if (response.status === 404) throw new MembershipError('MEMBERSHIP_ID_NOT_FOUND', text);
     if (response.status === 412 && text.includes('in sync with leader')) {
@@ -80,33 +87,49 @@ export class HttpLeaderRequests implements LeaderRequests {
     return parseMembers(bodyOf(response).toString());
   }
 
-  /** Closes the connections. */
-  close(): void {
-    this.#agents.destroy();
+  abortLeaseRequests(): void {
+    this.#aborts++;
+    this.#leaseAgents.destroy();
   }
 
-  /** Posts to each URL in order, and resolves to the first response, whatever its status. */
-  async #post(
-    peerURLs: readonly string[],
-    path: string,
-    body: Uint8Array | undefined,
-    responseBytesMax: number = REMOTE_ANSWER_BYTES_MAX,
-  ): Promise<PeerResponse> {
-    if (peerURLs.length === 0) throw leaderError('has no peer URL');
-    let failure: unknown;
-    for (const peerURL of peerURLs) {
-      const request = { peerURL, path, method: 'POST', timeoutMs: this.#timeoutMs } as const;
-      try {
-        return await requestPeer(
-          { ...request, headers: PROTOBUF, responseBytesMax, ...(body !== undefined && { body }) },
-          this.#agents,
-        );
-      } catch (error) {
-        failure = error;
-      }
-    }
-    throw failure;
+  /** Closes the connections. */
+  close(): void {
+    this.abortLeaseRequests();
+    this.#promoteAgents.destroy();
   }
+
+  #postLease(
+    peerURLs: readonly string[],
+    content: Pick<PeerRequest, 'path' | 'body' | 'responseBytesMax'>,
+  ): Promise<PeerResponse> {
+    const aborts = this.#aborts;
+    const queuedMs = performance.now();
+    return this.#slots.run(() => {
+      const timeoutMs = Math.ceil(this.#timeoutMs - (performance.now() - queuedMs));
+      return firstResponse(peerURLs, (peerURL) => {
+        if (aborts !== this.#aborts) throw leaderError('has changed');
+        if (timeoutMs <= 0) throw leaderError('did not respond in time');
+        return requestPeer({ ...POST, ...content, peerURL, timeoutMs }, this.#leaseAgents);
+      });
+    });
+  }
+}
+
+/** Posts to each URL in order, and resolves to the first response, whatever its status. */
+async function firstResponse(
+  peerURLs: readonly string[],
+  post: (peerURL: string) => Promise<PeerResponse>,
+): Promise<PeerResponse> {
+  if (peerURLs.length === 0) throw leaderError('has no peer URL');
+  let failure: unknown;
+  for (const peerURL of peerURLs) {
+    try {
+      return await post(peerURL);
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 function bodyOf({ status, body }: PeerResponse): Buffer {

@@ -26,6 +26,10 @@ function follower() {
   }
   const raft = { isLeader: false, leader: 2n };
   const leads = { confirmed: true };
+  const pending: (() => void)[] = [];
+  const abortLeaseRequests = (): void => {
+    for (const abort of pending.splice(0)) abort();
+  };
   const desk = new LeaderRequestHandler(
     { requestTimeoutMs: 1000 },
     {
@@ -38,7 +42,7 @@ function follower() {
           leads.confirmed ? read.run() : read.fail(new ServerError('SERVER_NOT_LEADER', '')),
       },
       whenApplied: (read) => read.run(),
-      requests: {} as LeaderRequests,
+      requests: { abortLeaseRequests } as LeaderRequests,
     },
   );
   const answers: string[] = [];
@@ -58,7 +62,7 @@ function follower() {
       await new Promise(setImmediate);
     }
   };
-  return { raft, leads, desk, answers, ask, pass };
+  return { raft, leads, pending, desk, answers, ask, pass };
 }
 
 const notPrimary = (): never => {
@@ -152,6 +156,22 @@ describe('what only a leader can answer', () => {
     Object.assign(raft, { isLeader: false, leader: 2n });
     await pass(100);
     assert.deepEqual(answers, ['there']);
+  });
+
+  it('NODE-I27: another member becomes leader -> pending requests are retried there', async () => {
+    const { raft, pending, desk, answers, ask, pass } = follower();
+    desk.leaderIs(2n);
+    ask({
+      here: () => 'here',
+      there: () => new Promise((_, reject) => pending.push(() => reject(new TypeError('aborted')))),
+    });
+    desk.leaderIs(0n);
+    desk.leaderIs(2n);
+    assert.equal(pending.length, 1, 'the same leader may still respond');
+    Object.assign(raft, { isLeader: true, leader: 1n });
+    desk.leaderIs(1n);
+    await pass(100);
+    assert.deepEqual(answers, ['here']);
   });
 
   it('leads meanwhile, and has no answer of its own -> asks itself, as the others do', async () => {

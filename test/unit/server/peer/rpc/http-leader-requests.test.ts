@@ -1,5 +1,7 @@
 /** Tests the questions to a leader together with the answers of `peer/serve`, over a real port. */
 import assert from 'node:assert/strict';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { latin1 } from '../../../../../src/base/bytes.ts';
 import { LeaseError } from '../../../../../src/lease/index.ts';
@@ -9,6 +11,7 @@ import { HttpLeaderRequests } from '../../../../../src/server/peer/rpc/http-lead
 import type { PeerServices } from '../../../../../src/server/peer/serve/peer-services.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { NO_SERVICES, TestMember } from '../../../../support/peer/test-member.ts';
+import { until } from '../../../../support/until.ts';
 
 const LEARNER = { id: 5n, peerURLs: ['http://b:1'], isLearner: false, name: 'b', clientURLs: [] };
 const REFUSALS = new Map<bigint, Error>([
@@ -85,5 +88,29 @@ describe('requests to a leader', () => {
 
   it('nobody there -> rejects with why', async () => {
     await assert.rejects(requests.renew(['http://127.0.0.1:1'], 1n), { code: 'ECONNREFUSED' });
+  });
+
+  it('NODE-I27: an abort rejects sent and queued lease requests, but no promotion', async (t) => {
+    const held = new Map<string | undefined, ServerResponse>();
+    const paused = createServer((request, response) => void held.set(request.url, response));
+    await new Promise<void>((resolve) => paused.listen(0, '127.0.0.1', resolve));
+    const patient = new HttpLeaderRequests(3_600_000);
+    t.after(() => {
+      patient.close();
+      paused.close();
+    });
+    const pausedUrl = `http://127.0.0.1:${(paused.address() as AddressInfo).port}`;
+    const renew = () => patient.renew([pausedUrl, leader.url], 1n);
+    const renewals = [renew()];
+    const promotion = patient.promote([pausedUrl], 5n);
+    await until('both requests arrive', () => held.size === 2);
+    renewals.push(...Array.from({ length: 50 }, renew));
+
+    patient.abortLeaseRequests();
+    const outcomes = await Promise.allSettled(renewals);
+    assert.deepEqual(new Set(outcomes.map(({ status }) => status)), new Set(['rejected']));
+    held.get('/members/promote/5')?.end('[]');
+    assert.deepEqual(await promotion, []);
+    assert.equal(await patient.renew([leader.url], 1n), 60);
   });
 });
