@@ -11,7 +11,7 @@ import type { WriteBuffer } from '../../../mvcc/index.ts';
 
 export interface StateSizePorts {
   readonly backend: Pick<Backend, 'sizeBytes' | 'garbageBytes'>;
-  readonly buffer: Pick<WriteBuffer, 'bytesWritten' | 'bytesFlushed'>;
+  readonly buffer: Pick<WriteBuffer, 'bytes' | 'bytesWritten' | 'bytesFlushed'>;
 }
 
 export class StateSize {
@@ -19,6 +19,8 @@ export class StateSize {
   #measuredBytes = 0;
   /** Bytes that had been flushed in all when the last measurement began. */
   #flushedBefore = 0;
+  /** Bytes that had been handed to the backend when it ended, and that it may therefore include. */
+  #coveredBytes = 0;
   /**
    * Whether the last measurement gave a new size: old files may still be going, so look again.
    */
@@ -30,7 +32,7 @@ export class StateSize {
 
   /** Size of the state (`dbSize` of etcd's status): as measured, and what was written since. */
   get totalBytes(): number {
-    return this.#measuredBytes + this.#ports.buffer.bytesWritten - this.#flushedBefore;
+    return this.#measuredBytes + this.#ports.buffer.bytesWritten - this.#coveredBytes;
   }
 
   /** Size without removed rows (`dbSizeInUse`). */
@@ -48,9 +50,11 @@ export class StateSize {
   async measure(): Promise<void> {
     const { backend, buffer } = this.#ports;
     const former = this.#measuredBytes;
-    // Bytes that are flushed during the measurement may count twice, until the next one.
     const flushed = buffer.bytesFlushed;
     this.#measuredBytes = await backend.sizeBytes();
+    // A batch whose commit overlaps the measurement may be in the measured files or not. Counting
+    // it twice could raise a false NOSPACE alarm, so assume that it is; `refresh` measures again.
+    this.#coveredBytes = buffer.bytesWritten - buffer.bytes;
     this.#flushedBefore = flushed;
     this.#isMoving = this.#measuredBytes !== former;
   }

@@ -7,7 +7,7 @@ function state() {
   const found = {
     diskBytes: 0,
     measured: 0,
-    buffer: { bytesWritten: 0, bytesFlushed: 0 },
+    buffer: { bytes: 0, bytesWritten: 0, bytesFlushed: 0 },
     backend: {
       garbageBytes: 0,
       sizeBytes: async (): Promise<number> => {
@@ -43,6 +43,33 @@ describe('state size', () => {
     assert.deepEqual(shown(), [10_500, 10_500]);
     await size.measure();
     assert.deepEqual(shown(), [10_300, 10_300]);
+  });
+
+  it('a batch that is committed during a measurement counts once', async () => {
+    const { found, size, shown } = state();
+    found.backend.sizeBytes = async () => {
+      found.write(1000);
+      return found.diskBytes;
+    };
+    await size.measure();
+    assert.deepEqual(shown(), [1000, 1000]);
+  });
+
+  it('a batch that is in the files before its commit ends counts once, as does the next', async () => {
+    const { found, size, shown } = state();
+    Object.assign(found.buffer, { bytesWritten: 1030, bytes: 30 });
+    found.diskBytes = 1000;
+    await size.measure();
+    assert.deepEqual(shown(), [1030, 1030]);
+  });
+
+  it('a batch that a measurement missed is found by the next refresh', async () => {
+    const { found, size, shown } = state();
+    const measuring = size.measure();
+    found.write(1000);
+    await measuring;
+    await size.refresh();
+    assert.deepEqual(shown(), [1000, 1000]);
   });
 
   it('refresh: measures while something is written or still moves, then rests', async () => {
