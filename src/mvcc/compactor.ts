@@ -188,8 +188,8 @@ export class Compactor {
     this.#pass = pass;
     if (!(await pass.run())) return;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(floor, 0));
-    const { hash } = pass;
-    if (isHashed) this.#hashes.remember({ ...span, hash });
+    const { hash, isComparable } = pass;
+    if (isHashed) this.#hashes.remember({ ...span, hash, isComparable });
     compactionObserver.ended({ revision: floor, removedRows, hash });
   }
 

@@ -9,7 +9,7 @@ export {
   isPlainGet,
 } from './check-request.ts';
 export { MvccError, type MvccErrorCode, type OrMvccError } from './errors.ts';
-export type { RevisionHash, StoreHash } from './hash/hashes.ts';
+export type { LocalHash, RevisionHash, StoreHash } from './hash/hashes.ts';
 export { type HashedRows, hashRows } from './hash/rows-hash.ts';
 export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.ts';
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';

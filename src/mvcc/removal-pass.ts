@@ -51,6 +51,7 @@ export class RemovalPass {
   readonly #kept: KeptRows;
   readonly #hash: KvHash;
   #rows = 0;
+  #hasLiveRow = false;
   /** Bytes scanned since the last rest, and the applied index at its start. */
   #stretch: { bytes: number; readonly appliedIndex: number };
 
@@ -66,6 +67,14 @@ export class RemovalPass {
   /** Hash of the rows as they were before the pass; complete when that is over. */
   get hash(): number {
     return this.#hash.value;
+  }
+
+  /**
+   * Whether a scan of the same span must compute {@link hash} too. It need not if only tombstones
+   * are left: as in etcd, a compaction counts them as kept rows, and a scan does not.
+   */
+  get isComparable(): boolean {
+    return this.#options.span.compactRevision < 0 || this.#hasLiveRow;
   }
 
   /** Resolves to false when the pass ended early; what it has removed by then stays removed. */
@@ -159,6 +168,7 @@ export class RemovalPass {
     this.#stretch.bytes += value.length;
     const isLeft = this.#kept.isLeft(row);
     this.#hash.add(row, () => isLeft);
+    if (isLeft && !tombstone) this.#hasLiveRow = true;
     if (isLeft) return;
     this.#ports.buffer.removeRevision(row);
     this.#options.removed(rowKey.length + value.length);

@@ -28,7 +28,7 @@ import { revisionKey } from './backend/revision-key.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
-import { Hashes, type RevisionHash, type StoreHash } from './hash/hashes.ts';
+import { Hashes, type LocalHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
@@ -341,8 +341,13 @@ export class Store implements History {
     return this.#hashes.atRevision(revision);
   }
 
+  /** Like {@link hashKv}, but never the remembered hash of a compaction, which a restart loses. */
+  scanHashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
+    return this.#hashes.byScan(revision);
+  }
+
   /** The hashes of the last compactions that were done, by ascending revision. */
-  get compactionHashes(): readonly RevisionHash[] {
+  get compactionHashes(): readonly LocalHash[] {
     return this.#hashes.remembered;
   }
 

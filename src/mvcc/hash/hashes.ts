@@ -23,18 +23,26 @@ export interface RevisionHash extends HashSpan {
   readonly hash: number;
 }
 
-/** A hash, and the current revision of the store when it was taken. */
-export interface StoreHash extends RevisionHash {
-  readonly currentRevision: Revision;
-  /** False where nothing is alive: the hash depends on how far a compaction has come, then. */
+/** A hash that this store computed, by a scan or during a compaction. */
+export interface LocalHash extends RevisionHash {
+  /**
+   * Whether a different hash of the same span proves a different state. False if no key is live at
+   * the revision of a compacted store: the hash then depends on the progress of the compaction,
+   * and on whether a scan or a compaction computed it. Equal hashes always prove equal rows.
+   */
   readonly isComparable: boolean;
+}
+
+/** A hash, and the current revision of the store when it was taken. */
+export interface StoreHash extends LocalHash {
+  readonly currentRevision: Revision;
 }
 
 export class Hashes {
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   /** Hashes of the last compactions, by ascending revision. */
-  readonly #remembered: RevisionHash[] = [];
+  readonly #remembered: LocalHash[] = [];
   /** Scans that are going on. */
   readonly #open = new Set<HashSpan>();
   #requests = 0;
@@ -53,9 +61,12 @@ export class Hashes {
    */
   async atRevision(revision: Revision): Promise<OrMvccError<StoreHash>> {
     const remembered = this.#remembered.find((hash) => hash.revision === revision);
-    if (remembered !== undefined) {
-      return { ...remembered, currentRevision: this.#revisions.current, isComparable: true };
-    }
+    if (remembered === undefined) return this.byScan(revision);
+    return { ...remembered, currentRevision: this.#revisions.current };
+  }
+
+  /** The hash of the rows that are stored now, even if a compaction's hash is remembered. */
+  async byScan(revision: Revision): Promise<OrMvccError<StoreHash>> {
     return this.#refusal(revision) ?? this.#inLine(() => this.#hashAt(revision));
   }
 
@@ -73,11 +84,11 @@ export class Hashes {
   }
 
   /** Hashes of the last compactions, by ascending revision. */
-  get remembered(): readonly RevisionHash[] {
+  get remembered(): readonly LocalHash[] {
     return this.#remembered;
   }
 
-  remember(hash: RevisionHash): void {
+  remember(hash: LocalHash): void {
     this.#remembered.push(hash);
     if (this.#remembered.length > COMPACTION_HASHES_MAX) this.#remembered.shift();
   }

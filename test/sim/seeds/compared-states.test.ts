@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { simulate } from '../cluster/simulation.ts';
 
-/** 108: all is deleted while one member still removes what was compacted. */
-const SEEDS = [1, 2, 3, 5, 6, 108];
+/**
+ * 78: the deletion of the last key is compacted while one member has not applied the compaction.
+ * 108: all is deleted while one member still removes what was compacted.
+ */
+const SEEDS = [1, 2, 3, 5, 6, 78, 108];
 
 describe('simulated clusters that compare their states', () => {
   for (const seed of SEEDS) {

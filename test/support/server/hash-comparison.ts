@@ -1,7 +1,7 @@
 /** Member 1 of a cluster, whose own hashes and those of the others are scripted. */
 
 import type { Revision } from '../../../src/base/ids.ts';
-import type { RevisionHash, Store, StoreHash } from '../../../src/mvcc/index.ts';
+import type { LocalHash, Store, StoreHash } from '../../../src/mvcc/index.ts';
 import { Cluster } from '../../../src/server/cluster/cluster.ts';
 import type {
   AskPeers,
@@ -34,7 +34,7 @@ export class HashComparison {
   own: StoreHash[] = [
     { hash: 7, revision: 10, currentRevision: 10, compactRevision: 5, isComparable: true },
   ];
-  compactions: RevisionHash[] = [];
+  compactions: LocalHash[] = [];
   readonly #said: (revision: Revision) => readonly Said[];
 
   /** `said`: of members 2, 3 and so on. */

@@ -42,7 +42,7 @@ export class CompactionCheck {
       timeout: goDurationText(this.#requestTimeoutMs),
     });
     const unchecked = member.store.compactionHashes
-      .filter(({ revision }) => revision > this.#checked)
+      .filter(({ revision, isComparable }) => isComparable && revision > this.#checked)
       .reverse();
     let asked = 0;
     for (const own of unchecked) {

@@ -235,6 +235,30 @@ describe('HashKV: what compactions saw', () => {
     await harness.close();
   });
 
+  it('comparable exactly if a scan before the compaction computes the same hash', async () => {
+    const harness = await StoreHarness.open();
+    const found: boolean[] = [];
+    const compare = async (): Promise<void> => {
+      const revision = harness.store.currentRevision;
+      const scanned = ok(await harness.store.hashKv(revision));
+      await compact(harness, revision);
+      const { hash, isComparable } = ok(await harness.store.hashKv(revision));
+      assert.equal(isComparable, hash === scanned.hash);
+      found.push(isComparable);
+    };
+    harness.put('a', '1');
+    harness.delete('a');
+    await compare();
+    harness.put('a', '2');
+    await compare();
+    harness.txn(txnOf([deleteOp('a'), putOp('b', '3')]));
+    await compare();
+    harness.delete('b');
+    await compare();
+    assert.deepEqual(found, [true, true, true, false]);
+    await harness.close();
+  });
+
   it('set before the last one had ended -> it is not remembered', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);

@@ -7,7 +7,12 @@ const silent = new TypeError('refused');
 
 function trialOf(said: ConstructorParameters<typeof HashComparison>[0]) {
   const trial = new HashComparison(said);
-  trial.compactions = [4, 6, 8].map((revision) => ({ hash: 7, compactRevision: 5, revision }));
+  trial.compactions = [4, 6, 8].map((revision) => ({
+    hash: 7,
+    compactRevision: 5,
+    revision,
+    isComparable: true,
+  }));
   return { trial, check: new CompactionCheck(7000, trial) };
 }
 
@@ -38,12 +43,19 @@ describe('compaction check', () => {
     });
   }
 
+  it('CORRUPT-I2: a compaction that left no live key -> only older ones are compared', async () => {
+    const { trial, check } = trialOf((revision) => (revision === 9 ? [7, 8] : [7, 7]));
+    trial.compactions.push({ hash: 7, compactRevision: 5, revision: 9, isComparable: false });
+    await check.run();
+    assert.deepEqual([trial.asked, trial.raised], [[8], []]);
+  });
+
   it('all equal -> the newest alone is asked for, and not again', async () => {
     const { trial, check } = trialOf([7, 7]);
     await check.run();
     await check.run();
     assert.deepEqual([trial.asked, trial.raised], [[8], []]);
-    trial.compactions.push({ hash: 7, compactRevision: 8, revision: 9 });
+    trial.compactions.push({ hash: 7, compactRevision: 8, revision: 9, isComparable: true });
     await check.run();
     assert.deepEqual(trial.asked, [8, 9], 'the new one has another floor there');
     assert.equal(trial.said('warn').filter((text) => text.startsWith('skipped')).length, 1);

@@ -22,7 +22,7 @@ const OWN: StoreHash = {
   compactRevision: 5,
   isComparable: true,
 };
-const COMPACTION = { hash: 7, revision: 5, compactRevision: 2 };
+const COMPACTION = { hash: 7, revision: 5, compactRevision: 2, isComparable: true };
 
 /** Member 1 of three, which leads. Its peers answer every question with `hash`. */
 function setUp(hash: number, intervals: { state?: number; compactions?: number }) {
