@@ -49,7 +49,7 @@ export interface ComparedState {
 export interface HashVote extends Tally {
   readonly revision: Revision;
   readonly appliedIndex: LogIndex;
-  /** The comparable hashes, this member's included: same revision, same compact revision. */
+  /** The hashes that prove agreement or a difference, and this member's own. */
   readonly hashes: ReadonlyMap<MemberId, number>;
 }
 
@@ -58,7 +58,7 @@ export interface HashVote extends Tally {
  * responds scans all its keys. The only side effect is that the peers' mount points are noted in
  * `provenance`.
  *
- * Resolves to undefined if the local hash cannot be compared now, for example because a compaction
+ * Resolves to undefined if the local hash cannot be computed now, for example because a compaction
  * has overtaken the revision. An unreachable peer is no error: it just counts for neither side.
  */
 export async function holdHashVote(
@@ -68,18 +68,28 @@ export async function holdHashVote(
   const { askPeers, provenance, scheduler } = ports;
   const sinceMs = clock.monotonicMs();
   const revision = store.currentRevision;
-  const hashed = await store.hashKv(revision);
-  if (hashed instanceof MvccError || !hashed.isComparable) return undefined;
+  const hashed = await store.scanHashKv(revision);
+  if (hashed instanceof MvccError) return undefined;
   // Extend the timeout by what hashing took here. A peer hashes for one request at a time, and all
   // members may be asking it at once.
   const moreMs = 2 * cluster.members.length * (clock.monotonicMs() - sinceMs);
   let replies = await askPeers(cluster, revision, { moreMs });
+  const askAgain = (some: readonly PeerReply[], at: Revision): Promise<readonly PeerReply[]> => {
+    const members = some.flatMap((reply) => cluster.member(reply.id) ?? []);
+    return askPeers({ id: cluster.id, localId: cluster.localId, members }, at, { moreMs });
+  };
   for (let tries = 0; tries < CATCH_UP_TRIES && replies.some(isBehind); tries++) {
     await sleep(scheduler, CATCH_UP_MS);
-    const { id, localId } = cluster;
-    const members = replies.filter(isBehind).flatMap((reply) => cluster.member(reply.id) ?? []);
-    const again = await askPeers({ id, localId, members }, revision, { moreMs });
-    replies = replies.map((reply) => again.find((one) => one.id === reply.id) ?? reply);
+    replies = withNewer(replies, await askAgain(replies.filter(isBehind), revision));
+  }
+  if (hashed.compactRevision === revision) {
+    // A peer that remembers this compaction responds with its hash, which has the previous compact
+    // revision. Revision 0 makes it scan. Waiting for a write would not do: CORRUPT stops writes.
+    const isAtRevision = ({ hash }: PeerReply): boolean => hash?.currentRevision === revision;
+    const stale = replies.filter(
+      (one) => isAtRevision(one) && one.hash?.compactRevision !== revision,
+    );
+    replies = withNewer(replies, (await askAgain(stale, 0)).filter(isAtRevision));
   }
   const ballots = await Promise.all(
     replies.map(async (reply): Promise<Ballot> => {
@@ -99,18 +109,34 @@ export async function holdHashVote(
       return { id, hash: undefined, report, isPrefix };
     }),
   );
-  const { history, copyIndex } = provenance.record;
+  const { history, copyIndex, isOutvoted, dissenters } = provenance.record;
   const { localId: id, members } = cluster;
-  const own = { id, hash: hashed.hash, history, isCopy: copyIndex > 0, appliedIndex, revision };
+  const own = {
+    id,
+    hash: hashed.hash,
+    isComparable: hashed.isComparable,
+    isSuspect: isOutvoted || dissenters.length > 0,
+    isCopy: copyIndex > 0,
+    history,
+    appliedIndex,
+    revision,
+  };
   const voters = members.filter(({ isLearner }) => !isLearner).map((voter) => voter.id);
   const hashes = new Map<MemberId, number>();
-  for (const one of [own, ...ballots]) if (one.hash !== undefined) hashes.set(one.id, one.hash);
+  for (const { id: of, hash } of [own, ...ballots]) {
+    if (hash !== undefined && (own.isComparable || hash === own.hash)) hashes.set(of, hash);
+  }
   return { ...countBallots(own, ballots, voters), revision, appliedIndex, hashes };
+}
+
+/** `replies`, each replaced by the same peer's reply in `newer` if there is one. */
+function withNewer(replies: readonly PeerReply[], newer: readonly PeerReply[]): PeerReply[] {
+  return replies.map((reply) => newer.find(({ id }) => id === reply.id) ?? reply);
 }
 
 /**
  * Whether `peer` and this member have the same hash at an earlier revision. Undefined if either has
- * no hash there, or their compact revisions differ.
+ * no hash there, their compact revisions differ, or the hashes differ but are not comparable.
  */
 async function compareAt(
   revision: Revision,
@@ -123,10 +149,11 @@ async function compareAt(
     store.hashKv(revision),
     askPeers({ id: cluster.id, localId: cluster.localId, members }, revision, { moreMs }),
   ]);
-  if (own instanceof MvccError || !own.isComparable) return undefined;
-  return reply?.hash?.compactRevision === own.compactRevision
-    ? reply.hash.hash === own.hash
-    : undefined;
+  if (own instanceof MvccError || reply?.hash?.compactRevision !== own.compactRevision) {
+    return undefined;
+  }
+  if (reply.hash.hash === own.hash) return true;
+  return own.isComparable ? false : undefined;
 }
 
 /**

@@ -28,6 +28,10 @@ export interface OwnBallot
   extends Pick<MemberReport, 'history' | 'isCopy' | 'appliedIndex' | 'revision'> {
   readonly id: MemberId;
   readonly hash: number;
+  /** False if no key is live: an equal hash still proves agreement, a different one nothing. */
+  readonly isComparable: boolean;
+  /** This member is already outvoted or in a dispute. */
+  readonly isSuspect: boolean;
 }
 
 /** The outcome. If the state is not confirmed and there are no donors, nothing is decided. */
@@ -72,7 +76,11 @@ export function countBallots(
   const witnesses = agreeing.filter(
     ({ report }) => report === 'unsupported' || isIndependent(report),
   );
-  const sources = differing.filter((ballot) => mayReplace(own, ballot));
+  // If the last key is deleted after a difference was found, no hash can prove that difference
+  // again. A suspect member then yields to any other hash that prevails, or it would never serve.
+  const sources = ballots
+    .filter((one) => differing.includes(one) || (own.isSuspect && one.hash !== own.hash))
+    .filter((one) => mayReplace(own, one));
   const donors = sources
     .map(({ hash }) => sources.filter((other) => other.hash === hash))
     .find((same) =>
@@ -111,7 +119,8 @@ function isIndependent(report: ReportOutcome): boolean {
  * member that has applied at least as many entries cannot have a lower revision.
  */
 function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
-  if (isPrefix === false || (hash !== undefined && hash !== own.hash)) return true;
+  if (isPrefix === false) return true;
+  if (own.isComparable && hash !== undefined && hash !== own.hash) return true;
   if (typeof report !== 'object') return false;
   return (
     isOtherHistory(own.history, report.history) ||

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/server/self-healing/repair-decision.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
-const OWN: OwnBallot = { ...REPORT, id: 1n, hash: 111 };
+const OWN: OwnBallot = { ...REPORT, id: 1n, hash: 111, isComparable: true, isSuspect: false };
 
 function ballot(id: bigint, hash: number | undefined, report: Partial<MemberReport> = {}): Ballot {
   return { id, hash, report: { ...REPORT, ...report } };
