@@ -5,7 +5,7 @@ export type ClientErrorCode =
   | 'CLIENT_ENDPOINT'
   /** DNS has no endpoint for the domain. */
   | 'CLIENT_NO_ENDPOINTS'
-  /** A server did not answer in time, to the attempt to connect or to a ping. */
+  /** A server did not respond in time to a connection attempt, a ping or an HTTP request. */
   | 'CLIENT_TIMEOUT';
 
 /** Thrown when a client cannot be made or connected; calls that fail end with an `RpcError`. */

@@ -7,6 +7,7 @@ import {
 } from 'node:http';
 import { ServerError } from '../cluster/server-error.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
+import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
 /** The default of {@link PeerRequest.responseBytesMax}. */
@@ -31,8 +32,8 @@ export interface PeerResponse {
 }
 
 /**
- * Resolves to the response, whatever its status. Rejects on a network error, a timeout or an
- * oversized body.
+ * Resolves to the response, whatever its status. Rejects on a network error or an oversized body,
+ * and with CLIENT_TIMEOUT.
  */
 export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
@@ -52,8 +53,13 @@ export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<P
 function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   const { path, method, headers, timeoutMs } = options;
   const there = agents.to(parseMemberUrl(options.peerURL));
-  const signal = AbortSignal.timeout(timeoutMs);
-  return startRequest({ ...there, path, method, headers, signal });
+  const request = startRequest({ ...there, path, method, headers });
+  // Not `AbortSignal.timeout`: its timer outlives the request, and lease renewals make thousands of
+  // requests per second.
+  const timer = setTimeout(() => {
+    request.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${timeoutMs} ms`));
+  }, timeoutMs).unref();
+  return request.once('close', () => clearTimeout(timer));
 }
 
 async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {

@@ -1,6 +1,7 @@
 /** A registry in the keys of etcd's v2 API, as members of 3.5 use it (discovery.etcd.io). */
 
 import { posix } from 'node:path';
+import { ClientError } from '../client/errors.ts';
 import { PeerAgents } from '../client/peer-agents.ts';
 import { type PeerRequest, type PeerResponse, requestPeer } from '../client/peer-request.ts';
 import type { Registration } from '../storage/bootstrap-plan.ts';
@@ -81,7 +82,7 @@ export class V2Registry implements Registry {
     try {
       await this.#ask('GET', query, { timeoutMs: CHANGE_TIMEOUT_MS });
     } catch (error) {
-      if (!(error instanceof Error && error.name === 'AbortError')) throw error;
+      if (!(error instanceof ClientError && error.code === 'CLIENT_TIMEOUT')) throw error;
     }
   }
 
