@@ -25,5 +25,5 @@ it('a direct lookup uses the hosts file, then DNS with the search domains', asyn
   assert.equal(await find('alias.'), '10.0.0.1');
   assert.deepEqual(dns.asked, []);
   assert.equal(await find('m2'), '10.0.1.2');
-  assert.match(String(await find('m3')), /no address found/);
+  assert.match(String(await find('m3')), /ENOTFOUND m3/);
 });
