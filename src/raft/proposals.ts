@@ -93,7 +93,7 @@ export function handleProposal(state: RaftState, message: Message): void {
   broadcastAppend(state, role);
 }
 
-/** Appends those of the waiting changes that may go now; to be called when entries are applied. */
+/** Appends the waiting changes that nothing blocks any more. */
 export function offerWaitingChanges(state: RaftState): void {
   const { role } = state;
   if (role.name !== 'leader' || role.waitingChanges.length === 0) return;

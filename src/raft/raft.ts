@@ -91,6 +91,8 @@ export class Raft {
    */
   tick(): void {
     tick(this.#state);
+    // A leadership transfer may have been aborted, and an idle leader applies no further entry.
+    offerWaitingChanges(this.#state);
   }
 
   /**

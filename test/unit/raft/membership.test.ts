@@ -205,6 +205,23 @@ describe('membership', () => {
     assert.deepEqual(leader.raft.confState.learners, [4n, 7n]);
   });
 
+  it('a change waits during a leadership transfer that is aborted -> made without a new entry', () => {
+    const { network, leader } = cluster();
+    network.isolated.add(3n);
+    leader.raft.proposeConfChange(change(ConfChangeAddLearnerNode, 4n));
+    const data = ConfChange.encode(change(ConfChangeAddLearnerNode, 5n));
+    const entries = [Entry.create({ type: EntryType.EntryConfChange, data })];
+    leader.raft.step(Message.create({ type: MessageType.MsgProp, from: 2n, to: 1n, entries }));
+    leader.raft.transferLeadership(3n);
+    network.settle();
+    assert.deepEqual(leader.raft.confState.learners, [4n]);
+    for (let tick = 0; tick < 11; tick++) {
+      leader.raft.tick();
+      network.settle();
+    }
+    assert.deepEqual(leader.raft.confState.learners, [4n, 5n]);
+  });
+
   it('changesWaitingMax wait -> further ones are dropped; with the leader all are', () => {
     const { network, leader } = cluster();
     network.isolated.add(2n).add(3n);
