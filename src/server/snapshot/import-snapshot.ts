@@ -22,7 +22,7 @@ export interface ImportPorts {
   readonly backend: Backend;
   readonly yieldTurn: () => Promise<void>;
   /** Stored in place of the membership that is in the snapshot. */
-  readonly membership?: Membership;
+  readonly membership?: Membership | undefined;
   /** Called after each slice of rows. */
   readonly onProgress?: (progress: ImportProgress) => void;
 }

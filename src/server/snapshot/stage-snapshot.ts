@@ -9,6 +9,7 @@ import { importSnapshot } from './import-snapshot.ts';
 import type { ReadyState, StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
+import { correctedMembership, membershipIn } from './snapshot-membership.ts';
 
 export interface StageSnapshotPorts {
   readonly received: ReceivedSnapshots;
@@ -24,7 +25,8 @@ export interface StagedSnapshot extends ReadyState {
 
 /**
  * Opens or imports the snapshot that was received with a message for `claimed`. When it rejects,
- * with BboltError, SnapshotError, BackendError or FileError, only what was received is left.
+ * with BboltError, SnapshotError, MembershipError, BackendError or FileError, only what was received
+ * is left.
  */
 export async function stageSnapshot(
   claimed: SnapshotMetadata,
@@ -34,9 +36,14 @@ export async function stageSnapshot(
   const snapshot = received.open(claimed.index);
   try {
     const place = placeOfReceived(snapshot.facts, claimed);
+    const membership = correctedMembership(membershipIn(snapshot.file), place.confState);
     const staged = await stage();
     try {
-      await importSnapshot(snapshot.file, place, { backend: staged.backend, yieldTurn });
+      await importSnapshot(snapshot.file, place, {
+        backend: staged.backend,
+        yieldTurn,
+        membership,
+      });
       return { ...staged, place, meta: await loadMeta(staged.backend) };
     } catch (error) {
       await staged.discard();

@@ -9,7 +9,6 @@ import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
-import type { BboltRow } from '../../bbolt/index.ts';
 import { loadMeta, WriteBuffer } from '../../mvcc/index.ts';
 import type { Entry, Snapshot } from '../../pb/index.ts';
 import { FormerStore } from '../../v2/index.ts';
@@ -17,15 +16,11 @@ import { readWal } from '../../wal/index.ts';
 import { checkServerVersion, checkStorageVersion, isTooOld } from '../cluster/check-version.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import {
-  CLUSTER_VERSION_KEY,
-  type Membership,
-  membershipOf,
-  rowText,
-} from '../cluster/stored-membership.ts';
+import { CLUSTER_VERSION_KEY, type Membership, rowText } from '../cluster/stored-membership.ts';
 import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot.ts';
 import type { StageState } from '../snapshot/ports.ts';
 import { namingFile, type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
+import { membershipIn } from '../snapshot/snapshot-membership.ts';
 import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
 import { type DbFingerprint, rememberDatabases } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
@@ -148,7 +143,7 @@ function replayedTo(
   const { nodeID: local, clusterID: cluster } = logIdentity(log.metadata);
   const tree = wanted.enableV2 === true ? new FormerStore() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
-  const stored = hasNoFile ? { index, membership: membershipIn(state) } : undefined;
+  const stored = hasNoFile ? { index, membership: storedMembers(state) } : undefined;
   if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');
   const options = { cluster, local, dropsV2Content: wanted.dropsV2Content ?? false, tree, stored };
   const replay = new MembershipReplay(
@@ -168,13 +163,11 @@ function replayedTo(
 }
 
 /** Throws SERVER_START_REFUSED if the database names no member, and MembershipError. */
-function membershipIn({ file }: OpenedSnapshot): Membership {
-  const rows = (name: string): BboltRow[] =>
-    file.bucket(utf8Bytes(name))?.rows().next(Number.MAX_SAFE_INTEGER) ?? [];
-  const members = rows('members');
-  if (members.length === 0)
+function storedMembers({ file }: OpenedSnapshot): Membership {
+  const membership = membershipIn(file);
+  if (membership.members.length === 0)
     throw refused('there is no .snap file, and the database has no members');
-  return membershipOf({ members, removed: rows('members_removed'), facts: rows('cluster') });
+  return membership;
 }
 
 /**

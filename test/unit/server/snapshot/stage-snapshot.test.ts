@@ -3,6 +3,8 @@ import { before, describe, it } from 'node:test';
 import { BackendError, Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { loadMeta } from '../../../../src/mvcc/index.ts';
+import { memberJson } from '../../../../src/server/cluster/member.ts';
+import { storedMembership } from '../../../../src/server/cluster/stored-membership.ts';
 import { receiveSnapshot } from '../../../../src/server/snapshot/receive-snapshot.ts';
 import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
 import {
@@ -16,6 +18,7 @@ import { SimDisks } from '../../../sim/sim-disks.ts';
 import {
   filledState,
   inParts,
+  MEMBER,
   memoryGrowingFiles,
   namedRows,
   noPause,
@@ -45,7 +48,7 @@ class Machine {
     this.disks = disks;
   }
 
-  static async make(): Promise<Machine> {
+  static async make(snapshot = bytes): Promise<Machine> {
     const files = new MemoryFileSystem();
     files.makeDirectory(SNAP);
     files.syncDirectory('/');
@@ -57,7 +60,7 @@ class Machine {
     await batch.commit();
     await backend.close();
     const ports = { received: machine.received, createFile: memoryGrowingFiles(files) };
-    await receiveSnapshot(PLACE, inParts(bytes, 32_768), { ...ports, yieldTurn: noPause });
+    await receiveSnapshot(PLACE, inParts(snapshot, 32_768), { ...ports, yieldTurn: noPause });
     return machine;
   }
 
@@ -118,6 +121,21 @@ describe('stage a snapshot', () => {
     await staged.backend.close();
     await current.close();
     assert.equal(await machine.found(), 'old');
+  });
+
+  it("stale member rows of etcd 3.5 -> corrected by the message's configuration", async () => {
+    const state = await filledState(1);
+    for (const stale of [{ isLearner: true }, { id: 8n }, { id: 9n }]) {
+      const member = { ...MEMBER, ...stale };
+      state.buffer.put(Bucket.members, utf8Bytes(`${member.id}`), utf8Bytes(memberJson(member)));
+    }
+    const staged = await (await Machine.make(await snapshotBytes(state))).stage();
+    assert.deepEqual(await storedMembership(staged.backend), {
+      members: [MEMBER, { ...MEMBER, id: 9n, isLearner: true }],
+      removed: [0x1fn, 8n],
+      version: '3.6.0',
+      downgradeTarget: undefined,
+    });
   });
 
   it('adopted -> the next start opens it, and the former is gone', async () => {
