@@ -251,6 +251,11 @@ export class Lessor {
     return lease.ttlS;
   }
 
+  /** Whether the lease exists, and its time is over. Only the primary can tell: elsewhere false. */
+  isExpired(id: LeaseId, nowMs: number): boolean {
+    return this.isPrimary && (this.#leases.get(id)?.expiryMs ?? Infinity) <= nowMs;
+  }
+
   /** Whether the lease has a checkpointed remainder, which is to be reset before a renewal. */
   isCheckpointed(id: LeaseId): boolean {
     return (this.#leases.get(id)?.remainingTtlS ?? 0) > 0;

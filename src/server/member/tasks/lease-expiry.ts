@@ -72,11 +72,13 @@ export class LeaseExpiry {
 
   #revokeNext(): void {
     // A member that leads no more must not end leases: the new leader may have renewed them.
-    const { member, leadership } = this.#ports;
-    if (!member.lessor.isPrimary || !leadership.isSure) this.#expired = [];
+    const { member, clock, leadership } = this.#ports;
+    if (!leadership.isSure) this.#expired = [];
     while (this.#inFlight < REVOKES_IN_FLIGHT) {
       const lease = this.#expired.shift();
       if (lease === undefined) return;
+      // While it waited, a new term may have extended the lease, or its ID may have been reused.
+      if (!member.lessor.isExpired(lease, clock.monotonicMs())) continue;
       this.#inFlight += 1;
       this.#ports.revoke(lease, () => {
         this.#inFlight -= 1;

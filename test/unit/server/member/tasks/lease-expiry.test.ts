@@ -68,6 +68,15 @@ describe('lease expiry', () => {
     assert.deepEqual([finish(), lessor.size], [16, 4]);
   });
 
+  it('NODE-I6: elected again while revocations are pending -> no further lease is revoked', () => {
+    const { waiting, expiry, lessor } = setUp(100);
+    expiry.loop();
+    lessor.demote();
+    lessor.promote(60_000, 0);
+    for (const { done } of waiting.splice(0)) done();
+    assert.equal(waiting.length, 0);
+  });
+
   it('the last loop is not done -> the next one adds nothing', () => {
     const { waiting, expiry } = setUp(100);
     expiry.loop();
