@@ -19,6 +19,7 @@ import { ConfigError } from '../config/errors.ts';
 import { memberUrlTexts } from '../config/member-url.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { ReconfigurationDone } from '../member/peers/reconfiguration.ts';
+import { tokenOf } from './callers.ts';
 import { type ServiceEntry, unary } from './decoded-request.ts';
 import { failureOf, rpcFailure } from './rpc-errors.ts';
 
@@ -42,7 +43,7 @@ export function clusterService(member: MemberView): ServiceEntry[] {
       if (urls !== undefined) reconfiguration.updatePeerURLs(request.ID, request.peerURLs, done);
     }),
     unary('/etcdserverpb.Cluster/MemberPromote', MemberPromoteRequest, (call, { ID }) =>
-      reconfiguration.promote(ID, answer(call, member, MemberPromoteResponse)),
+      reconfiguration.promote(ID, answer(call, member, MemberPromoteResponse), tokenOf(call)),
     ),
   ];
 }

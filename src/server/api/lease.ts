@@ -1,11 +1,13 @@
 /** The Lease service. Grants and revocations go through raft; the leader alone renews leases. */
 import type { AuthError, Identity } from '../../auth/index.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { LeaseId } from '../../base/ids.ts';
 import type { Steps } from '../../base/steps.ts';
 import { type BidiCall, type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
 import type { LeaseInfo } from '../../lease/index.ts';
+import type { Store } from '../../mvcc/index.ts';
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -120,7 +122,7 @@ function timeToLive(call: UnaryCall, request: LeaseTimeToLiveRequest, service: S
       return refusal === undefined;
     };
     // Checked again after the leader's answer, since permissions may have changed.
-    if (mayShow()) askTimeToLive(call, request, member, mayShow);
+    if (mayShow()) askTimeToLive(call, request, member, { identity, mayShow });
   });
 }
 
@@ -128,7 +130,7 @@ function askTimeToLive(
   call: UnaryCall,
   { ID, keys }: LeaseTimeToLiveRequest,
   member: MemberView,
-  mayShow: () => boolean,
+  { identity, mayShow }: { readonly identity: Identity; mayShow(): boolean },
 ): void {
   const { clock, atLeader } = member;
   const question: LeaderRequest<LeaseInfo | undefined> = {
@@ -142,8 +144,19 @@ function askTimeToLive(
     }
     if (!mayShow()) return;
     const lease = answer.value ?? NO_LEASE;
-    encodeTimeToLive({ header: fullHeader(member), ID }, lease, member.store)
-      .then((response) => call.reply(keys ? response : joined(response)))
+    // The leader may know keys of the lease that this member has not applied yet.
+    const access = member.auth.keyAccess(identity);
+    let denial: AuthError | undefined;
+    const visitKeys: Store['visitKeys'] = (all, visit) =>
+      member.store.visitKeys(all, (key) => {
+        denial ??= access.refusalToRead({ key, rangeEnd: EMPTY_BYTES });
+        visit(key);
+      });
+    encodeTimeToLive({ header: fullHeader(member), ID }, lease, { visitKeys })
+      .then((response) => {
+        if (denial === undefined) call.reply(keys ? response : joined(response));
+        else call.fail(rpcFailure(denial));
+      })
       .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
   });
 }

@@ -47,9 +47,12 @@ export function memberJson(member: ClusterMember): string {
   return `{${fields.join(',')}}`;
 }
 
-/** The context of a change of peer URLs, which leaves everything else as it is. */
-export function updateJson(id: MemberId, peerURLs: readonly string[]): string {
-  return memberJson({ id, peerURLs, isLearner: false, name: '', clientURLs: [] });
+/**
+ * The context of a change of peer URLs. etcd-ts applies only the URLs, but etcd up to 3.5.30 and
+ * 3.6.11 also copies `isLearner` into its member list, and then ignores the learner's promotion.
+ */
+export function updateJson(id: MemberId, peerURLs: readonly string[], isLearner: boolean): string {
+  return memberJson({ id, peerURLs, isLearner, name: '', clientURLs: [] });
 }
 
 /** The context of a change that makes a voter of a learner. */

@@ -114,6 +114,7 @@ export function assembleMember(
       raft,
       peers: transport,
       whenApplied: (read) => requests.whenApplied(read),
+      linearizable: (read) => requests.linearizable(read),
       propose: (change, done) => requests.configure(change, done),
       promoteAtLeader: peers.promoteAtLeader,
       promotions: meters.promotions,

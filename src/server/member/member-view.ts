@@ -16,6 +16,7 @@ import type { HealthConditions } from './health-conditions.ts';
 import type { WaitingRead } from './node/reads.ts';
 import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
+import type { Leadership } from './peers/leadership.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 
@@ -44,6 +45,7 @@ export interface MemberView {
   readonly reconfiguration: Reconfiguration;
   /** To be asked before the leader renews a lease. */
   readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
+  readonly leadership: Pick<Leadership, 'confirm'>;
   /** Asks the leader, which may be this member, for what only a leader can tell. */
   readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
   /** Hands leadership over to a voter, as leader; `done` is called once. */

@@ -56,7 +56,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
-    return this.#askLeader(peerURLs, ({ membership }) => membership.promote(id, undefined));
+    return this.#askLeader(peerURLs, ({ membership }) => membership.promote(id));
   }
 
   abortLeaseRequests(): void {

@@ -32,7 +32,11 @@ export interface LeaderRequests {
     withKeys: boolean,
   ): Promise<LeaseInfo | undefined>;
   /** Makes a learner a voter, and resolves with all members as they are then. */
-  promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]>;
+  promote(
+    peerURLs: readonly string[],
+    id: MemberId,
+    token?: string,
+  ): Promise<readonly ClusterMember[]>;
   /** Makes all pending lease requests reject. Promotions continue: they are not idempotent. */
   abortLeaseRequests(): void;
 }

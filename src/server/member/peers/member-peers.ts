@@ -18,7 +18,7 @@ import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts'
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
 import type { Leadership } from './leadership.ts';
 import { PeerLinks } from './peer-links.ts';
-import type { ReconfigurationDone } from './reconfiguration.ts';
+import type { PromoteAtLeader, ReconfigurationDone } from './reconfiguration.ts';
 import type { Removal } from './removal.ts';
 
 /** The member, as {@link MemberPeers} needs it. */
@@ -41,7 +41,7 @@ export interface MemberPeersPorts {
 export class MemberPeers {
   readonly atLeader: LeaderRequestHandler;
   /** Has the leader promote a learner; undefined for a member that can ask nobody. */
-  readonly promoteAtLeader: ((id: MemberId, done: ReconfigurationDone) => void) | undefined;
+  readonly promoteAtLeader: PromoteAtLeader | undefined;
   readonly #electionTimeoutMs: number;
   readonly #owner: PeersOwner;
   readonly #ports: MemberPeersPorts;
@@ -69,7 +69,9 @@ export class MemberPeers {
       whenApplied,
     });
     this.promoteAtLeader =
-      ports.requests === undefined ? undefined : (id, done) => this.#promote(id, done);
+      ports.requests === undefined
+        ? undefined
+        : (id, token, done) => this.#promote(id, token, done);
     this.#links = new PeerLinks(owner, ports.transport);
     this.#transfers = new LeaderTransfers(options, { raft, clock });
   }
@@ -148,8 +150,9 @@ export class MemberPeers {
     return longest?.id;
   }
 
-  #promote(id: MemberId, done: ReconfigurationDone): void {
-    const there = (leader: LeaderRequests, urls: readonly string[]) => leader.promote(urls, id);
+  #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
+    const there = (leader: LeaderRequests, urls: readonly string[]) =>
+      leader.promote(urls, id, token);
     this.atLeader.ask({ there }, ({ value: members, error }) =>
       done(error === undefined ? { members } : { error }),
     );

@@ -37,6 +37,12 @@ export type ReconfigurationDone = (
     | { readonly error?: undefined; readonly members: readonly ClusterMember[] },
 ) => void;
 
+export type PromoteAtLeader = (
+  id: MemberId,
+  token: string | undefined,
+  done: ReconfigurationDone,
+) => void;
+
 export interface ReconfigurationPorts {
   readonly member: { readonly cluster: Cluster };
   readonly raft: {
@@ -49,13 +55,14 @@ export interface ReconfigurationPorts {
   readonly logger: Logger;
   /** Runs a read when everything committed by now is applied. */
   readonly whenApplied: (read: WaitingRead) => void;
+  readonly linearizable: (read: WaitingRead) => void;
   readonly propose: (change: ProposedChange, done: ConfChangeDone) => void;
   readonly promotions: PromotionCounters;
   /**
    * Asks the leader, which alone knows how much of the log a learner has; without it followers
    * refuse.
    */
-  readonly promoteAtLeader?: ((id: MemberId, done: ReconfigurationDone) => void) | undefined;
+  readonly promoteAtLeader?: PromoteAtLeader | undefined;
 }
 
 export class Reconfiguration {
@@ -95,24 +102,32 @@ export class Reconfiguration {
   }
 
   updatePeerURLs(id: MemberId, peerURLs: readonly string[], done: ReconfigurationDone): void {
-    const context = utf8Bytes(updateJson(id, peerURLs));
-    const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
-    this.#propose({ change, refusal: () => undefined }, done);
+    const { member, linearizable } = this.#ports;
+    const isLearner = (): boolean => member.cluster.member(id)?.isLearner === true;
+    const run = (): void => {
+      const context = utf8Bytes(updateJson(id, peerURLs, isLearner()));
+      const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
+      this.#propose({ change, refusal: () => undefined }, done);
+    };
+    // The learner's promotion may have been acknowledged by another member already.
+    if (isLearner()) linearizable({ run, fail: (error) => done({ error }) });
+    else run();
   }
 
   /**
    * Makes a learner a voter. Only the leader can tell whether the learner has enough of the log.
+   * `token` is the caller's auth token, which an etcd leader checks again.
    */
-  promote(id: MemberId, done: ReconfigurationDone): void {
+  promote(id: MemberId, done: ReconfigurationDone, token?: string): void {
     this.#ports.whenApplied({
-      run: () => this.#promote(id, done),
+      run: () => this.#promote(id, token, done),
       fail: (error) => done({ error }),
     });
   }
 
-  #promote(id: MemberId, done: ReconfigurationDone): void {
+  #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
     const { raft, promoteAtLeader } = this.#ports;
-    if (!raft.isLeader && promoteAtLeader !== undefined) return promoteAtLeader(id, done);
+    if (!raft.isLeader && promoteAtLeader !== undefined) return promoteAtLeader(id, token, done);
     const counted = this.#counted(done);
     if (this.checkLearner === undefined) return this.#promoteHere(id, counted);
     void this.checkLearner(id).then((error) =>

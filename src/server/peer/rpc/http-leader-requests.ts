@@ -71,8 +71,18 @@ export class HttpLeaderRequests implements LeaderRequests {
     return found;
   }
 
-  async promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
-    const request = { ...POST, path: `/members/promote/${id}`, timeoutMs: this.#timeoutMs };
+  async promote(
+    peerURLs: readonly string[],
+    id: MemberId,
+    token?: string,
+  ): Promise<readonly ClusterMember[]> {
+    const headers = { ...POST.headers, ...(token !== undefined && { Authorization: token }) };
+    const request = {
+      ...POST,
+      headers,
+      path: `/members/promote/${id}`,
+      timeoutMs: this.#timeoutMs,
+    };
     const response = await firstResponse(peerURLs, (peerURL) =>
       requestPeer({ ...request, peerURL }, this.#promoteAgents),
     );

@@ -13,6 +13,7 @@ import {
   ResponseHeader,
 } from '../../../pb/index.ts';
 import { encodeInternalResponse, encodeTimeToLive } from '../../api/lease-keys.ts';
+import { ServerError } from '../../cluster/server-error.ts';
 import { sendText } from '../../http/answers.ts';
 import { PeerError } from '../peer-error.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
@@ -85,7 +86,8 @@ async function readRequest<T>(call: PeerCall, codec: MessageCodec<T>): Promise<T
 }
 
 /**
- * Waits until all committed entries are applied. False when that took too long: 408 was answered.
+ * Waits until all committed entries are applied. If that fails or takes too long, responds with 408
+ * and returns false; the follower then retries.
  */
 async function isApplied({ response, services, scheduler }: PeerCall): Promise<boolean> {
   const inTime = await new Promise<boolean>((resolve, reject) => {
@@ -93,7 +95,7 @@ async function isApplied({ response, services, scheduler }: PeerCall): Promise<b
     services.leases
       .whenApplied()
       .then(() => resolve(true))
-      .catch(reject)
+      .catch((error: unknown) => (error instanceof ServerError ? resolve(false) : reject(error)))
       .finally(() => timer.cancel());
   });
   if (!inTime) {

@@ -8,7 +8,6 @@ import type { MemberId } from '../../../base/ids.ts';
 import { type ClusterMember, goJson, hexId, memberJson } from '../../cluster/member.ts';
 import { allowMethod, sendJson, sendText } from '../../http/answers.ts';
 import type { PeerCall } from './peer-call.ts';
-import { field } from './request-checks.ts';
 
 export const PROMOTE_PREFIX = '/members/promote/';
 
@@ -40,7 +39,7 @@ export async function answerPromote(call: PeerCall): Promise<void> {
     return;
   }
   try {
-    const members = await services.membership.promote(id, field(request, 'authorization'));
+    const members = await services.membership.promote(id);
     sendJson(response, 200, membersJson(members));
   } catch (error) {
     const refusal = error instanceof CodedError ? REFUSALS.get(String(error.code)) : undefined;

@@ -26,10 +26,13 @@ export interface PeerMembership {
   members(): readonly ClusterMember[];
   /**
    * Makes a learner a voter, which only a leader can; resolves with the members as they are then.
-   * `token` is the auth token in the request. Rejects with MEMBERSHIP_ID_NOT_FOUND,
-   * MEMBERSHIP_NOT_LEARNER, SERVER_LEARNER_NOT_READY, or any other error.
+   * Rejects with MEMBERSHIP_ID_NOT_FOUND, MEMBERSHIP_NOT_LEARNER, SERVER_LEARNER_NOT_READY, or any
+   * other error.
+   *
+   * It needs no auth token. The forwarding member has checked its caller, who may have only a
+   * certificate, and a peer can propose any membership change through raft anyway.
    */
-  promote(id: MemberId, token: string | undefined): Promise<readonly ClusterMember[]>;
+  promote(id: MemberId): Promise<readonly ClusterMember[]>;
 }
 
 /** Hashes of the key space, for the corruption checks of other members. */
@@ -43,7 +46,11 @@ export interface PeerHashes {
 
 /** The leases of the leader, whom other members ask for their clients. */
 export interface PeerLeases {
-  /** Resolves when this member has applied all entries that are committed now. */
+  /**
+   * Resolves when this member has applied all entries that are committed now. A leader that was
+   * paused first finds out whether it still leads: by its own clock, leases that its successor has
+   * renewed are expired. Rejects with a ServerError.
+   */
   whenApplied(): Promise<void>;
   /**
    * Renews a lease; resolves with its TTL in seconds. Rejects with LEASE_NOT_FOUND or
@@ -77,7 +84,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
     leases: {
       whenApplied: () =>
         new Promise((run, fail) => {
-          member.whenApplied({ run, fail });
+          member.leadership.confirm({ run: () => member.whenApplied({ run, fail }), fail });
         }),
       renew: async (id) => {
         await new Promise<void>((resolve, reject) => {

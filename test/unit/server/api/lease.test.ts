@@ -19,7 +19,11 @@ import {
   leaseService,
   SLICE_LEASES,
 } from '../../../../src/server/api/lease.ts';
+import { ServerError } from '../../../../src/server/cluster/server-error.ts';
+import type { WaitingRead } from '../../../../src/server/member/node/reads.ts';
+import { memberServices } from '../../../../src/server/peer/serve/peer-services.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import { usersMember } from '../../../support/auth/sim-users.ts';
 import { FakeBidiCall, type FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 
@@ -135,6 +139,27 @@ describe('lease service', () => {
     const again = sim.unary('/etcdserverpb.Lease/LeaseRevoke', LeaseRevokeRequest, { ID: 7n });
     await sim.until(() => again.isOver);
     assert.equal(again.failure?.code, 'NotFound');
+  });
+
+  it("the leader's response has a key that the user may not read -> denied", async (t) => {
+    const users = await usersMember();
+    const { sim } = users.as('u');
+    // As on a follower that has not applied the lease yet.
+    const value = { remainingTtlS: 5, grantedTtlS: 10, keys: [Buffer.from('u')] };
+    t.mock.method(sim.member.atLeader, 'ask', (_: unknown, done: (answer: object) => void) =>
+      done({ value }),
+    );
+    assert.equal(await users.told(timeToLive(sim, 7n, true)), 'OK');
+    value.keys.push(Buffer.from('x'));
+    assert.equal(await users.told(timeToLive(sim, 7n, true)), 'permission denied');
+  });
+
+  it('a paused leader -> confirms that it leads before it serves a forwarded request', async (t) => {
+    const sim = await started();
+    const deposed = new ServerError('SERVER_NOT_LEADER', 'not leader');
+    t.mock.method(sim.member.leadership, 'confirm', (read: WaitingRead) => read.fail(deposed));
+    const version = { clusterVersion: undefined, storageVersion: undefined };
+    await assert.rejects(memberServices(sim.member, version).leases.whenApplied(), deposed);
   });
 
   it('a leader whose leases are not its own yet -> answers when they are', async () => {

@@ -181,8 +181,8 @@ describe('member peers', () => {
           ? outcome.members.map(({ id }) => id)
           : (outcome.error as ServerError).code,
       );
-    peers.promoteAtLeader?.(4n, done);
-    peers.promoteAtLeader?.(5n, done);
+    peers.promoteAtLeader?.(4n, undefined, done);
+    peers.promoteAtLeader?.(5n, undefined, done);
     for (let times = 0; times < 10; times++) await pass(10);
     assert.deepEqual(ends, [[4n]]);
     for (let times = 0; times < 70; times++) await pass(101);

@@ -90,7 +90,7 @@ describe('peer services', () => {
       assert.equal(headers['x-etcd-cluster-id'], 'cdef');
     });
 
-    it('promote: id and token go to the member -> its members come back', async () => {
+    it('promote: the ID goes to the member -> its members come back', async () => {
       const asked: unknown[] = [];
       const promote = (...args: unknown[]): Promise<typeof MEMBERS> => {
         asked.push(args);
@@ -99,7 +99,7 @@ describe('peer services', () => {
       services.membership = { ...NO_SERVICES.membership, promote };
       const answer = await told('/members/promote/18446744073709551615');
       assert.deepEqual(answer, [200, MEMBERS_JSON]);
-      assert.deepEqual(asked, [[2n ** 64n - 1n, 'token']]);
+      assert.deepEqual(asked, [[2n ** 64n - 1n]]);
     });
 
     for (const [code, expected] of [

@@ -1,0 +1,45 @@
+/** Requests about a learner that go through an etcd-ts follower to an etcd leader. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Metadata } from '@grpc/grpc-js';
+import { call, type Fields } from '../support/grpc-client.ts';
+import { LiveCluster } from '../support/live-cluster.ts';
+import { freePort, liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { STABLE_LEADER } from '../support/stable-leader.ts';
+
+const skip = liveSkipReason('etcd');
+
+it('an update keeps the learner, and a promotion carries the auth token', { skip }, async (t) => {
+  const flags = [STABLE_LEADER, '--strict-reconfig-check=false', '--bcrypt-cost=4'];
+  const cluster = await LiveCluster.start(2, { kind: ['etcd', 'etcd-ts'], flags });
+  t.after(() => cluster.dispose());
+  const [leader, follower] = cluster.members as [MemberProcess, MemberProcess];
+  await cluster.moveLeader(leader);
+  const request = (method: string, fields: Fields, metadata = new Metadata()) =>
+    call(cluster.client(follower), `/etcdserverpb.${method}`, fields, metadata);
+  const peerURLs = async () => [`http://127.0.0.1:${await freePort()}`];
+
+  // Before 3.6, etcd drops a membership change that follows another one without an entry between.
+  await request('Auth/UserAdd', { name: 'root', password: 'secret' });
+  const added = await request('Cluster/MemberAdd', { peerURLs: await peerURLs(), isLearner: true });
+  const { ID } = added['member'] as Fields;
+  await request('Auth/RoleAdd', { name: 'root' });
+  await request('Cluster/MemberUpdate', { ID, peerURLs: await peerURLs() });
+  await call(cluster.client(leader), '/etcdserverpb.Auth/UserGrantRole', {
+    user: 'root',
+    role: 'root',
+  });
+  const listed = await call(cluster.client(leader), '/etcdserverpb.Cluster/MemberList', {});
+  const learners = (listed['members'] as Fields[]).filter(({ isLearner }) => isLearner === true);
+  assert.deepEqual(
+    learners.map((learner) => learner['ID']),
+    [ID],
+  );
+
+  await request('Auth/AuthEnable', {});
+  const { token } = await request('Auth/Authenticate', { name: 'root', password: 'secret' });
+  const metadata = new Metadata();
+  metadata.set('token', String(token));
+  // The leader checks the token first, and then finds that the learner has not started.
+  await assert.rejects(request('Cluster/MemberPromote', { ID }, metadata), /in sync with leader/);
+});
