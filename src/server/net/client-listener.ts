@@ -119,6 +119,7 @@ export class ClientListener {
     this.#isProvisional = false;
     this.#takers = servers;
     servers.http.on('request', this.#onRequest);
+    limitLaterHeaders(servers.http, this.#options.readHeaderTimeoutMs);
     for (const [socket, port] of this.#early) this.#receive(socket, port);
     this.#early.clear();
   }
@@ -283,4 +284,13 @@ export class ClientListener {
     clearTimeout(this.#undecided.get(socket));
     this.#undecided.delete(socket);
   }
+}
+
+/**
+ * Limits the time from the first to the last byte of every header of a kept connection. Node starts
+ * this check at the event `listening`, which a server that is given its connections never gets.
+ */
+function limitLaterHeaders(http: HttpServer, headersTimeout: number): void {
+  const connectionsCheckingInterval = Math.ceil(headersTimeout / 10);
+  Object.assign(http, { headersTimeout, connectionsCheckingInterval }).emit('listening');
 }

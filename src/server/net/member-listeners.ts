@@ -15,6 +15,7 @@ import {
 import { MemoryBudget } from '../../http2/index.ts';
 import type { Config } from '../config/config.ts';
 import { isSecure, type ListenPoint, listenPoints, type Traffic } from '../config/listen-points.ts';
+import type { MemberUrl } from '../config/member-url.ts';
 import type { CertificateFiles } from '../config/tls-config.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
@@ -214,10 +215,19 @@ export function servesClientsOnPeerPorts(config: Config): boolean {
   const { listenClientUrls, listenPeerUrls, clientTls, peerTls } = config;
   // The peer ports are served before `--root-password-file` has enabled authentication.
   if (config.rootPasswordFile !== '') return false;
-  if (!listenClientUrls.every(isSecure)) return true;
+  // A client URL that only this machine can reach opens nothing to the network.
+  const comparable = listenClientUrls.filter(
+    (url) => listenPeerUrls.every(isLocal) || !isLocal(url),
+  );
+  if (comparable.length === 0) return false;
+  if (!comparable.every(isSecure)) return true;
   const asksClients = clientTls?.requiresClientCert === true;
   const asksPeers = peerTls.accepting?.requiresClientCert === true;
   return listenPeerUrls.every(isSecure) && (asksPeers || !asksClients);
+}
+
+function isLocal(url: MemberUrl): boolean {
+  return !('host' in url) || /^(localhost|::1|127(\.\d+){3})$/.test(url.host);
 }
 
 function logSocketReuse({ socketReuse }: Config, logger: NamedLogger): void {

@@ -190,6 +190,16 @@ describe('ClientListener: header timeout', () => {
     });
   }
 
+  it('a whole request, half a header and then silence -> 408, closed', async () => {
+    await withListener({ readHeaderTimeoutMs: 300 }, async (ports) => {
+      const socket = ports.dial();
+      socket.write('GET /a HTTP/1.1\r\nhost: x\r\n\r\n');
+      await once(socket, 'data');
+      socket.write('GET /b HTTP/1.1\r\nhost:');
+      assert.match(await received(socket), /^HTTP\/1.1 408 /);
+    });
+  });
+
   it('connections whose header came in time -> stay open after it', async () => {
     await withListener({ readHeaderTimeoutMs: 150 }, async (ports) => {
       const client = new BytesClient(ports.port);

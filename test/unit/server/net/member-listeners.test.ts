@@ -46,6 +46,24 @@ describe('servesClientsOnPeerPorts: only where that is no way around TLS', () =>
     }
   }
 
+  for (const [clients, isServed] of [
+    ['http://127.0.0.1:1', false],
+    ['http://[::1]:1,unix://socket:1', false],
+    ['http://localhost:1,https://10.0.0.1:2', false],
+    ['http://localhost:1,http://0.0.0.0:2', true],
+  ] as const) {
+    it(`clients ${clients}, plain peers on the network -> ${isServed}`, async () => {
+      const argv = [
+        '--advertise-client-urls=http://localhost:1',
+        `--listen-client-urls=${clients}`,
+        '--listen-peer-urls=http://10.0.0.1:3',
+        '--cert-file=c',
+        '--key-file=k',
+      ];
+      assert.equal(servesClientsOnPeerPorts((await load({ argv })).config), isServed);
+    });
+  }
+
   it('--root-password-file -> false, since auth may not be enabled yet', async () => {
     const { config } = await load({ argv: ['--root-password-file=password'] });
     assert.equal(servesClientsOnPeerPorts(config), false);
