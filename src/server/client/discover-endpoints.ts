@@ -1,4 +1,5 @@
 /** Finds the endpoints of a cluster by its DNS domain: SRV records of `_etcd-client(-ssl)._tcp`. */
+import { isIP } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { NameResolver, ServiceRecord } from '../config/name-resolver.ts';
@@ -64,7 +65,9 @@ async function namedEndpoints(
   ] as const) {
     try {
       for (const record of await names.services(service, domain)) {
-        const target = record.target.replace(/\.$/, '');
+        // A target is an absolute name. Without its dot, a search domain could shadow it.
+        const name = record.target.replace(/\.$/, '');
+        const target = isIP(name) === 0 ? `${name}.` : name;
         found.push({ ...record, target, url: `${scheme}://${hostAndPort(target, record.port)}` });
       }
     } catch (error) {

@@ -57,7 +57,8 @@ export function withBypass(system: Lookup, direct: Lookup): LookupFunction {
       answered(...result);
     };
     sharedSystem(name, options, finish);
-    if (inFlight <= SYSTEM_LOOKUPS_MAX) return;
+    // Unlike Go, the system finds no name with a final dot in `/etc/hosts`.
+    if (inFlight <= SYSTEM_LOOKUPS_MAX && !name.endsWith('.')) return;
     sharedDirect(name, options, (error, address, family) => {
       if (error === null) finish(null, address, family);
     });

@@ -23,7 +23,7 @@ it('only endpoints count whose certificate is for the domain', async () => {
     const names = new FakeNames({
       services: {
         'etcd-client-ssl-x.a.example': records,
-        'etcd-client-x.a.example': [{ target: 'plain.', port: 1 }],
+        'etcd-client-x.a.example': [{ target: 'plain', port: 1 }],
       },
     });
     const discovery = { domain: 'a.example', serviceName: 'x', trustedCaFile: files.caFile };
@@ -34,7 +34,10 @@ it('only endpoints count whose certificate is for the domain', async () => {
       [`https://${servers[0]?.endpoint}`],
     );
     const [warning = ''] = log.warnings;
-    assert.match(warning, /failed to dial \(.*not a\.example.*\),"http:\/\/plain:1" is insecure$/);
+    assert.match(
+      warning,
+      /failed to dial \(.*not a\.example.*\),"http:\/\/plain\.:1" is insecure$/,
+    );
     const all = await discoverEndpoints({ ...discovery, isInsecure: true }, ports);
     assert.equal(all.length, 3);
   } finally {

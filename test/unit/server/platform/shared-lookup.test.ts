@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { LookupFunction } from 'node:net';
 import { describe, it } from 'node:test';
-import { shared, withBypass } from '../../../../src/server/platform/shared-lookup.ts';
+import { addressesOf, shared, withBypass } from '../../../../src/server/platform/shared-lookup.ts';
 
 type Answered = Parameters<LookupFunction>[2];
 
@@ -54,6 +54,10 @@ describe('lookups while libuv runs as many as it can', () => {
     direct.get('live')?.(null, '10.0.0.1', 4);
     system.get('live')?.(null, '10.0.0.2', 4);
     assert.deepEqual(results, ['10.0.0.1']);
+  });
+
+  it('an absolute name that only the hosts file has -> found', async () => {
+    assert.ok((await addressesOf('localhost.')).includes('127.0.0.1'));
   });
 
   it('the direct lookup fails -> the system decides', () => {
