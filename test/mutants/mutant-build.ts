@@ -1,6 +1,6 @@
 /**
  * A build of the simulator with one safeguard disabled: a copy of the compiled project in a
- * temporary directory, in which only the mutated source file is recompiled.
+ * temporary directory, in which only the mutated source files are recompiled.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -49,15 +49,17 @@ export class MutantBuild {
 
   /** Types are not looked at: what a line that is gone has used may be used by nobody now. */
   #compile(mutant: Mutant): void {
-    const { file } = mutant;
-    const path = join(this.folder, file);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, mutated(readFileSync(join(PROJECT_FOLDER, file), 'utf8'), mutant));
+    const files = mutated(mutant, (file) => readFileSync(join(PROJECT_FOLDER, file), 'utf8'));
+    for (const [file, text] of files) {
+      const path = join(this.folder, file);
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, text);
+    }
     const config = {
       extends: join(PROJECT_FOLDER, 'tsconfig.json'),
       compilerOptions: { rootDir: '.', outDir: 'dist', noCheck: true, noResolve: true, types: [] },
       include: [],
-      files: [file],
+      files: [...files.keys()],
     };
     writeFileSync(join(this.folder, 'tsconfig.json'), JSON.stringify(config));
     const compiler = join(PROJECT_FOLDER, 'node_modules', '.bin', 'tsc');

@@ -1,13 +1,18 @@
-/** A safety line of the source, and what stands there while it is switched off. */
-export interface Mutant {
-  /** Short, in kebab case; unique. */
-  readonly name: string;
+export interface Edit {
   /** Path from the root of the project. */
   readonly file: string;
   /** Source text that stands in the file exactly once. */
   readonly text: string;
   /** Takes its place; need not fit in types, but has to be a program still. */
   readonly replacement: string;
+}
+
+/** An edit of the source that disables a safeguard. */
+export interface Mutant extends Edit {
+  /** Short, in kebab case; unique. */
+  readonly name: string;
+  /** For a bug that takes several edits. */
+  readonly moreEdits?: readonly Edit[];
   /** What the member does wrong from then on. */
   readonly breaks: string;
   /** It shows in runs about auth. */
@@ -21,11 +26,16 @@ export class MutantError extends Error {
   override readonly name = 'MutantError';
 }
 
-/** The source with the line switched off. Throws MutantError. */
-export function mutated(source: string, { name, file, text, replacement }: Mutant): string {
-  const parts = source.split(text);
-  if (parts.length !== 2) {
-    throw new MutantError(`${name}: its text is ${parts.length - 1} times in ${file}, not once`);
+/** The text of each file that `mutant` edits, by path. Throws MutantError. */
+export function mutated(mutant: Mutant, read: (file: string) => string): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const { file, text, replacement } of [mutant, ...(mutant.moreEdits ?? [])]) {
+    const parts = (files.get(file) ?? read(file)).split(text);
+    if (parts.length !== 2) {
+      const times = parts.length - 1;
+      throw new MutantError(`${mutant.name}: its text is ${times} times in ${file}, not once`);
+    }
+    files.set(file, parts.join(replacement));
   }
-  return parts.join(replacement);
+  return files;
 }

@@ -129,6 +129,32 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     breaks: 'a leader answers reads without knowing that it still leads',
   },
   {
+    name: 'reads-by-repeated-context',
+    file: 'src/raft/read-only-queue.ts',
+    text: 'writeU64Be(context, 0, this.#newest);',
+    replacement: 'context.set(this.#pending.at(-1).context);',
+    moreEdits: [
+      {
+        file: 'src/raft/read-only-queue.ts',
+        text: 'const match = readU64Be(context, 0);',
+        replacement: `const at = this.#pending.findIndex((read) => read.context.join() === context.join());
+          const match = at < 0 ? 0 : this.#newest - this.#pending.length + at + 1;`,
+      },
+      {
+        file: 'src/server/member/node/reads.ts',
+        text: 'round.requestIds.push(this.#ports.requestReadIndex());',
+        replacement: 'this.#ports.repeat(readContext(round.requestIds[0]));',
+      },
+      {
+        file: 'src/server/member/node/member-node.ts',
+        text: 'requestReadIndex: () => this.#requestReadIndex(),',
+        replacement: `requestReadIndex: () => this.#requestReadIndex(),
+          repeat: (context) => ports.raft.readIndex(context),`,
+      },
+    ],
+    breaks: 'a delayed heartbeat response confirms a retry of its read, and the reads before that',
+  },
+  {
     name: 'reads-early-in-term',
     file: 'src/raft/reads.ts',
     text: 'if (state.log.commit < leader.termStart) leader.earlyReads.push(request);',

@@ -17,6 +17,11 @@ export interface ClockSkew {
 /** Wall time at the start of every simulation. */
 const EPOCH_MS = 1_700_000_000_000;
 
+/** At the end of a pause, queues of the same rank are interleaved. */
+const RANKS = 8;
+/** Far below any network delay, so that new input does not overtake buffered input. */
+const RANK_MS = 1e-7;
+
 export class ProcessTime implements Scheduler, Clock, TaskOwner {
   readonly time: SimTime;
   readonly skew: ClockSkew;
@@ -60,10 +65,10 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
 
   /**
    * Runs `run` here when so much of the common time has passed: something from outside. `life`: not
-   * after the end of that one.
+   * after the end of that one. `source`: the connection that it arrives on.
    */
-  arrive(commonMs: number, run: () => void, life?: number): void {
-    if (life === undefined || life === this.#life) this.#add(commonMs, run, undefined);
+  arrive(commonMs: number, run: () => void, life?: number, source?: object): void {
+    if (life === undefined || life === this.#life) this.#add(commonMs, run, undefined, source);
   }
 
   /** Which life of the process this is; {@link clear} ends it. */
@@ -86,18 +91,18 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
   }
 
   /**
-   * What came due meanwhile runs now, in its order; periodic tasks before or behind the others. What
-   * it defers may come between.
+   * Runs the tasks that came due meanwhile. Like a real event loop, it reads each connection's
+   * buffered input in order, but takes the connections, its periodic timers and its other tasks in
+   * any order. The tasks that one of them defers usually run before the next is taken.
    */
   resume(): void {
     const { time } = this;
     const held = this.#held ?? [];
     this.#held = undefined;
-    const isPeriodicFirst = time.draw() % 2 === 0;
-    const [first, last] = isPeriodicFirst ? [isPeriodic, isSingle] : [isSingle, isPeriodic];
+    const ranks = new Map(held.map((task) => [queueOf(task), time.draw() % RANKS]));
     const draws = held.map(() => time.draw()).sort((a, b) => a - b);
-    for (const [at, task] of [...held.filter(first), ...held.filter(last)].entries()) {
-      task.dueMs = time.nowMs;
+    for (const [at, task] of held.entries()) {
+      task.dueMs = time.nowMs + (ranks.get(queueOf(task)) ?? 0) * RANK_MS;
       task.draw = draws[at] ?? 0;
       time.add(task);
     }
@@ -126,7 +131,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
     task.run();
   }
 
-  #add(commonMs: number, run: () => void, periodMs: number | undefined): Timer {
+  #add(commonMs: number, run: () => void, periodMs: number | undefined, source?: object): Timer {
     const { time } = this;
     const task: SimTask = {
       dueMs: time.nowMs + commonMs,
@@ -134,6 +139,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
       owner: this,
       run,
       periodMs,
+      source,
       life: this.#life,
       isCancelled: false,
     };
@@ -149,12 +155,8 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
   }
 }
 
-function isPeriodic({ periodMs }: SimTask): boolean {
-  return periodMs !== undefined;
-}
-
-function isSingle(task: SimTask): boolean {
-  return !isPeriodic(task);
+function queueOf({ source, periodMs }: SimTask): object | string {
+  return source ?? (periodMs === undefined ? 'once' : 'periodic');
 }
 
 /** The time of one life of a process: who has outlived it gets no turn any more. */

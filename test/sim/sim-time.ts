@@ -21,6 +21,8 @@ export interface SimTask {
   readonly periodMs: number | undefined;
   /** Which life of its owner it belongs to. */
   readonly life: number;
+  /** The connection that it arrives on. Tasks of one connection keep their order across a pause. */
+  source?: object | undefined;
   isCancelled: boolean;
 }
 

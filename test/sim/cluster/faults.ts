@@ -1,40 +1,12 @@
-/** What goes wrong in a run: kinds and how often are drawn from the seed, each run has its own mix. */
+/** Injects the faults of one run's {@link FaultMix}. */
 import type { LogIndex } from '../../../src/base/ids.ts';
 import type { CutKind, Host, LinkQuality } from '../network/sim-network.ts';
 import { GOOD_LINK } from '../network/sim-network.ts';
 import type { SeededRandom } from '../seeded-random.ts';
+import { drawFaultMix, type FaultKind, type FaultMix } from './fault-mix.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimMachine } from './sim-machine.ts';
 
-export const FAULT_KINDS = [
-  'kill',
-  'power',
-  'power-at-call',
-  'disk-error',
-  'slow-disk',
-  'hanging-disk',
-  'hanging-backend',
-  'stop',
-  'pause',
-  'isolate',
-  'split',
-  'one-way',
-  'bad-links',
-  'clients-cut',
-  'wall-clock',
-  'slow-snapshots',
-  'power-at-snapshot',
-  'unseat',
-  'blackout',
-] as const;
-
-export type FaultKind = (typeof FAULT_KINDS)[number];
-
-/** Between two faults, on the average, of the calmest and the wildest run. */
-const CALM_MS = 2500;
-const WILD_MS = 300;
-/** How long a fault that passes lasts, at most. */
-const LASTS_MS = 5000;
 /** Calls to a disk until one of them loses the power, at most. */
 const SOON_CALLS = 6;
 const LATE_CALLS = 60;
@@ -50,6 +22,7 @@ const UNSEAT_LOOK_MS = 2;
 /** How often a suspended write stays so for long, and how long at most. */
 const LONG_WRITE_PERMILLE = 150;
 const LONG_WRITE_MS = 4000;
+const SLOW_LINKS_MAX = 2;
 /** Between two looks who is missing, once all is whole again. */
 const LOOK_MS = 500;
 
@@ -58,9 +31,10 @@ export class Faults {
   readonly counts = new Map<FaultKind, number>();
   readonly #cluster: SimCluster;
   readonly #random: SeededRandom;
-  readonly #kinds: readonly FaultKind[];
-  readonly #everyMs: number;
+  readonly #mix: FaultMix;
   readonly #clients: () => readonly Host[];
+  /** The newest first. */
+  readonly #slowLinks: (readonly [Host, Host])[] = [];
   #isOver = false;
   #strikesSnapshots = false;
   #longWriteEndMs = 0;
@@ -69,9 +43,7 @@ export class Faults {
     this.#cluster = cluster;
     this.#random = random;
     this.#clients = clients;
-    const isCalm = random.chance(50);
-    this.#kinds = isCalm ? [] : FAULT_KINDS.filter(() => random.chance(400));
-    this.#everyMs = WILD_MS + random.upTo(CALM_MS - WILD_MS);
+    this.#mix = drawFaultMix(random);
   }
 
   start(): void {
@@ -105,7 +77,7 @@ export class Faults {
   snapshotSaved(machine: SimMachine, index: LogIndex): void {
     const isReceived = index > (machine.member?.raft.appliedIndex ?? index);
     const isExposed = isReceived
-      ? this.#kinds.includes('power-at-snapshot')
+      ? this.#mix.kinds.includes('power-at-snapshot')
       : this.#strikesSnapshots;
     if (!isExposed || this.#isOver || !this.#random.chance(isReceived ? 667 : 333)) return;
     machine.losePowerAfter(this.#random.below(SNAPSHOT_CALLS));
@@ -128,10 +100,8 @@ export class Faults {
     if (fault === 'cut') {
       // The member misses so many entries that it may need a snapshot before the write resumes.
       const { network, control } = this.#cluster;
-      const links = this.#others([machine.host]).flatMap((other) => [
-        [other, machine.host] as const,
-        [machine.host, other] as const,
-      ]);
+      const others = this.#others([machine.host]);
+      const links = [...pairsOf(others, [machine.host]), ...pairsOf([machine.host], others)];
       for (const [from, to] of links) network.cut(from, to, 'refused');
       control.after(0.8 * ms, () => {
         for (const [from, to] of links) network.heal(from, to);
@@ -156,10 +126,10 @@ export class Faults {
   }
 
   #next(): void {
-    if (this.#kinds.length === 0) return;
-    this.#cluster.control.after(this.#random.upTo(2 * this.#everyMs), () => {
+    if (this.#mix.kinds.length === 0) return;
+    this.#cluster.control.after(this.#random.upTo(2 * this.#mix.everyMs), () => {
       if (this.#isOver) return;
-      const kind = this.#random.pick(this.#kinds);
+      const kind = this.#random.pick(this.#mix.kinds);
       this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
       this.#cluster.trace.note(`fault: ${kind}`);
       this.#strike[kind]();
@@ -219,6 +189,7 @@ export class Faults {
       this.#part(from, to, { kind: this.#cutKind(), isOneWay: true });
     },
     'bad-links': () => this.#badLinks(),
+    'slow-link': () => this.#slowLink(),
     'clients-cut': () => {
       const one = this.#machine().host;
       this.#part(this.#clients(), [one], { kind: this.#cutKind(), isOneWay: false });
@@ -305,7 +276,7 @@ export class Faults {
   }
 
   #later(act: () => void): void {
-    this.#cluster.control.after(this.#random.upTo(LASTS_MS), () => {
+    this.#cluster.control.after(this.#random.upTo(this.#mix.lastsMs), () => {
       if (!this.#isOver) act();
     });
   }
@@ -316,14 +287,27 @@ export class Faults {
     how: { readonly kind: CutKind; readonly isOneWay: boolean },
   ): void {
     const { network } = this.#cluster;
-    const pairs = some.flatMap((from) => others.map((to) => [from, to] as const));
-    const all = how.isOneWay
-      ? pairs
-      : [...pairs, ...pairs.map(([from, to]) => [to, from] as const)];
+    const all = [...pairsOf(some, others), ...(how.isOneWay ? [] : pairsOf(others, some))];
     for (const [from, to] of all) network.cut(from, to, how.kind);
     this.#later(() => {
       for (const [from, to] of all) network.heal(from, to);
     });
+  }
+
+  /** One direction of one link stays slow until {@link SLOW_LINKS_MAX} others have become slow. */
+  #slowLink(): void {
+    const { network, trace } = this.#cluster;
+    const one = [(this.#upMachine() ?? this.#machine()).host];
+    const links = [...pairsOf(one, this.#others(one)), ...pairsOf(this.#others(one), one)];
+    if (links.length === 0) return;
+    const [from, to] = this.#random.pick(links);
+    const delayMs = this.#random.upTo(this.#mix.linkDelayMs);
+    trace.note(`${from.name}>${to.name} takes ${Math.round(delayMs)} ms`);
+    for (const oldest of this.#slowLinks.splice(SLOW_LINKS_MAX - 1)) {
+      network.setExtraDelay(...oldest, 0);
+    }
+    this.#slowLinks.unshift([from, to]);
+    network.setExtraDelay(from, to, delayMs);
   }
 
   #badLinks(): void {
@@ -335,8 +319,7 @@ export class Faults {
       duplicatePermille: this.#random.below(100),
       reorderPermille: this.#random.below(200),
     };
-    const pairs = hosts.flatMap((from) => hosts.map((to) => [from, to] as const));
-    const bad = pairs.filter(() => this.#random.below(2) === 0);
+    const bad = pairsOf(hosts, hosts).filter(() => this.#random.below(2) === 0);
     for (const [from, to] of bad) network.setQuality(from, to, quality);
     this.#later(() => {
       for (const [from, to] of bad) network.setQuality(from, to, GOOD_LINK);
@@ -360,7 +343,7 @@ export class Faults {
   #upMachine(): SimMachine | undefined {
     const { leaders, inUse } = this.#cluster;
     const leader = leaders[0];
-    if (leader !== undefined && this.#random.below(2) === 0) return leader;
+    if (leader !== undefined && this.#random.chance(this.#mix.leaderPermille)) return leader;
     const up = inUse.filter(({ isUp }) => isUp);
     return up.length === 0 ? undefined : this.#random.pick(up);
   }
@@ -368,4 +351,11 @@ export class Faults {
   #others(some: readonly Host[]): readonly Host[] {
     return this.#cluster.hosts.filter((host) => !some.includes(host));
   }
+}
+
+/** The links from each of `senders` to each other host of `receivers`. */
+function pairsOf(senders: readonly Host[], receivers: readonly Host[]): (readonly [Host, Host])[] {
+  return senders.flatMap((from) =>
+    receivers.filter((to) => to !== from).map((to) => [from, to] as const),
+  );
 }

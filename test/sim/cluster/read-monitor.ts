@@ -1,39 +1,118 @@
 /**
- * Checks ReadIndex by its rule (Raft thesis §6.4): a leader responds to a forwarded read only after
- * a quorum has acknowledged a heartbeat since the read was sent. A stale read as the consequence
- * needs a deposed leader and a partition at the right moment, which few seeds have.
+ * Checks every read index, so that a violation fails the run even if no client happens to read a key
+ * that it makes stale:
+ *
+ * - The index covers every entry that any member had committed when the read was requested.
+ * - The leader has received heartbeat responses from a quorum that were sent after the read was
+ *   requested (Raft thesis §6.4). This catches a bug without a second leader at the right moment.
  */
+import assert from 'node:assert/strict';
 import { latin1 } from '../../../src/base/bytes.ts';
-import type { MemberId } from '../../../src/base/ids.ts';
+import type { LogIndex, MemberId } from '../../../src/base/ids.ts';
 import { type Message, MessageType } from '../../../src/pb/index.ts';
+import { Raft, type Ready } from '../../../src/raft/index.ts';
+import type { Member } from '../../../src/server/member/member.ts';
+
+interface Request {
+  readonly sequence: number;
+  /** The highest commit index of any member at that time. */
+  readonly commit: LogIndex;
+}
+
+export interface ReadMonitorPorts {
+  /** The sets of voters that the member may have used since the last step. */
+  voters(): readonly (readonly MemberId[])[];
+  failed(text: string): void;
+}
+
+interface Observed extends ReadMonitorPorts {
+  readonly id: MemberId;
+  /** By sender: the sequence number of the newest heartbeat response that has arrived. */
+  readonly acknowledged: Map<MemberId, number>;
+  /** The contexts of the member's own reads that another leader has confirmed. */
+  readonly forwarded: Set<string>;
+}
 
 export class ReadMonitor {
-  /** Numbers the messages in the order in which they are sent. */
+  #commit: LogIndex = 0;
+  /** Orders the requests and heartbeat responses of all members. */
   #sequence = 0;
-  /** When each read was first sent, by its context. */
-  readonly #reads = new Map<string, number>();
-  /** When each member last acknowledged a heartbeat. */
-  readonly #acknowledged = new Map<MemberId, number>();
+  /** The first request with each context. */
+  readonly #requests = new Map<string, Request>();
+  /** The sequence number of each heartbeat response; of the last, if several are identical. */
+  readonly #responses = new Map<string, number>();
 
-  sent(message: Message): void {
-    this.#sequence++;
-    if (message.type === MessageType.MsgHeartbeatResp) {
-      this.#acknowledged.set(message.from, this.#sequence);
-    } else if (message.type === MessageType.MsgReadIndex && !this.#reads.has(contextOf(message))) {
-      this.#reads.set(contextOf(message), this.#sequence);
+  committed(index: LogIndex): void {
+    this.#commit = Math.max(this.#commit, index);
+  }
+
+  observe(member: Member, ports: ReadMonitorPorts): void {
+    const raft = member.raft.status;
+    assert(raft instanceof Raft);
+    const observed = {
+      ...ports,
+      id: raft.id,
+      acknowledged: new Map(),
+      forwarded: new Set<string>(),
+    };
+    const readIndex = raft.readIndex.bind(raft);
+    raft.readIndex = (context) => {
+      const request = { sequence: ++this.#sequence, commit: this.#commit };
+      if (!this.#requests.has(latin1(context))) this.#requests.set(latin1(context), request);
+      return readIndex(context);
+    };
+    const step = raft.step.bind(raft);
+    raft.step = (message) => {
+      this.#received(observed, message);
+      step(message);
+    };
+    const takeReady = raft.ready.bind(raft);
+    raft.ready = () => {
+      const ready = takeReady();
+      this.#checkReady(observed, ready);
+      return ready;
+    };
+  }
+
+  #received({ acknowledged, forwarded }: Observed, message: Message): void {
+    if (message.type === MessageType.MsgReadIndexResp) forwarded.add(contextOf(message));
+    if (message.type !== MessageType.MsgHeartbeatResp) return;
+    const sent = this.#responses.get(responseKey(message)) ?? 0;
+    acknowledged.set(message.from, Math.max(sent, acknowledged.get(message.from) ?? 0));
+  }
+
+  #checkReady(observed: Observed, { messages, messagesAfterPersist, readStates }: Ready): void {
+    for (const message of [...messages, ...messagesAfterPersist]) {
+      if (message.type === MessageType.MsgHeartbeatResp) {
+        this.#responses.set(responseKey(message), ++this.#sequence);
+      } else if (message.type === MessageType.MsgReadIndexResp) {
+        this.#check(observed, contextOf(message), message.index);
+      }
+    }
+    for (const state of readStates) {
+      const context = latin1(state.context);
+      if (!observed.forwarded.has(context)) this.#check(observed, context, state.index);
     }
   }
 
-  /** Whether a quorum of `voters` can have confirmed the MsgReadIndexResp `response`. */
-  isConfirmed(response: Message, voters: readonly MemberId[]): boolean {
-    const readAt = this.#reads.get(contextOf(response)) ?? 0;
-    const confirming = voters.filter(
-      (id) => id === response.from || (this.#acknowledged.get(id) ?? 0) > readAt,
-    );
-    return confirming.length > voters.length / 2;
+  #check({ id, acknowledged, voters, failed }: Observed, context: string, index: LogIndex): void {
+    const request = this.#requests.get(context);
+    assert(request !== undefined, 'a read is requested before it is confirmed');
+    if (index < request.commit) {
+      failed(`confirms index ${index} for a read requested after ${request.commit} was committed`);
+    }
+    const confirms = (voter: MemberId): boolean =>
+      voter === id || (acknowledged.get(voter) ?? 0) > request.sequence;
+    if (!voters().some((ids) => ids.filter(confirms).length > ids.length / 2)) {
+      failed(`confirms index ${index} without a quorum's responses that are newer than the read`);
+    }
   }
 }
 
 function contextOf({ entries }: Message): string {
   return latin1(entries[0]?.data ?? new Uint8Array());
+}
+
+function responseKey({ from, to, term, context }: Message): string {
+  return `${from} ${to} ${term} ${latin1(context ?? new Uint8Array())}`;
 }

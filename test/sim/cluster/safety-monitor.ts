@@ -95,6 +95,10 @@ export class SafetyMonitor {
     this.#byId.set(member.raft.id, watched);
     this.#facts.restored(machine.name, applied);
     this.#tap(machine, member);
+    this.#reads.observe(member, {
+      voters: () => [watched.voters, votersOf(member)],
+      failed: (text) => this.#events.failed(`read index: ${machine.name} ${text}`),
+    });
   }
 
   ended(machine: SimMachine): void {
@@ -114,29 +118,25 @@ export class SafetyMonitor {
   sends(machine: SimMachine, messages: readonly Message[]): void {
     const watched = this.#watched.get(machine);
     for (const message of messages) {
-      this.#reads.sent(message);
       if (watched !== undefined && message.type === MessageType.MsgReadIndexResp) {
         this.#checkRead(watched, message);
       }
     }
   }
 
-  /** A leader needs a committed entry of its term (Raft §8), and a quorum that still follows it. */
-  #checkRead({ machine, member, log, voters }: Watched, response: Message): void {
+  /** A leader needs a committed entry of its term (Raft §8). */
+  #checkRead({ machine, log }: Watched, response: Message): void {
     const { index, term } = response;
     const entryTerm = log.get(index)?.term ?? term;
     const text = `read index: ${machine.name} responds to a read at ${index}/${entryTerm}`;
     if (entryTerm !== term) this.#events.failed(`${text} as leader of term ${term}`);
-    // The voters may have changed in this step.
-    if (![voters, votersOf(member)].some((ids) => this.#reads.isConfirmed(response, ids))) {
-      this.#events.failed(`${text} without a quorum`);
-    }
   }
 
   /** To be called after every step. */
   look(): void {
     for (const watched of this.#watched.values()) {
       const { raft } = watched.member;
+      this.#reads.committed(raft.committedIndex);
       if (watched.isReplaced) this.#replaced(watched, raft.appliedIndex);
       if (raft.isLeader) {
         if (raft.term !== watched.led) this.#leads(watched, raft.term);

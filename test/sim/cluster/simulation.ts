@@ -215,6 +215,13 @@ class Simulation {
       const options = { thinkMs: thinkMs / 4, timeoutMs: 1000, mix: READS_ONLY };
       this.#clients.push(new KvClient(this.#nextNumber, options, this.#ports(random, state)));
     }
+    // Other clients leave a slow or paused member. These stay, like an API server beside its member.
+    for (let at = random.pick([0, 5, 5]); at > 0; at--) {
+      const options = { thinkMs, timeoutMs: 10_000, mix: READS_ONLY };
+      const endpoints = () => [this.#cluster.hosts[at % this.#cluster.hosts.length] as Host];
+      const ports = { ...this.#ports(random, state), endpoints };
+      this.#clients.push(new KvClient(this.#nextNumber, options, ports));
+    }
     // Few runs are about leases, but those are.
     for (let lessees = random.pick([0, 0, 1, 1, 2, 7]); lessees > 0; lessees--) {
       const lessee = new LeaseClient(

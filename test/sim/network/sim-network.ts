@@ -66,6 +66,8 @@ export type CutKind = 'silent' | 'refused';
 
 interface Link {
   quality: LinkQuality;
+  /** Added to the delay of `quality`. */
+  extraDelayMs: number;
   cut: CutKind | undefined;
   /** What arrives in order arrives after this. */
   lastArrivalMs: number;
@@ -123,6 +125,11 @@ export class SimNetwork {
     this.#link(from, to).quality = quality;
   }
 
+  /** Delays everything from `from` to `to`. A change of the delay does not reorder messages. */
+  setExtraDelay(from: Host, to: Host, ms: number): void {
+    this.#link(from, to).extraDelayMs = ms;
+  }
+
   /** Nothing gets from `from` to `to`. */
   cut(from: Host, to: Host, kind: CutKind): void {
     this.#link(from, to).cut = kind;
@@ -138,6 +145,7 @@ export class SimNetwork {
     for (const link of this.#links.values()) {
       link.cut = undefined;
       link.quality = GOOD_LINK;
+      link.extraDelayMs = 0;
     }
   }
 
@@ -180,18 +188,18 @@ export class SimNetwork {
     const { nowMs } = to.time.time;
     const arrivalMs = Math.max(nowMs + this.#delayMs(link), link.lastArrivalMs + ORDER_MS);
     link.lastArrivalMs = arrivalMs;
-    to.time.arrive(arrivalMs - nowMs, deliver, life);
+    to.time.arrive(arrivalMs - nowMs, deliver, life, link);
   }
 
-  #delayMs({ quality }: Link): number {
-    return quality.delayMs + this.random.upTo(quality.jitterMs);
+  #delayMs({ quality, extraDelayMs }: Link): number {
+    return extraDelayMs + quality.delayMs + this.random.upTo(quality.jitterMs);
   }
 
   #link(from: Host, to: Host): Link {
     const number = from.number * 1024 + to.number;
     let link = this.#links.get(number);
     if (link === undefined) {
-      link = { quality: GOOD_LINK, cut: undefined, lastArrivalMs: 0 };
+      link = { quality: GOOD_LINK, extraDelayMs: 0, cut: undefined, lastArrivalMs: 0 };
       this.#links.set(number, link);
     }
     return link;

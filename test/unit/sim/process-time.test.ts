@@ -55,6 +55,25 @@ describe('simulated time', () => {
     assert.deepEqual(ran.slice(3, 8), ['1', '2', '3', '4', '5']);
   });
 
+  it('resumed -> each connection keeps its order, and either may be read first', () => {
+    const { time, until } = setUp();
+    const paused = new ProcessTime(time);
+    const [a, b] = [{}, {}];
+    const orders = new Set<string>();
+    for (let pause = 0; pause < 100; pause++) {
+      let order = '';
+      paused.pause();
+      for (const [at, source] of [a, b, a, b].entries()) {
+        paused.arrive(1 + at, () => (order += at), undefined, source);
+      }
+      until(time.nowMs + 25);
+      paused.resume();
+      until(time.nowMs + 1);
+      orders.add(order);
+    }
+    assert.deepEqual(orders, new Set(['0213', '1302', '0123']));
+  });
+
   it('ended -> its tasks are gone, also those of a pause; new ones run', () => {
     const { time, until } = setUp();
     const own = new ProcessTime(time);
