@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Metadata } from '@grpc/grpc-js';
 import { call, type Fields, type GrpcClient, grpcClient } from './grpc-client.ts';
-import type { PeerLinks } from './peer-links.ts';
+import { PeerLinks } from './peer-links.ts';
 import { freePort, type MemberOptions, MemberProcess, type Place } from './processes.ts';
 import { until } from './until.ts';
 
@@ -30,8 +30,14 @@ export interface ClusterOptions extends Pick<MemberOptions, 'servesTls'> {
 /** A client that has lost its member tries again after a while only: calls have to wait for that. */
 const PATIENT = new Metadata({ waitForReady: true });
 
+/** The round-trip time between members, unless a test has its own `links` or `places`. */
+const PEER_ROUND_TRIP_MS = Number(process.env['LIVE_PEER_ROUND_TRIP_MS'] ?? 0);
+assert.ok(PEER_ROUND_TRIP_MS >= 0, 'LIVE_PEER_ROUND_TRIP_MS must be a number of milliseconds');
+
 export class LiveCluster {
   readonly members: MemberProcess[] = [];
+  /** Carries the peer connections if {@link PEER_ROUND_TRIP_MS} applies. */
+  readonly #slowLinks = new PeerLinks();
   readonly #clients = new Map<MemberProcess, GrpcClient>();
 
   /** Starts that many members, of ours unless told, at once, and waits until all serve. */
@@ -40,8 +46,11 @@ export class LiveCluster {
     const cluster = new LiveCluster();
     const ports: number[] = [];
     for (let at = 0; at < size; at++) ports.push(await freePort());
+    cluster.#slowLinks.delayMs = PEER_ROUND_TRIP_MS / 2;
+    const isDistant = PEER_ROUND_TRIP_MS > 0 && size > 1 && places.length === 0;
+    const links = options.links ?? (isDistant ? cluster.#slowLinks : undefined);
     const advertised = await Promise.all(
-      ports.map(async (port) => (await options.links?.relay(port)) ?? port),
+      ports.map(async (port) => (await links?.relay(port)) ?? port),
     );
     const initialCluster = advertised
       .map((port, at) => `m${at}=http://${places[at]?.address ?? '127.0.0.1'}:${port}`)
@@ -144,6 +153,7 @@ export class LiveCluster {
   async dispose(): Promise<void> {
     for (const client of this.#clients.values()) client.close();
     await Promise.all(this.members.map((member) => member.dispose()));
+    this.#slowLinks.dispose();
   }
 }
 
