@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
+import { isCorruption } from '../base/ports/backend.ts';
 import type { LogWriter } from '../wal/index.ts';
 import { readRootPassword } from './authn/root-password.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
@@ -247,7 +248,10 @@ export class Server {
         unsafeNoFsync,
         meters: this.#disk.backend,
         keepsReserve: true,
-        onKeyFileError: (error) => logger.warn('failed to write a key file', { error }),
+        onKeyFileError: (error) => {
+          logger.warn('failed to write a key file', { error });
+          if (isCorruption(error)) this.#member?.reportCorruption(error);
+        },
       });
     const logFolder = resolve(config.walDir || `${config.dataDir}/member/wal`);
     this.#walLock = new WalLock(logFolder, logger);

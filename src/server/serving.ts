@@ -1,4 +1,5 @@
 import { InvariantError } from '../base/assert.ts';
+import { isCorruption } from '../base/ports/backend.ts';
 import { CallCounters, type ServiceTable } from '../grpc/index.ts';
 import type { Row } from '../v2/index.ts';
 import { Callers } from './api/callers.ts';
@@ -335,7 +336,7 @@ export class Serving implements Reloadable {
   /** An invariant of ours that broke stops the member; anything else ends the one call only. */
   readonly #onHandlerError = (error: unknown, path: string): void => {
     this.#parts.logger.error('a request handler failed', { path, error });
-    if (error instanceof InvariantError) this.#parts.member.fatal(error);
+    if (error instanceof InvariantError || isCorruption(error)) this.#parts.member.fatal(error);
   };
 }
 

@@ -61,6 +61,19 @@ export function isNoSpace(error: unknown): error is BackendError {
   return error instanceof BackendError && error.code === 'BACKEND_NO_SPACE';
 }
 
+/** How Node and LevelDB end the message for EIO and ENOENT. LevelDB gives no error number. */
+const DATA_LOST = /: (?:i\/o error|input\/output error|no such file or directory)$/i;
+
+/**
+ * Whether stored data is lost: it is corrupt, the disk cannot read it, or its file is missing. False
+ * for errors that say nothing about the data, such as a full disk or too many open files.
+ */
+export function isCorruption(error: unknown): boolean {
+  if (!(error instanceof BackendError)) return false;
+  if (error.code === 'BACKEND_IO') return DATA_LOST.test(error.message);
+  return error.code === 'BACKEND_CORRUPT';
+}
+
 /** One atomic change. Bytes are copied at the call: the caller may reuse its buffers. */
 export interface BackendBatch {
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;

@@ -6,7 +6,7 @@
 
 import type { ResourceLimits, Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
-import { BackendError } from '../../base/ports/backend.ts';
+import { BackendError, type BackendErrorCode, isCorruption } from '../../base/ports/backend.ts';
 import { levelAddonFiles } from '../platform/installed-files.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
 import type { ReaderCommand } from './read-only-store.ts';
@@ -54,6 +54,16 @@ export function backendScript(url: URL): WorkerScript {
   return new WorkerScript(url, levelAddonFiles());
 }
 
+/**
+ * An uncaught error of a worker arrives with its properties, but without its class. Only corruption
+ * becomes a BackendError again: any other failure of a reader must not be fatal for the member.
+ */
+function restoreCorruption(error: Error): Error {
+  if (error.name !== 'BackendError' || !('code' in error)) return error;
+  const restored = new BackendError(error.code as BackendErrorCode, error.message);
+  return isCorruption(restored) ? restored : error;
+}
+
 /** The main thread's side; `ReadOnlyStore` is the worker's. `Message` is what the worker sends. */
 export class BackendReaderThread<Message> implements StoreReader {
   readonly #worker: Worker;
@@ -89,7 +99,9 @@ export class BackendReaderThread<Message> implements StoreReader {
       this.#wake?.();
     });
     this.#worker.on('error', (error: Error) => {
-      this.#failure ??= this.#hasStarted ? error : new ThreadStartError(name, error);
+      this.#failure ??= this.#hasStarted
+        ? restoreCorruption(error)
+        : new ThreadStartError(name, error);
     });
     this.#exited = new Promise((resolve) => {
       this.#worker.once('exit', () => {

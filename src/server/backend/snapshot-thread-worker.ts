@@ -46,8 +46,8 @@ async function give(snapshot: BackendSnapshot, store: Store): Promise<void> {
 }
 
 /**
- * Reports an error that the main thread has to recognize. Any other ends this thread, and fails
- * only the snapshot: so does BACKEND_IO, as this thread opens files of its own and writes none.
+ * Reports an error that the main thread has to recognize. Any other ends this thread. So does
+ * BACKEND_IO, which fails only the snapshot unless data is lost (`restoreCorruption`).
  */
 function fail(error: unknown, store: Store): void {
   if (error instanceof BackendError && error.code !== 'BACKEND_IO') {

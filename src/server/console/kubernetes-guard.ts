@@ -19,7 +19,7 @@ import {
 import type { Callers } from '../api/callers.ts';
 import { type ServiceEntry, unary } from '../api/decoded-request.ts';
 import { unaryHandler } from '../api/relayed/main-thread-methods.ts';
-import { rpcFailure } from '../api/rpc-errors.ts';
+import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
 import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { currentValues, holdsKubernetes, summarize } from './key-summary.ts';
@@ -65,7 +65,9 @@ export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts
     };
     return unary(path, codec, (call, request) =>
       callers.identify(call, (identity) => {
-        check(call, request, identity).catch((error: unknown) => call.fail(rpcFailure(error)));
+        check(call, request, identity).catch((error: unknown) =>
+          call.fail(unexpectedFailure(error, member)),
+        );
       }),
     );
   };

@@ -153,6 +153,7 @@ function logParts(
     quota,
     events: applyEvents(member, confChanges, options),
     onRoom: wake,
+    onCorruption: (error) => member.reportCorruption(error),
     onApplied: (entry) => {
       for (const observer of member.observers) observer.entry?.(entry);
     },

@@ -80,6 +80,7 @@ export class Member implements MemberView {
   #tickAdvance: Timer | undefined;
   #isStopped = false;
   #hasFailed = false;
+  #isCorrupt = false;
   #stopping: Promise<void> | undefined;
 
   /**
@@ -262,6 +263,18 @@ export class Member implements MemberView {
     this.#hasFailed = true;
     this.#state.machine.abandon();
     this.end(error);
+  }
+
+  /**
+   * Ends the member, as {@link fatal} does, because background work has met corrupt data. The state
+   * in memory is intact, so a leader first transfers leadership, for at most an election timeout.
+   */
+  reportCorruption(error: unknown): void {
+    if (this.#isStopped || this.#isCorrupt) return;
+    this.#isCorrupt = true;
+    this.#logger.error('stored data is corrupt or unreadable; this member will exit', { error });
+    const fail = (): void => this.fatal(error);
+    this.handOver().then(fail, fail);
   }
 
   requestFailed(error: unknown): void {

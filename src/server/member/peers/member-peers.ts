@@ -96,9 +96,8 @@ export class MemberPeers {
   }
 
   /**
-   * Hands leadership over to the voter that has been connected for longest, if this member leads.
-   * Resolves when that voter leads, at the latest after an election timeout, when raft gives it
-   * up.
+   * Transfers leadership to another voter, if this member leads. Resolves when that voter leads, at
+   * the latest after an election timeout, when raft aborts the transfer.
    */
   async handOver(): Promise<void> {
     const to = this.#owner.raft.isLeader ? this.#successor() : undefined;
@@ -138,12 +137,18 @@ export class MemberPeers {
     this.#transfers.stop();
   }
 
+  /** Prefers a voter that follows the log: one that needs a snapshot cannot take over in time. */
   #successor(): MemberId | undefined {
-    const { transport } = this.#ports;
-    const { cluster } = this.#owner;
+    const { cluster, raft } = this.#owner;
+    const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+    const following = voters.filter((id) => raft.status.progressOf(id)?.state === 'replicate');
+    return this.#longestConnected(following) ?? this.#longestConnected(voters);
+  }
+
+  #longestConnected(ids: readonly MemberId[]): MemberId | undefined {
     let longest: { readonly id: MemberId; readonly sinceMs: number } | undefined;
-    for (const { id, isLearner } of cluster.members) {
-      const sinceMs = isLearner ? undefined : transport.activeSince(id);
+    for (const id of ids) {
+      const sinceMs = this.#ports.transport.activeSince(id);
       if (sinceMs === undefined || sinceMs >= (longest?.sinceMs ?? Infinity)) continue;
       longest = { id, sinceMs };
     }

@@ -3,6 +3,7 @@
  * from there, and on a schedule, for those who copy that file from a running member.
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
+import { isCorruption } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
@@ -18,6 +19,8 @@ export interface DatabaseCopiesPorts {
   readonly logger: Logger;
   /** The state that the member has now. */
   readonly state: () => MemberState;
+  /** Called when a scheduled copy meets corrupt data. */
+  readonly onCorruption: (error: unknown) => void;
 }
 
 export class DatabaseCopies {
@@ -82,12 +85,15 @@ export class DatabaseCopies {
 
   #refresh(databaseFile: DatabaseFile): void {
     if (this.#running !== undefined) return;
-    const { logger, state } = this.#ports;
+    const { logger, state, onCorruption } = this.#ports;
     const { signal } = this.#stop;
+    const copied = state();
     this.#running = databaseFile
-      .write(state(), { isUrgent: false, stop: signal })
+      .write(copied, { isUrgent: false, stop: signal })
       .catch((error: unknown) => {
-        if (!signal.aborted) logger.error('could not refresh member/snap/db', { error });
+        if (signal.aborted) return;
+        logger.error('could not refresh member/snap/db', { error });
+        if (isCorruption(error) && copied === state()) onCorruption(error);
       })
       .finally(() => {
         this.#running = undefined;

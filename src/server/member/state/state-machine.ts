@@ -20,6 +20,7 @@ import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.
 import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
 import { BackendFlusher } from './backend-flusher.ts';
+import { checkSnapshot } from './checked-snapshot.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
 import type { MemberState } from './member-state.ts';
 
@@ -44,6 +45,8 @@ export interface StateMachinePorts {
   readonly onApplied: (entry: Entry) => void;
   /** Makes snapshots in another thread; without it they are made here, a few rows a turn. */
   readonly takeSnapshot?: TakeSnapshot | undefined;
+  /** Called when a snapshot or another copy of the state meets corrupt data. */
+  readonly onCorruption: (error: unknown) => void;
   /** Called when the disk fails or there is a bug; never after {@link StateMachine.halt}. */
   readonly fatal: (error: unknown) => void;
 }
@@ -156,11 +159,15 @@ export class StateMachine implements EntrySink {
   /** A snapshot with everything that is applied by now. The caller must close it. */
   async snapshot(format: SnapshotFormat): Promise<StateSnapshot> {
     const { backend, buffer } = this.state;
-    const { scheduler, takeSnapshot } = this.#ports;
+    const { scheduler, takeSnapshot, onCorruption } = this.#ports;
     await buffer.flush();
-    if (takeSnapshot !== undefined) return takeSnapshot(backend, format);
     const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
-    return BackendSnapshot.open({ backend, yieldTurn }, format);
+    const opening =
+      takeSnapshot?.(backend, format) ?? BackendSnapshot.open({ backend, yieldTurn }, format);
+    return checkSnapshot(opening, (error) => {
+      // Corruption in a state that has been replaced does no harm.
+      if (!this.#isHalted) onCorruption(error);
+    });
   }
 
   /** Measures how much of the disk the state takes, if that may have changed. */

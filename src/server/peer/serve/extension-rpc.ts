@@ -1,5 +1,7 @@
 /** Serves `POST /etcd-ts/<name>`: the peer requests that only etcd-ts has. */
+
 import { CodedError } from '../../../base/coded-error.ts';
+import { isCorruption } from '../../../base/ports/backend.ts';
 import { hexId } from '../../cluster/member.ts';
 import { allowMethod, sendText } from '../../http/answers.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
@@ -27,7 +29,8 @@ export async function serveExtensionRpc(call: PeerCall): Promise<void> {
     if (result === undefined) sendText(response, 404, '404 page not found\n');
     else response.setHeader('Content-Type', 'application/octet-stream').end(result);
   } catch (error) {
-    if (!(error instanceof CodedError)) throw error;
+    // Corruption is not a rejection: the member must learn of it.
+    if (!(error instanceof CodedError) || isCorruption(error)) throw error;
     sendText(response, 409, `${error.message}\n`);
   }
 }

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, symlink, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { BackendError } from '../../../../src/base/ports/backend.ts';
+import { BackendError, isCorruption } from '../../../../src/base/ports/backend.ts';
 import { WriteBuffer } from '../../../../src/mvcc/index.ts';
+import { writeStateInThread } from '../../../../src/server/backend/database-thread.ts';
 import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
 import { ThreadSnapshot } from '../../../../src/server/backend/snapshot-thread.ts';
 import {
@@ -23,6 +24,7 @@ import {
   SNAPSHOT_CHUNKS_KEPT,
   type StateSnapshot,
 } from '../../../../src/server/snapshot/state-snapshot.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
 import { fillState, MEMBER, noPause, PLACE } from '../../../support/server/snapshots.ts';
 
 const ROWS = 2000;
@@ -171,4 +173,39 @@ describe('snapshot thread', () => {
     await once(worker, 'exit');
     assert.equal(parts, PARTS_AHEAD_MAX);
   });
+});
+
+describe('errors of a thread that reads the backend', () => {
+  const readers: Record<string, (on: Filled) => Promise<unknown>> = {
+    snapshot: ({ backend }) => ThreadSnapshot.open(backend),
+    database: ({ backend, folder }) =>
+      writeStateInThread(new RecordingLogger())(backend, {
+        path: join(folder, 'db'),
+        isUrgent: true,
+        stop: new AbortController().signal,
+      }),
+  };
+  for (const [name, read] of Object.entries(readers)) {
+    for (const [fault, cause] of [
+      ['truncated', (path: string) => truncate(path, 1000)],
+      ['removed', (path: string) => rm(path)],
+    ] as const) {
+      it(`MEMBER-I7: ${name} thread, a row file is ${fault} -> corruption`, async (t) => {
+        const on = await filled(t, 10);
+        await cause(join(on.folder, '1.rows'));
+        await assert.rejects(read(on), isCorruption);
+      });
+    }
+
+    it(`MEMBER-I7: ${name} thread, a row file cannot be opened -> no BackendError`, async (t) => {
+      const on = await filled(t, 10);
+      const path = join(on.folder, '1.rows');
+      await rm(path);
+      await symlink(path, path);
+      await assert.rejects(
+        read(on),
+        (error) => !(error instanceof BackendError) && /ELOOP/.test(String(error)),
+      );
+    });
+  }
 });

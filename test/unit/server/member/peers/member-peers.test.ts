@@ -34,7 +34,11 @@ function setUp(requests?: LeaderRequests) {
   const active = new Map<bigint, number>();
   const transfers: bigint[] = [];
   const connected: string[] = [];
+  const needsSnapshot = new Set<bigint>();
   const raft = {
+    status: {
+      progressOf: (id: bigint) => ({ state: needsSnapshot.has(id) ? 'snapshot' : 'replicate' }),
+    },
     isLeader: true,
     leader: 1n,
     leaderSinceMs: 0,
@@ -74,7 +78,18 @@ function setUp(requests?: LeaderRequests) {
   const handedOver: string[] = [];
   const handOver = (): void =>
     void peers.handOver().then(() => handedOver.push(`after ${scheduler.monotonicMs()} ms`));
-  return { peers, cluster, raft, active, transfers, connected, pass, handOver, handedOver };
+  return {
+    peers,
+    cluster,
+    raft,
+    active,
+    needsSnapshot,
+    transfers,
+    connected,
+    pass,
+    handOver,
+    handedOver,
+  };
 }
 
 describe('member peers: handing over before a stop', () => {
@@ -90,6 +105,16 @@ describe('member peers: handing over before a stop', () => {
     peers.leaderIs(3n);
     await pass(0);
     assert.deepEqual(handedOver, ['after 200 ms']);
+  });
+
+  it('a voter needs a snapshot -> it is chosen only if no other is connected', () => {
+    const { active, needsSnapshot, transfers, handOver } = setUp();
+    active.set(2n, 50).set(3n, 20);
+    needsSnapshot.add(3n);
+    handOver();
+    active.delete(2n);
+    handOver();
+    assert.deepEqual(transfers, [2n, 3n]);
   });
 
   it('no member becomes leader -> the transfer is aborted after an election timeout', async () => {

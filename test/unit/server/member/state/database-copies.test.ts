@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { BackendError } from '../../../../../src/base/ports/backend.ts';
 import { DatabaseCopies } from '../../../../../src/server/member/state/database-copies.ts';
 import type { MemberState } from '../../../../../src/server/member/state/member-state.ts';
 import { DatabaseFile } from '../../../../../src/server/storage/database-file.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 it('a stop with a state too large for any machine -> member/snap/db is not begun', async (t) => {
   const sim = new SimMember(1);
@@ -20,7 +23,29 @@ it('a stop with a state too large for any machine -> member/snap/db is not begun
   const state = { buffer, size: { inUseBytes: 30e9 } } as MemberState;
   const { scheduler } = sim;
   const ports = { databaseFile, scheduler, clock: scheduler, logger, state: () => state };
-  await new DatabaseCopies(ports).leave(7000);
+  await new DatabaseCopies({ ...ports, onCorruption: warn }).leave(7000);
   assert.equal(writeState.mock.callCount(), 0);
   assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /migrate.*30 GB.*raise --write-db/);
 });
+
+for (const [code, reports] of [
+  ['BACKEND_CORRUPT', 1],
+  ['BACKEND_NO_SPACE', 0],
+] as const) {
+  it(`MEMBER-I7: a scheduled copy fails with ${code} -> ${reports} reports of corruption`, async (t) => {
+    const { scheduler } = new SimMember(1);
+    const write = () => Promise.reject(new BackendError(code, 'failed'));
+    const state = {} as MemberState;
+    const onCorruption = t.mock.fn();
+    new DatabaseCopies({
+      databaseFile: { write } as unknown as DatabaseFile,
+      scheduler,
+      clock: scheduler,
+      logger: new RecordingLogger(),
+      state: () => state,
+      onCorruption,
+    }).start(1000);
+    await setImmediate();
+    assert.equal(onCorruption.mock.callCount(), reports);
+  });
+}
