@@ -2,6 +2,7 @@
 import { copyBytes } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
+import { RevisionGaps } from './backend/revision-gaps.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import { NO_SLOT, type RevisionPair } from './key-index.ts';
 import { type HistoryRow, LONG_REVISION_ROWS } from './ports.ts';
@@ -74,6 +75,9 @@ export class HistoryReader {
 
   /** Adds the rows on disk from `from` on, with main below `end`; false when one was left out. */
   async #scan(from: RevisionPair, end: Revision, cut: BytesCut): Promise<boolean> {
+    // The backend verifies only scans of a whole bucket, and a watcher must not skip lost rows.
+    const before = from.sub === 0 ? from.main - 1 : from.main;
+    const gaps = new RevisionGaps(Math.max(before, this.#revisions.compact));
     const cursor = this.#ports.backend.scan({
       bucket: Bucket.key,
       from: revisionKey(from.main, from.sub),
@@ -81,10 +85,13 @@ export class HistoryReader {
     });
     try {
       for (;;) {
-        const rows = await cursor.next(SCAN_ROWS);
-        if (rows.length === 0) return true;
-        if (!cut.addAll(rows.map(historyRow))) return false;
+        const rows = (await cursor.next(SCAN_ROWS)).map(historyRow);
+        if (rows.length === 0) break;
+        for (const { main } of rows) gaps.accept(main);
+        if (!cut.addAll(rows)) return false;
       }
+      gaps.accept(end);
+      return true;
     } finally {
       await cursor.close();
     }

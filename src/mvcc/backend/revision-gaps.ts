@@ -1,5 +1,5 @@
 /**
- * A second check that no batch is missing, made while the index is rebuilt: every transaction
+ * Checks that no revision is missing, at a start and when watchers read history: every transaction
  * that changed something took the next main revision and left a row, and compaction only removes
  * rows at or below its floor. So above the floor no main revision is left out.
  */

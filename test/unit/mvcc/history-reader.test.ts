@@ -63,6 +63,26 @@ describe('history: changes', () => {
   });
 });
 
+describe('history: lost rows', () => {
+  for (const lost of [2, 3, 4]) {
+    it(`revision ${lost} is not on disk -> BACKEND_CORRUPT instead of a gap`, async () => {
+      const harness = await forgetful();
+      const { buffer } = harness.now;
+      for (let i = 0; i < 4; i++) {
+        harness.put('a', `${i}`);
+        await buffer.flush();
+      }
+      buffer.removeRevision({ main: lost, sub: 0, tombstone: false });
+      await buffer.flush();
+      await assert.rejects(async () => harness.store.changes(2, 4, 1000), {
+        code: 'BACKEND_CORRUPT',
+        message: new RegExp(`revision ${lost} is missing`),
+      });
+      await harness.close();
+    });
+  }
+});
+
 describe('history: end', () => {
   it('the store is closed while it is being read -> it waits, and the read has all', async () => {
     const harness = await forgetful();
