@@ -15,6 +15,8 @@ const SLOW = [
   'mvcc/range/range-reader',
   'mvcc/watch/catch-up',
   'server/authn/web-tokens',
+  'server/backend/bucket-digests',
+  'server/backend/level-files',
   'server/backend/rows/packed-backend',
   'server/backend/snapshot-thread',
   'server/backup/stores/stores',

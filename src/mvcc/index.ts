@@ -1,3 +1,4 @@
+export { BATCH_NUMBER_KEY } from './backend/batch-seal.ts';
 export { type BackendMeta, loadMeta, MetaKey } from './backend/meta.ts';
 export { type RevisionKey, readRevisionKey, revisionKey } from './backend/revision-key.ts';
 export {

@@ -18,6 +18,8 @@ export async function verifyRows(
   from: Uint8Array,
   last: Revision,
 ): Promise<VerifiedRows | undefined> {
+  // The first step also verifies the other buckets, which are small.
+  if (from.length === 0) await backend.verify?.();
   // A cursor for each step: an open one keeps removed rows on the disk.
   const to = revisionKey(last + 1, 0);
   const cursor = backend.scan({ bucket: Bucket.key, from, to, isTransient: true });

@@ -151,7 +151,10 @@ export interface Backend {
   readonly isCold: boolean;
   batch(): BackendBatch;
   view(): BackendView;
+  /** A scan of a whole bucket may reject at its end, with BACKEND_CORRUPT: rows were lost or added. */
   scan(options: ScanOptions): BackendCursor;
+  /** Verifies all that is stored except the rows of bucket `key`. Rejects with BackendError. */
+  verify?(): Promise<void>;
   /**
    * Scans all of bucket `key` for a start, which needs no values: those that are left out are not
    * verified either. Nothing may be committed until the cursor is closed.

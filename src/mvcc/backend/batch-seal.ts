@@ -22,7 +22,8 @@ import { utf8Bytes } from '../../base/utf8.ts';
 /** Number of the last batch, 0 when there was none. */
 export type BatchNumber = number;
 
-const NUMBER_KEY = utf8Bytes('batch');
+/** The row of bucket `own` with the number of the last batch. */
+export const BATCH_NUMBER_KEY: Uint8Array = utf8Bytes('batch');
 const TOKEN_PREFIX = utf8Bytes('batch-token/');
 /** The prefix with its last byte, `/`, one higher. */
 const TOKENS_END = utf8Bytes('batch-token0');
@@ -51,14 +52,14 @@ export class BatchSeal {
     ) {
       writer.put(Bucket.own, tokenKey(token), TOKEN_NONE);
     }
-    writer.put(Bucket.own, NUMBER_KEY, u64BeBytes(BigInt(number)));
+    writer.put(Bucket.own, BATCH_NUMBER_KEY, u64BeBytes(BigInt(number)));
     this.#last = number;
   }
 }
 
 /** The number of the last batch; throws BACKEND_CORRUPT when a batch before it is missing. */
 export async function verifyBatches(backend: Backend): Promise<BatchNumber> {
-  const stored = backend.getSync(Bucket.own, NUMBER_KEY);
+  const stored = backend.getSync(Bucket.own, BATCH_NUMBER_KEY);
   const last = stored === undefined ? 0 : batchNumber(stored);
   const tokens = await readTokens(backend);
   const expected = last === 0 ? [] : [0];

@@ -12,12 +12,9 @@ import type { FileSystem } from '../../base/ports/file-system.ts';
 import { MetaKey } from '../../mvcc/index.ts';
 import { Reader, WireError } from '../../pb/index.ts';
 import type { LeftoverFiles } from '../storage/newer-files.ts';
+import { recordsOf } from './level-files/log-records.ts';
 import { readPointer } from './state-dir-pointer.ts';
 
-const BLOCK_BYTES = 32 * 1024;
-/** Of a log fragment: checksum (4), length (2), type (1). */
-const FRAGMENT_HEADER_BYTES = 7;
-const Fragment = { full: 1, first: 2, middle: 3, last: 4 } as const;
 /** Of a write batch: first sequence number (8), number of operations (4). */
 const BATCH_HEADER_BYTES = 12;
 const PUT = 1;
@@ -72,7 +69,7 @@ function afterBreak(
   let index: LogIndex = 0;
   let expected: bigint | undefined;
   for (const log of logs) {
-    const batches = batchesOf(files.readFile(log.path));
+    const batches = recordsOf(files.readFile(log.path));
     const [first, last] = [batches[0], batches.at(-1)];
     const skips = first !== undefined && expected !== undefined && sequenceOf(first) > expected;
     if (last !== undefined) expected = sequenceOf(last) + BigInt(viewOf(last).getUint32(8, true));
@@ -81,25 +78,6 @@ function afterBreak(
     for (const batch of batches) index = Math.max(index, raftIndexOf(batch));
   }
   return paths.length === 0 ? undefined : { paths, index };
-}
-
-/** The complete write batches of a log file, up to its first irregular fragment. */
-function batchesOf(log: Uint8Array): Uint8Array[] {
-  const batches: Uint8Array[] = [];
-  const view = viewOf(log);
-  let fragments: Uint8Array[] = [];
-  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= log.length; ) {
-    const type = view.getUint8(at + 6);
-    const start = at + FRAGMENT_HEADER_BYTES;
-    const end = start + view.getUint16(at + 4, true);
-    if (end > log.length || type < Fragment.full || type > Fragment.last) break;
-    if (type === Fragment.full || type === Fragment.first) fragments = [];
-    fragments.push(log.subarray(start, end));
-    if (type === Fragment.full || type === Fragment.last) batches.push(concatBytes(fragments));
-    const restOfBlock = BLOCK_BYTES - (end % BLOCK_BYTES);
-    at = restOfBlock < FRAGMENT_HEADER_BYTES ? end + restOfBlock : end;
-  }
-  return batches;
 }
 
 /** The consistent index that a batch stores; 0 if it stores none. */

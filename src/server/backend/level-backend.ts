@@ -15,7 +15,6 @@ import {
   type BackendBatch,
   type BackendCursor,
   BackendError,
-  type BackendErrorCode,
   type BackendPlace,
   type BackendRow,
   type BackendSpan,
@@ -26,6 +25,15 @@ import {
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
 import type { SharedStore, StoreReader } from './backend-reader-thread.ts';
+import { BatchChanges, BucketDigests, Digest } from './bucket-digests.ts';
+import {
+  backendError,
+  lockedError,
+  openError,
+  translated,
+  translatedAsync,
+} from './level-errors.ts';
+import { verifyLevelFiles } from './level-files/verify-files.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
 
 /** A LevelDB store. The types of `level` leave out `compactRange`, which it has on Node only. */
@@ -60,6 +68,11 @@ const ROW_FORMAT = utf8Bytes('sealed rows, packed history');
 /** The size from which a cursor's `next` gives fewer rows than it was asked for. */
 const CURSOR_BYTES_MAX = 4 * MIB;
 
+const ROWS_PER_READ = 1000;
+
+/** The large buckets, which a start scans anyway, and thereby verifies. Opening verifies the others. */
+const LOADED_BUCKETS: readonly Bucket[] = [Bucket.key, Bucket.lease];
+
 export type LevelOpenMode = 'create' | 'existing' | 'shared';
 
 export interface LevelBackendOptions {
@@ -79,12 +92,14 @@ export class LevelBackend implements Backend, SharedStore {
   readonly #meters: BackendMeters;
   readonly #readers = new Set<StoreReader>();
   readonly #seal = new RowSeal();
+  readonly #digests: BucketDigests;
   /** As measured last. */
   #sizeBytes = 0;
 
   private constructor(db: Db, folder: string, options: LevelBackendOptions) {
     this.#db = db;
     this.#folder = folder;
+    this.#digests = new BucketDigests(db);
     this.#sync = options.unsafeNoFsync !== true;
     this.#meters = options.meters ?? new BackendMeters();
   }
@@ -92,8 +107,8 @@ export class LevelBackend implements Backend, SharedStore {
   /**
    * Opens the store in `folder`; `create` makes one if there is none. Rejects with BACKEND_LOCKED
    * when it is open already, here or in another process, and with BACKEND_CORRUPT when it should
-   * exist and does not, or is not what this version writes. `shared` is for a directory that another
-   * thread has open, see {@link addReader}.
+   * exist and does not, is corrupt, or is not what this version writes. `shared` is for a directory
+   * that another thread has open, see {@link addReader}.
    */
   static async open(
     this: void,
@@ -104,17 +119,24 @@ export class LevelBackend implements Backend, SharedStore {
     if (OPEN_FOLDERS.has(folder)) throw lockedError(folder);
     OPEN_FOLDERS.add(folder);
     const levelOptions = { ...LEVEL_OPTIONS, createIfMissing: mode === 'create' };
-    const db = new Level<Uint8Array, Uint8Array>(folder, levelOptions) as Db;
+    let db: Db | undefined;
     try {
+      // First: LevelDB opens as soon as it is constructed, and then merges and deletes files.
+      if (mode !== 'shared') await verifyLevelFiles(folder);
+      db = new Level<Uint8Array, Uint8Array>(folder, levelOptions) as Db;
       await db.open();
       if (mode === 'create') await layGround(db);
       checkFormat(db);
+      const backend = new LevelBackend(db, folder, options);
+      if (mode === 'shared') return backend;
+      await backend.#digests.load();
+      await backend.#verifyBuckets(LOADED_BUCKETS);
+      return backend;
     } catch (error) {
-      await db.close();
+      await db?.close();
       OPEN_FOLDERS.delete(folder);
       throw openError(error, folder);
     }
-    return new LevelBackend(db, folder, options);
   }
 
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
@@ -146,6 +168,7 @@ export class LevelBackend implements Backend, SharedStore {
       return new LevelBatch(batch, {
         sync: this.#sync,
         seal: this.#seal,
+        digests: this.#digests,
       });
     });
   }
@@ -161,11 +184,23 @@ export class LevelBackend implements Backend, SharedStore {
       lt: to === undefined ? Uint8Array.of(bucket + 1) : rowKey(bucket, to),
       reverse,
       highWaterMarkBytes: CURSOR_BYTES_MAX,
-      ...snapshotOption(view),
     };
-    return new LevelCursor(
-      translated('read', () => this.#db.iterator<Uint8Array, Uint8Array>(range)),
-    );
+    return translated('read', () => {
+      const pinned = snapshotOption(view);
+      if (from !== undefined || to !== undefined) {
+        return new LevelCursor(this.#db.iterator({ ...range, ...pinned }));
+      }
+      const snapshot = pinned.snapshot ?? this.#db.snapshot();
+      return new LevelCursor(this.#db.iterator({ ...range, snapshot }), {
+        check: (found) => this.#digests.check(bucket, found, snapshot),
+        close: async () => (view === undefined ? snapshot.close() : undefined),
+      });
+    });
+  }
+
+  async verify(): Promise<void> {
+    await translatedAsync('read', () => verifyLevelFiles(this.#folder));
+    await this.#verifyBuckets([]);
   }
 
   scanKeys(): BackendCursor {
@@ -231,9 +266,22 @@ export class LevelBackend implements Backend, SharedStore {
   close(): Promise<void> {
     return translatedAsync('close', async () => {
       await Promise.all([...this.#readers].map((reader) => reader.release()));
+      await this.#digests.settled();
       await this.#db.close();
       OPEN_FOLDERS.delete(this.#folder);
     });
+  }
+
+  /** Bucket `own` comes first, since it shows whether an earlier release has written. */
+  async #verifyBuckets(except: readonly Bucket[]): Promise<void> {
+    for (const bucket of Object.values(Bucket).filter((one) => !except.includes(one))) {
+      const cursor = this.scan({ bucket });
+      try {
+        while ((await cursor.next(ROWS_PER_READ)).length > 0);
+      } finally {
+        await cursor.close();
+      }
+    }
   }
 
   #assertOpen(): void {
@@ -280,6 +328,12 @@ class LevelView implements BackendView {
   }
 }
 
+interface BatchPorts {
+  readonly sync: boolean;
+  readonly seal: RowSeal;
+  readonly digests: BucketDigests;
+}
+
 class LevelBatch implements BackendBatch {
   readonly #batch: ReturnType<Db['batch']>;
   #operations = 0;
@@ -287,8 +341,11 @@ class LevelBatch implements BackendBatch {
   #key = new Uint8Array(0);
   readonly #sync: boolean;
   readonly #seal: RowSeal;
+  readonly #digests: BucketDigests;
+  readonly #changes = new BatchChanges();
 
-  constructor(batch: ReturnType<Db['batch']>, { sync, seal }: { sync: boolean; seal: RowSeal }) {
+  constructor(batch: ReturnType<Db['batch']>, { sync, seal, digests }: BatchPorts) {
+    this.#digests = digests;
     this.#batch = batch;
     this.#sync = sync;
     this.#seal = seal;
@@ -302,7 +359,9 @@ class LevelBatch implements BackendBatch {
     try {
       // LevelDB copies key and value: their bytes may be used again.
       const at = this.#rowKey(bucket, key);
-      this.#batch.put(at, this.#seal.sealed(at, value));
+      const sealed = this.#seal.sealed(at, value);
+      this.#batch.put(at, sealed);
+      this.#changes.note(at, sealed);
     } catch (error) {
       throw backendError(error);
     }
@@ -311,7 +370,9 @@ class LevelBatch implements BackendBatch {
 
   remove(bucket: Bucket, key: Uint8Array): void {
     try {
-      this.#batch.del(this.#rowKey(bucket, key));
+      const at = this.#rowKey(bucket, key);
+      this.#batch.del(at);
+      this.#changes.note(at, undefined);
     } catch (error) {
       throw backendError(error);
     }
@@ -319,9 +380,9 @@ class LevelBatch implements BackendBatch {
   }
 
   commit(): Promise<void> {
-    return translatedAsync('write', async () => {
-      await this.#batch.write({ sync: this.#sync });
-    });
+    return translatedAsync('write', () =>
+      this.#digests.commit(this.#batch, this.#changes, this.#sync),
+    );
   }
 
   discard(): Promise<void> {
@@ -336,16 +397,27 @@ class LevelBatch implements BackendBatch {
   }
 }
 
+/** What a scan of a whole bucket does at its end. */
+interface WholeScan {
+  check(found: Digest): Promise<void>;
+  close(): Promise<void>;
+}
+
 class LevelCursor implements BackendCursor {
   readonly #iterator: RowIterator;
+  readonly #whole: WholeScan | undefined;
+  readonly #found = new Digest();
 
-  constructor(iterator: RowIterator) {
+  constructor(iterator: RowIterator, whole?: WholeScan) {
+    this.#whole = whole;
     this.#iterator = iterator;
   }
 
   next(rowsMax: number): Promise<BackendRow[]> {
     return translatedAsync('read', async () => {
       const entries = await this.#iterator.nextv(rowsMax);
+      for (const [key, value] of entries) this.#found.add(key, value);
+      if (entries.length === 0) await this.#whole?.check(this.#found);
       return entries.map(([key, value]) => ({
         key: keyOf(key),
         value: unsealed(key, value),
@@ -354,7 +426,10 @@ class LevelCursor implements BackendCursor {
   }
 
   close(): Promise<void> {
-    return translatedAsync('close', () => this.#iterator.close());
+    return translatedAsync('close', async () => {
+      await this.#iterator.close();
+      await this.#whole?.close();
+    });
   }
 }
 
@@ -378,69 +453,4 @@ function snapshotOption(view: BackendView | undefined): { snapshot?: Snapshot } 
   if (view === undefined) return {};
   assert(view instanceof LevelView, 'a view belongs to the backend that made it');
   return { snapshot: view.snapshot };
-}
-
-function openError(error: unknown, folder: string): BackendError {
-  // The error is always LEVEL_DATABASE_NOT_OPEN; its cause says why.
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  if (levelCode(cause) === 'LEVEL_LOCKED') return lockedError(folder, cause);
-  const failed = backendError(cause);
-  return new BackendError(failed.code, `cannot open ${folder}: ${failed.message}`, cause);
-}
-
-/** The error of a failed `operation`, whose name LevelDB's own text lacks. */
-function operationError(operation: string, error: unknown): BackendError {
-  if (error instanceof BackendError) return error;
-  const { code, message } = backendError(error);
-  const isClosed = code === 'BACKEND_CLOSED';
-  return new BackendError(code, isClosed ? message : `backend: ${operation}: ${message}`, error);
-}
-
-function lockedError(folder: string, cause?: unknown): BackendError {
-  return new BackendError('BACKEND_LOCKED', `${folder} is in use by another process`, cause);
-}
-
-function backendError(error: unknown): BackendError {
-  if (error instanceof BackendError) return error;
-  const message = error instanceof Error ? error.message : String(error);
-  return new BackendError(errorCode(levelCode(error), message), message, error);
-}
-
-function errorCode(level: string | undefined, message: string): BackendErrorCode {
-  switch (level) {
-    case 'LEVEL_LOCKED':
-      return 'BACKEND_LOCKED';
-    case 'LEVEL_CORRUPTION':
-      return 'BACKEND_CORRUPT';
-    case 'LEVEL_DATABASE_NOT_OPEN':
-    case 'LEVEL_ITERATOR_NOT_OPEN':
-    case 'LEVEL_SNAPSHOT_NOT_OPEN':
-    case 'LEVEL_BATCH_NOT_OPEN':
-      return 'BACKEND_CLOSED';
-    default:
-      // Synchronous calls tell LevelDB's status in their text alone, and so does opening a store
-      // that is not there.
-      return /^(Corruption|Invalid argument): /.test(message) ? 'BACKEND_CORRUPT' : 'BACKEND_IO';
-  }
-}
-
-function levelCode(error: unknown): string | undefined {
-  const hasCode = error instanceof Error && 'code' in error && typeof error.code === 'string';
-  return hasCode ? (error.code as string) : undefined;
-}
-
-function translated<T>(operation: string, call: () => T): T {
-  try {
-    return call();
-  } catch (error) {
-    throw operationError(operation, error);
-  }
-}
-
-async function translatedAsync<T>(operation: string, call: () => Promise<T>): Promise<T> {
-  try {
-    return await call();
-  } catch (error) {
-    throw operationError(operation, error);
-  }
 }

@@ -31,7 +31,7 @@ export class RowSeal {
 /** The value without its seal, as a view. Throws BACKEND_CORRUPT when the row is damaged. */
 export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   const end = sealed.length - SEAL_BYTES;
-  if (end < 0 || crc32c(sealed, crc32c(key), 0, end) !== sealAt(sealed, end)) {
+  if (end < 0 || crc32c(sealed, crc32c(key), 0, end) !== sealOf(sealed)) {
     const name = Buffer.from(key.subarray(1)).toString('hex');
     throw new BackendError(
       'BACKEND_CORRUPT',
@@ -41,7 +41,9 @@ export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   return new Uint8Array(sealed.buffer, sealed.byteOffset, end);
 }
 
-function sealAt(bytes: Uint8Array, at: number): number {
+/** The seal of a value, unverified. */
+export function sealOf(bytes: Uint8Array): number {
+  const at = bytes.length - SEAL_BYTES;
   let seal = 0;
   for (let byte = SEAL_BYTES - 1; byte >= 0; byte--)
     seal = (seal << 8) | (bytes[at + byte] as number);

@@ -43,7 +43,7 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
 
 export class PackedBackend implements Backend, SharedStore {
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
-  readonly #entries: Backend & SharedStore;
+  readonly #entries: LevelBackend;
   readonly #files: RowFiles;
   readonly #directory = new ChunkDirectory();
   readonly #rows: PackedRows;
@@ -56,7 +56,7 @@ export class PackedBackend implements Backend, SharedStore {
   #isClosed = false;
 
   private constructor(
-    entries: Backend & SharedStore,
+    entries: LevelBackend,
     folder: string,
     isShared: boolean,
     options: PackedBackendOptions,
@@ -162,6 +162,10 @@ export class PackedBackend implements Backend, SharedStore {
     this.#assertUsable();
     const [directory, files, keyFiles] = [this.#directory, this.#files, this.#keyFiles];
     return new KeyCursor({ directory, files, keyFiles });
+  }
+
+  verify(): Promise<void> {
+    return this.#entries.verify();
   }
 
   /** Resolves when the missing key files are written, or have failed. Each commit starts that too. */

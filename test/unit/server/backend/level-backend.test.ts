@@ -8,7 +8,6 @@ import { describe, type TestContext, test } from 'node:test';
 import { Level } from 'level';
 import { BackendError, type BackendErrorCode, Bucket } from '../../../../src/base/ports/backend.ts';
 import { loadMeta } from '../../../../src/mvcc/backend/meta.ts';
-import { revisionKey } from '../../../../src/mvcc/backend/revision-key.ts';
 import { WriteBuffer } from '../../../../src/mvcc/write-buffer.ts';
 import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
 import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
@@ -74,7 +73,8 @@ async function placeOf(folder: string, bytes: Uint8Array): Promise<{ name: strin
 async function flipBit(path: string, at: number): Promise<void> {
   const bytes = await readFile(path);
   bytes[at] = (bytes[at] ?? 0) ^ 1;
-  await writeFile(path, bytes);
+  // In place: LevelDB may have the file mapped.
+  await writeFile(path, bytes, { flag: 'r+' });
 }
 
 describe('LevelDB backend: damage', () => {
@@ -82,12 +82,8 @@ describe('LevelDB backend: damage', () => {
     const folder = await temporaryFolder(t);
     await writeFiveBatches(folder);
     await damage(folder, '.log', () => VALUE_BYTES * 1.5);
-    const backend = await LevelBackend.open(folder, 'existing');
-    // LevelDB itself reports nothing: the last batch is there, an earlier one is not.
-    assert.ok(backend.getSync(Bucket.key, revisionKey(BATCHES + 1, 0)) !== undefined);
-    assert.equal(backend.getSync(Bucket.key, revisionKey(3, 0)), undefined);
-    await assert.rejects(loadMeta(backend), hasCode('BACKEND_CORRUPT'));
-    await backend.close();
+    // LevelDB itself reports nothing: it keeps the last batch, and drops an earlier one.
+    await assert.rejects(LevelBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
   });
 
   test('the last batch damaged -> the state is that of the batch before', async (t) => {
@@ -99,24 +95,7 @@ describe('LevelDB backend: damage', () => {
     await backend.close();
   });
 
-  test('a damaged table -> reads end with BACKEND_CORRUPT', async (t) => {
-    const folder = await temporaryFolder(t);
-    await writeFiveBatches(folder);
-    // Opening moves the log into a table.
-    await (await LevelBackend.open(folder, 'existing')).close();
-    await damage(folder, '.ldb', (size) => size - 1);
-    const backend = await LevelBackend.open(folder, 'existing');
-    const isCorrupt = hasCode('BACKEND_CORRUPT');
-    const key = revisionKey(2, 0);
-    assert.throws(() => backend.getSync(Bucket.key, key), isCorrupt);
-    await assert.rejects(backend.getMany(Bucket.key, [key]), isCorrupt);
-    const cursor = backend.scan({ bucket: Bucket.key });
-    await assert.rejects(cursor.next(1), isCorrupt);
-    await cursor.close();
-    await backend.close();
-  });
-
-  test('a bit flipped anywhere in a row -> the row is refused, however it is read', async (t) => {
+  test('a bit flipped anywhere in a row of an open store -> the row is refused, however it is read', async (t) => {
     const written = await temporaryFolder(t);
     const key = Uint8Array.of(7, 8, 9);
     // Random bytes, which cannot be compressed.
@@ -133,8 +112,8 @@ describe('LevelDB backend: damage', () => {
     for (const offset of [-9, 0, 2500, 4999, 5000, 5003]) {
       const folder = await temporaryFolder(t);
       await cp(written, folder, { recursive: true });
-      await flipBit(join(folder, name), at + offset);
       const backend = await LevelBackend.open(folder, 'existing');
+      await flipBit(join(folder, name), at + offset);
       const isCorrupt = hasCode('BACKEND_CORRUPT');
       const isRefused = async (): Promise<void> => {
         if (offset >= 0) {

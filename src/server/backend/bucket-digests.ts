@@ -1,0 +1,194 @@
+/**
+ * Protects the set of rows in LevelDB, as `row-seal.ts` protects each row. Every batch stores a
+ * digest of each bucket, and a scan of a whole bucket must arrive at that digest. This also detects
+ * corruption that LevelDB has merged into a new table with valid checksums (docs/decisions/0009).
+ */
+import type { Level } from 'level';
+import {
+  copyBytes,
+  equalBytes,
+  latin1,
+  readU32Be,
+  readU32Le,
+  readU64Be,
+  writeU32Be,
+  writeU64Be,
+} from '../../base/bytes.ts';
+import { BackendError, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
+import { BATCH_NUMBER_KEY } from '../../mvcc/index.ts';
+import { RowSeal, sealOf, unsealed } from './row-seal.ts';
+
+type Db = Level<Uint8Array, Uint8Array>;
+type Snapshot = ReturnType<Db['snapshot']>;
+
+/** The key of the row with all digests. It is in no bucket, so earlier releases never read it. */
+const DIGESTS_KEY = Uint8Array.of(0x00, 0x01);
+/** In that row, for each bucket: its number (1), `rows` (4), `sum` (4), `mark` (8). */
+const DIGEST_BYTES = 17;
+const ROWS_PER_READ = 1000;
+
+/** The digest of a set of rows, which are given as LevelDB stores them. */
+export class Digest {
+  rows = 0;
+  /** The sum of the rows' checksums, modulo 2^32. */
+  sum = 0;
+  /** The highest {@link markOf} of all rows that were ever added. */
+  mark = 0;
+
+  add(key: Uint8Array, sealed: Uint8Array): void {
+    this.count(1, sealOf(sealed));
+    this.mark = Math.max(this.mark, markOf(key, sealed));
+  }
+
+  /** Counts a row with that checksum in or out. */
+  count(sign: 1 | -1, seal: number): void {
+    this.rows = (this.rows + sign) >>> 0;
+    this.sum = (this.sum + sign * seal) >>> 0;
+  }
+}
+
+/**
+ * A number that rises with every write, also with one by an earlier release, which leaves the digests
+ * as they are. Each batch either has a higher batch number, or moves chunks to the end of the last
+ * row file.
+ */
+function markOf(key: Uint8Array, sealed: Uint8Array): number {
+  if (sealed.length < 12) return 0;
+  if (key[0] === Bucket.key) return readU32Le(sealed, 0) * 2 ** 32 + readU32Le(sealed, 4);
+  const isNumber = key[0] === Bucket.own && equalBytes(key.subarray(1), BATCH_NUMBER_KEY);
+  return isNumber ? readU64Be(sealed, 0) : 0;
+}
+
+interface Change {
+  readonly key: Uint8Array;
+  /** The checksum of the new row; undefined for a removal. */
+  readonly seal: number | undefined;
+  readonly mark: number;
+}
+
+/** The last operation of one batch on each key. */
+export class BatchChanges {
+  readonly byKey: Map<string, Change> = new Map();
+
+  /** `sealed` is undefined for a removal. Keeps no reference to the arguments. */
+  note(key: Uint8Array, sealed: Uint8Array | undefined): void {
+    const mark = sealed === undefined ? 0 : markOf(key, sealed);
+    this.byKey.set(latin1(key), { key: copyBytes(key), seal: sealed && sealOf(sealed), mark });
+  }
+}
+
+export class BucketDigests {
+  readonly #db: Db;
+  readonly #seal = new RowSeal();
+  /** As of the last commit. Not loaded in a thread that only reads. */
+  #current = new Map<number, Digest>();
+  /** The buckets whose first scan is still to show whether an earlier release has written. */
+  readonly #unchecked = new Set<Bucket>();
+  /** Settles when the last commit has completed. */
+  #line: Promise<unknown> = Promise.resolve();
+
+  constructor(db: Db) {
+    this.#db = db;
+  }
+
+  /** Reads the digests of a store that was just opened, or computes them if it has none. */
+  async load(): Promise<void> {
+    const row = this.#db.getSync(DIGESTS_KEY);
+    if (row === undefined) return this.#rebuild();
+    this.#current = decodeDigests(row);
+    this.#unchecked.add(Bucket.own).add(Bucket.key);
+  }
+
+  /** Writes `batch` together with the digests that result from it, after all earlier batches. */
+  commit(batch: ReturnType<Db['batch']>, { byKey }: BatchChanges, sync: boolean): Promise<void> {
+    this.#unchecked.clear();
+    const committed = this.#line.then(async () => {
+      const changes = [...byKey.values()];
+      const previous = await this.#db.getMany(changes.map(({ key }) => key));
+      // A copy: a batch that fails must not change the digests.
+      const digests = decodeDigests(this.#encode(this.#current));
+      for (const [at, { key, seal, mark }] of changes.entries()) {
+        const [digest, replaced] = [digestIn(digests, key[0] as number), previous[at]];
+        if (replaced !== undefined) digest.count(-1, sealOf(replaced));
+        if (seal !== undefined) digest.count(1, seal);
+        digest.mark = Math.max(digest.mark, mark);
+      }
+      await batch.put(DIGESTS_KEY, this.#encode(digests)).write({ sync });
+      this.#current = digests;
+    });
+    this.#line = committed.catch(() => undefined);
+    return committed;
+  }
+
+  /** Resolves when the commits in flight have completed. */
+  async settled(): Promise<void> {
+    await this.#line;
+  }
+
+  /** Rejects with BACKEND_CORRUPT unless `found` is the digest that `snapshot` has for `bucket`. */
+  async check(bucket: Bucket, found: Digest, snapshot: Snapshot): Promise<void> {
+    const row = await this.#db.get(DIGESTS_KEY, { snapshot });
+    if (row === undefined) throw corrupt('the digests of its buckets are missing');
+    const expected = digestIn(decodeDigests(row), bucket);
+    if (this.#unchecked.delete(bucket) && found.mark > expected.mark) return this.#rebuild();
+    if (found.rows === expected.rows && found.sum === expected.sum) return;
+    const name = NAMED_BUCKETS.find(([, number]) => number === bucket)?.[0] ?? 'own';
+    const counts = `${expected.rows} rows were committed, ${found.rows} are there`;
+    throw corrupt(`bucket ${name} does not match its digest (${counts})`);
+  }
+
+  /** Takes the rows as they are. If a crash loses the result, the next start does this again. */
+  async #rebuild(): Promise<void> {
+    this.#unchecked.clear();
+    const digests = new Map<number, Digest>();
+    const iterator = this.#db.iterator({ gte: Uint8Array.of(Bucket.own), lt: Uint8Array.of(0xff) });
+    try {
+      for (let isDone = false; !isDone; ) {
+        const rows = await iterator.nextv(ROWS_PER_READ);
+        for (const [key, sealed] of rows) digestIn(digests, key[0] as number).add(key, sealed);
+        isDone = rows.length === 0;
+      }
+    } finally {
+      await iterator.close();
+    }
+    await this.#db.put(DIGESTS_KEY, copyBytes(this.#encode(digests)));
+    this.#current = digests;
+  }
+
+  /** The row with its checksum; the next call overwrites it. */
+  #encode(digests: ReadonlyMap<number, Digest>): Uint8Array {
+    const bytes = new Uint8Array(digests.size * DIGEST_BYTES);
+    let at = 0;
+    for (const [bucket, { rows, sum, mark }] of digests) {
+      bytes[at] = bucket;
+      writeU32Be(bytes, at + 1, rows);
+      writeU32Be(bytes, at + 5, sum);
+      writeU64Be(bytes, at + 9, Math.min(mark, Number.MAX_SAFE_INTEGER));
+      at += DIGEST_BYTES;
+    }
+    return this.#seal.sealed(DIGESTS_KEY, bytes);
+  }
+}
+
+function corrupt(fault: string): BackendError {
+  return new BackendError('BACKEND_CORRUPT', `the backend is corrupt: ${fault}`);
+}
+
+function decodeDigests(row: Uint8Array): Map<number, Digest> {
+  const bytes = unsealed(DIGESTS_KEY, row);
+  const digests = new Map<number, Digest>();
+  for (let at = 0; at < bytes.length; at += DIGEST_BYTES) {
+    const digest = digestIn(digests, bytes[at] as number);
+    digest.rows = readU32Be(bytes, at + 1);
+    digest.sum = readU32Be(bytes, at + 5);
+    digest.mark = readU64Be(bytes, at + 9);
+  }
+  return digests;
+}
+
+/** The digest of the bucket, which is added as an empty one if it is not there. */
+function digestIn(digests: Map<number, Digest>, bucket: number): Digest {
+  const digest = digests.get(bucket) ?? new Digest();
+  digests.set(bucket, digest);
+  return digest;
+}

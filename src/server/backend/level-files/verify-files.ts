@@ -1,0 +1,66 @@
+/**
+ * Verifies LevelDB's files without LevelDB, which never checks the checksums of its tables. On a
+ * corrupt table it hides rows, brings removed ones back, or aborts the process.
+ */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { BackendError } from '../../../base/ports/backend.ts';
+import { type Manifest, readManifest } from './manifest.ts';
+import { tableFault } from './table.ts';
+
+/**
+ * Rejects with BACKEND_CORRUPT, naming the file, or with the error of a failed read. Changes nothing.
+ *
+ * The store may be open meanwhile: a table is complete before the manifest lists it, and never
+ * changes. A missing file is left to LevelDB to report, since a merge may just have removed it.
+ */
+export async function verifyLevelFiles(folder: string): Promise<void> {
+  const current = await ifPresent(readFile(join(folder, 'CURRENT'), 'latin1'));
+  const name = /^(MANIFEST-\d+)\n$/.exec(current ?? '')?.[1];
+  if (name === undefined) return;
+  // Listed first, so that no file is newer than the manifest as it is read.
+  const names = await readdir(folder);
+  const bytes = await ifPresent(readFile(join(folder, name)));
+  if (bytes === undefined) return;
+  const manifest = readManifest(bytes);
+  const unlisted = tableOfLostEdit(manifest, names);
+  if (unlisted !== undefined) {
+    const log = fileName(manifest.log, 'log');
+    throw corrupt(join(folder, name), `it names ${log}, which is missing, and not ${unlisted}`);
+  }
+  for (const [number, size] of manifest.tables) {
+    const path = join(folder, fileName(number, 'ldb'));
+    const table = await ifPresent(readFile(path));
+    if (table === undefined) continue;
+    const fault =
+      table.length === size ? tableFault(table) : `expected ${size} bytes, found ${table.length}`;
+    if (fault !== undefined) throw corrupt(path, fault);
+  }
+}
+
+/**
+ * LevelDB takes a manifest that has lost its last edits for one with a torn write, and deletes the
+ * tables that those edits added. After a torn write, the log that such a table was made from exists.
+ */
+function tableOfLostEdit({ log, tables }: Manifest, names: string[]): string | undefined {
+  if (log === 0 || names.includes(fileName(log, 'log'))) return undefined;
+  return names.find((name) => {
+    const number = Number(/^(\d+)\.ldb$/.exec(name)?.[1]);
+    return number > log && !tables.has(number);
+  });
+}
+
+function fileName(number: number, extension: string): string {
+  return `${String(number).padStart(6, '0')}.${extension}`;
+}
+
+function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
+  return read.catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined;
+    throw error;
+  });
+}
+
+function corrupt(path: string, fault: string): BackendError {
+  return new BackendError('BACKEND_CORRUPT', `${path} is corrupt: ${fault}`);
+}

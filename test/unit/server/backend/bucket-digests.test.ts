@@ -1,0 +1,175 @@
+/** Changes LevelDB's rows with valid checksums throughout, as its merge of a corrupt table does. */
+import assert from 'node:assert/strict';
+import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Level } from 'level';
+import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { revisionKey } from '../../../../src/mvcc/backend/revision-key.ts';
+import { loadMeta, WriteBuffer } from '../../../../src/mvcc/index.ts';
+import { verifyRows } from '../../../../src/mvcc/verify-rows.ts';
+import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
+import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
+import { BackendSnapshot } from '../../../../src/server/snapshot/backend-snapshot.ts';
+
+const OPTIONS = { unsafeNoFsync: true, rowFileBytes: 1000 };
+const CORRUPT = { code: 'BACKEND_CORRUPT' };
+/** Keys and values of LevelDB are in hex here. */
+const DIGESTS = '0001';
+
+const BUCKETS = [Bucket.own, Bucket.auth, Bucket.authUsers, Bucket.lease, Bucket.meta];
+
+type Row = readonly [key: string, value: string | undefined];
+
+async function temporaryFolder(t: TestContext): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-digests-'));
+  t.after(() => rm(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** Also works while the backend is open. */
+async function inLevel<T>(folder: string, use: (db: Level) => Promise<T>): Promise<T> {
+  const db = new Level(folder, { keyEncoding: 'hex', valueEncoding: 'hex', multithreading: true });
+  try {
+    return await use(db);
+  } finally {
+    await db.close();
+  }
+}
+
+function rawRows(folder: string): Promise<Map<string, string>> {
+  return inLevel(folder, async (db) => new Map(await db.iterator().all()));
+}
+
+function setRows(folder: string, ...rows: Row[]): Promise<void> {
+  return inLevel(folder, async (db) => {
+    for (const [key, value] of rows) await (value === undefined ? db.del(key) : db.put(key, value));
+  });
+}
+
+/** Opens the backend, and reads its leases as a start does. */
+async function withBackend(
+  folder: string,
+  use?: (backend: PackedBackend) => Promise<void>,
+): Promise<void> {
+  const backend = await PackedBackend.open(folder, 'create', OPTIONS);
+  try {
+    await allRows(backend, Bucket.lease);
+    await use?.(backend);
+  } finally {
+    await backend.close();
+  }
+}
+
+/** Commits four batches, each of which adds, replaces and removes rows of several buckets. */
+function write(folder: string): Promise<void> {
+  return withBackend(folder, async (backend) => {
+    const buffer = new WriteBuffer(await loadMeta(backend), backend);
+    for (let batch = 0; batch < 4; batch++) {
+      const n = buffer.appliedIndex + 1;
+      for (const bucket of BUCKETS) {
+        buffer.put(bucket, Uint8Array.of(0), Uint8Array.of(0));
+        buffer.put(bucket, Uint8Array.of(0), Uint8Array.of(n));
+        buffer.put(bucket, Uint8Array.of(n), Uint8Array.of(n));
+        buffer.remove(bucket, Uint8Array.of(n === 1 ? 99 : n - 1));
+      }
+      buffer.putRevision({ main: n + 1, sub: 0, tombstone: false, kv: new Uint8Array(400) });
+      if (n % 2 === 0) buffer.removeRevision({ main: n, sub: 0, tombstone: false });
+      buffer.setApplied(n, 1);
+      await buffer.flush();
+    }
+  });
+}
+
+async function readSnapshot(backend: PackedBackend, format: 'bbolt' | 'rows'): Promise<void> {
+  const ports = { backend, yieldTurn: () => Promise.resolve() };
+  const snapshot = await BackendSnapshot.open(ports, format);
+  try {
+    for await (const chunk of snapshot.chunks()) assert.ok(chunk.length > 0);
+  } finally {
+    await snapshot.close();
+  }
+}
+
+describe('BACKEND-I2: bucket digests', () => {
+  it('any row lost, back, or in an older version -> every start fails, and no row file is removed', async (t) => {
+    const [folder, copy] = [await temporaryFolder(t), await temporaryFolder(t)];
+    await write(folder);
+    const older = await rawRows(folder);
+    await write(folder);
+    const newer = await rawRows(folder);
+    const faults: Row[] = [
+      ...[...newer.keys()].map((key): Row => [key, undefined]),
+      ...[...older].filter(([key, value]) => newer.get(key) !== value),
+    ].filter(([key], at) => key > DIGESTS && key < 'ff' && (key >= '10' || at % 16 === 2));
+    assert.ok(faults.length > 25);
+    const rowFiles = async (path: string) => (await readdir(path)).filter((f) => /rows$/.test(f));
+    for (const fault of faults) {
+      await rm(copy, { recursive: true });
+      await cp(folder, copy, { recursive: true });
+      await setRows(copy, fault);
+      await assert.rejects(withBackend(copy), CORRUPT, fault[0]);
+      await assert.rejects(withBackend(copy), CORRUPT, fault[0]);
+      assert.deepEqual(await rowFiles(copy), await rowFiles(folder));
+    }
+  });
+
+  for (const [name, bucket] of [
+    ['auth', '11'],
+    ['key', '15'],
+  ] as const) {
+    it(`a row of ${name} lost while the backend is open -> the scrub, snapshots and the next start fail`, async (t) => {
+      const folder = await temporaryFolder(t);
+      await write(folder);
+      const key = [...(await rawRows(folder)).keys()].find((one) => one.startsWith(bucket)) ?? '';
+      const error = { ...CORRUPT, message: new RegExp(`bucket ${name} does not match its digest`) };
+      await withBackend(folder, async (backend) => {
+        await verifyRows(backend, new Uint8Array(0), 9);
+        await setRows(folder, [key, undefined]);
+        const batch = backend.batch();
+        batch.put(Bucket.key, revisionKey(99, 0), Uint8Array.of(1));
+        await batch.commit();
+        await assert.rejects(verifyRows(backend, new Uint8Array(0), 9), error);
+        await assert.rejects(readSnapshot(backend, 'bbolt'), error);
+        await assert.rejects(readSnapshot(backend, 'rows'), error);
+      });
+      await assert.rejects(withBackend(folder), error);
+    });
+  }
+
+  it('the digests lost or outdated while the backend is open -> reported', async (t) => {
+    const folder = await temporaryFolder(t);
+    await write(folder);
+    const older = (await rawRows(folder)).get(DIGESTS);
+    await write(folder);
+    await withBackend(folder, async (backend) => {
+      for (const value of [older, undefined]) {
+        await setRows(folder, [DIGESTS, value]);
+        await assert.rejects(backend.verify(), CORRUPT);
+      }
+    });
+  });
+});
+
+describe('BACKEND-I3: an earlier release, which leaves the digests as they are', () => {
+  const defragment = (folder: string) => withBackend(folder, (backend) => backend.compact({}));
+  const cases = [
+    { name: 'has created the store', work: write, hasDigests: false },
+    { name: 'has committed batches', work: write, hasDigests: true },
+    { name: 'has only defragmented', work: defragment, hasDigests: true },
+  ];
+  for (const { name, work, hasDigests } of cases) {
+    it(`${name} -> the store opens, and is protected from then on`, async (t) => {
+      const folder = await temporaryFolder(t);
+      await write(folder);
+      const before = (await rawRows(folder)).get(DIGESTS);
+      await work(folder);
+      assert.notEqual((await rawRows(folder)).get(DIGESTS), before);
+      await setRows(folder, [DIGESTS, hasDigests ? before : undefined]);
+      await withBackend(folder, (backend) => backend.verify());
+      await setRows(folder, ['1100', undefined]);
+      await assert.rejects(withBackend(folder), CORRUPT);
+    });
+  }
+});
