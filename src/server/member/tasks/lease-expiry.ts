@@ -10,8 +10,13 @@ import type { Leadership } from '../peers/leadership.ts';
 
 /** Leases that one loop ends, as in etcd; more wait for the next loop. */
 const EXPIRED_PER_LOOP = 500;
-/** Revocations under way at once, as in etcd; the others of a loop wait for one to end. */
+/** Revocations in flight at first, as in etcd, so that the writes of clients get in between. */
 const REVOKES_IN_FLIGHT = 16;
+/**
+ * The limit for revocations that are left at the next loop. It allows the full rate up to a commit
+ * latency of 2 s, where 16 at a time would expire only 8 leases a second.
+ */
+const OVERDUE_REVOKES_IN_FLIGHT = 2000;
 
 /** Time between two calls of {@link LeaseExpiry.loop}. */
 export const EXPIRY_LOOP_MS = 500;
@@ -60,21 +65,25 @@ export class LeaseExpiry {
   /** To be called every {@link EXPIRY_LOOP_MS}; does nothing on a member that does not lead. */
   loop(): void {
     const { member, clock, leadership } = this.#ports;
-    if (!member.lessor.isPrimary) return;
+    if (!member.lessor.isPrimary) {
+      this.#expired = [];
+      return;
+    }
     // A new leader may have renewed leases that are over here: first find out whether there is one.
     // The next loop goes on.
     if (!leadership.isSure) return leadership.confirm(NOTHING);
     // The leases of the last loop come first. The lessor names those again that are still there.
+    this.#revokeNext(OVERDUE_REVOKES_IN_FLIGHT);
     if (this.#expired.length > 0) return;
     this.#expired = member.lessor.expired(clock.monotonicMs(), EXPIRED_PER_LOOP);
     this.#revokeNext();
   }
 
-  #revokeNext(): void {
+  #revokeNext(inFlightMax = REVOKES_IN_FLIGHT): void {
     // A member that leads no more must not end leases: the new leader may have renewed them.
     const { member, clock, leadership } = this.#ports;
     if (!leadership.isSure) this.#expired = [];
-    while (this.#inFlight < REVOKES_IN_FLIGHT) {
+    while (this.#inFlight < inFlightMax) {
       const lease = this.#expired.shift();
       if (lease === undefined) return;
       // While it waited, a new term may have extended the lease, or its ID may have been reused.

@@ -77,9 +77,33 @@ describe('lease expiry', () => {
     assert.equal(waiting.length, 0);
   });
 
-  it('the last loop is not done -> the next one adds nothing', () => {
-    const { waiting, expiry } = setUp(100);
+  for (const roundTripMs of [200, 1000]) {
+    it(`NODE-I6: a commit takes ${roundTripMs} ms -> still 1,000 revocations a second`, () => {
+      const { waiting, expiry, lessor, pass } = setUp(10_000);
+      for (let ms = 0; ms <= 10_000 + roundTripMs; ms += 100) {
+        if (ms % 500 === 0) expiry.loop();
+        for (const { lease, done } of ms % roundTripMs === 0 ? waiting.splice(0) : []) {
+          lessor.revoke(lease);
+          done();
+        }
+        pass(100);
+      }
+      assert.equal(lessor.size, 0);
+    });
+  }
+
+  it('NODE-I6: nothing is committed -> at most 2,000 revocations in flight', () => {
+    const { waiting, expiry } = setUp(5000);
+    for (let loops = 0; loops < 10; loops++) expiry.loop();
+    assert.equal(waiting.length, 2000);
+  });
+
+  it('NODE-I6: leads again -> what it found expired in its earlier term is not revoked', () => {
+    const { waiting, expiry, lessor } = setUp(100);
     expiry.loop();
+    lessor.demote();
+    expiry.loop();
+    lessor.promote(60_000, 0);
     expiry.loop();
     assert.equal(waiting.length, 16);
   });
