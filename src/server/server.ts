@@ -19,7 +19,7 @@ import { checkRecipients } from './backup/archive/encryption.ts';
 import { entriesBeforeSnapshot } from './backup/archive/stored-entries.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
-import { type Config, requestTimeoutMs } from './config/config.ts';
+import { type Config, electionTimeoutMs, requestTimeoutMs } from './config/config.ts';
 import { urlTexts } from './config/member-url.ts';
 import type { NameResolver } from './config/name-resolver.ts';
 import { discover } from './discovery/discover.ts';
@@ -195,7 +195,11 @@ export class Server {
     const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
     const older =
       config.selfHealing.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
-    this.#extensionRpc = new ExtensionRpcClient(storage.cluster, this.#dialTls);
+    this.#extensionRpc = new ExtensionRpcClient(
+      storage.cluster,
+      electionTimeoutMs(config),
+      this.#dialTls,
+    );
     this.#member = await this.#startMember(config, storage);
     const transport = defined(this.#transport, 'a member is connected when it has started');
     this.#serving = new Serving(settings, {
@@ -428,7 +432,11 @@ export class Server {
       scheduler: realScheduler,
       logger: this.#logger.named('care'),
       askIn: (cluster) => (member, name, text) => {
-        const extensionRpc = new ExtensionRpcClient(cluster, this.#dialTls);
+        const extensionRpc = new ExtensionRpcClient(
+          cluster,
+          electionTimeoutMs(config),
+          this.#dialTls,
+        );
         return extensionRpc.askText(member, name, text).finally(() => extensionRpc.close());
       },
     });
@@ -436,13 +444,12 @@ export class Server {
 
   /** The connections to the other members, made when the member asks for them. */
   #connect(config: Config, storage: OpenedStorage, ends: PeerEnds): HttpPeerTransport {
-    const { electionTicks, heartbeatIntervalMs } = config;
     this.#transport = new HttpPeerTransport(
       {
         memberId: storage.member,
         clusterId: storage.cluster,
         peerURLs: urlTexts(config.initialAdvertisePeerUrls),
-        dialTimeoutMs: 1000 + electionTicks * heartbeatIntervalMs,
+        dialTimeoutMs: 1000 + electionTimeoutMs(config),
         tls: this.#dialTls,
       },
       {

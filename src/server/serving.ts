@@ -15,7 +15,7 @@ import { enableAuth } from './authn/root-password.ts';
 import { NO_LOGINS, type SignedTokens } from './authn/signed-tokens.ts';
 import { openStore } from './backup/stores/open-store.ts';
 import { readRestoredFrom } from './backup/stores/restored-from.ts';
-import type { Config } from './config/config.ts';
+import { type Config, electionTimeoutMs } from './config/config.ts';
 import { MemberStatusHandler } from './console/member-status-handler.ts';
 import type { WebConsole } from './console/web-console.ts';
 import { sendText, type VersionView } from './http/answers.ts';
@@ -136,7 +136,7 @@ export class Serving implements Reloadable {
     });
     this.use(settings);
     this.#leaderWatch = new LeaderWatch(
-      { electionTimeoutMs: config.electionTicks * config.heartbeatIntervalMs },
+      { electionTimeoutMs: electionTimeoutMs(config) },
       { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
     );
     this.#v2 = this.#openV2(parts.pendingV2Rows);

@@ -199,7 +199,15 @@ export function requestTimeoutMs(config: {
   readonly electionTicks: number;
   readonly heartbeatIntervalMs: number;
 }): number {
-  return 5000 + 2 * config.electionTicks * config.heartbeatIntervalMs;
+  return 5000 + 2 * electionTimeoutMs(config);
+}
+
+/** Also the allowance for the network in a peer request: it is set to about ten round trips. */
+export function electionTimeoutMs(config: {
+  readonly electionTicks: number;
+  readonly heartbeatIntervalMs: number;
+}): number {
+  return config.electionTicks * config.heartbeatIntervalMs;
 }
 
 /** The configuration of settings that passed `checkSettings`, with what the log should say. */

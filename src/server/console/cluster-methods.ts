@@ -26,8 +26,9 @@ import type { ConsoleMethods } from './console-method.ts';
 import type { MemberOutages } from './member-outages.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
+/** `ExtensionRpcClient` adds the time for the network. */
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
-  facts: 2000,
+  facts: 1000,
   series: 1000,
   origin: 1000,
   'hand-over': 10_000,

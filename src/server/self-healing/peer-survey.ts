@@ -11,7 +11,7 @@ import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type FoundCluster, firstAnswer, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 
-/** Timeout of `/members` at each peer URL. */
+/** Timeout of `/members` at each peer URL, beyond the time for the network. */
 const TIMEOUT_MS = 1000;
 
 export interface SurveyPorts {
@@ -40,9 +40,13 @@ export interface Survey {
   readonly mismatched: readonly ClusterMember[];
 }
 
-/** Asks all other initial members once, in parallel. Never rejects. */
+/**
+ * Asks all other initial members once, in parallel. `networkMs` allows for the round trips of a new
+ * connection. Never rejects.
+ */
 export async function surveyPeers(
   { own, members }: InitialCluster,
+  networkMs: number,
   { remote, askIn }: SurveyPorts,
 ): Promise<Survey> {
   const [running, nonces, silent]: [RunningPeer[], string[], ClusterMember[]] = [[], [], []];
@@ -52,7 +56,9 @@ export async function surveyPeers(
     others.map(async ({ name, peerUrls }) => {
       const peerURLs = urlTexts(peerUrls);
       const peer = { id: 0n, name, peerURLs, clientURLs: [], isLearner: false };
-      const cluster = await firstAnswer(peerURLs, (url) => remote.cluster(url, TIMEOUT_MS));
+      const cluster = await firstAnswer(peerURLs, (url) =>
+        remote.cluster(url, TIMEOUT_MS + networkMs),
+      );
       if (cluster === undefined) {
         // A member that is still starting serves only `report`, and ignores the cluster ID.
         const empty = await requestEmptyReport(askIn(0n), peer);

@@ -17,7 +17,7 @@ import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { Config } from '../config/config.ts';
+import { type Config, electionTimeoutMs } from '../config/config.ts';
 import { type InitialCluster, initialClusterOf } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { sleep } from '../member/tasks/async-calls.ts';
@@ -152,7 +152,7 @@ export class Rejoin {
    */
   async planResumedStart(identity: StorageIdentity): Promise<BootstrapPlan> {
     const initial = await initialClusterOf(this.#config, this.#ports.names);
-    const found = findOwn(initial, await surveyPeers(initial, this.#ports));
+    const found = findOwn(initial, await this.#survey(initial));
     const isAdded = found?.own.id === identity.member && found.own.name === '';
     return isAdded ? joiningPlan(identity.member, found) : planBootstrap(this.#config, this.#ports);
   }
@@ -166,7 +166,7 @@ export class Rejoin {
     const initial = await initialClusterOf(this.#config, this.#ports.names);
     let step: Step = '--initial-cluster names no other member';
     for (let tries = 0; tries < TRIES && initial.members.length > 1; tries++) {
-      const survey = await surveyPeers(initial, this.#ports);
+      const survey = await this.#survey(initial);
       const found = findOwn(initial, survey);
       step = found === undefined ? notFound(initial, survey) : await this.#replace(found, survey);
       if (typeof step !== 'string') return step;
@@ -174,6 +174,10 @@ export class Rejoin {
     }
     const text = `member ${initial.own.name} cannot be replaced: ${step}`;
     throw new ServerError('SERVER_START_REFUSED', text);
+  }
+
+  #survey(initial: InitialCluster): Promise<Survey> {
+    return surveyPeers(initial, electionTimeoutMs(this.#config), this.#ports);
   }
 
   get #isNew(): boolean {
@@ -185,7 +189,7 @@ export class Rejoin {
    * `--initial-cluster-state new` ever bootstraps.
    */
   async #tryEmptyStart(initial: InitialCluster): Promise<Step> {
-    const survey = await surveyPeers(initial, this.#ports);
+    const survey = await this.#survey(initial);
     const { running, silent, nonces } = survey;
     const autoJoins = mayJoin(
       urlTexts(initial.own.peerUrls),

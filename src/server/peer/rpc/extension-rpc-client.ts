@@ -13,20 +13,26 @@ import type { CallPeer } from '../../member/tasks/task-ports.ts';
 
 export const EXTENSION_PREFIX = '/etcd-ts/';
 
-const TEXT_TIMEOUT_MS = 3000;
+const TEXT_TIMEOUT_MS = 2000;
 
 export class ExtensionRpcClient {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #agents: PeerAgents;
+  readonly #networkMs: number;
 
-  constructor(cluster: ClusterId, tls?: DialTls) {
+  /**
+   * `networkMs` is added to each timeout. A request opens its own connection, so with TLS it takes
+   * three or four round trips.
+   */
+  constructor(cluster: ClusterId, networkMs: number, tls?: DialTls) {
+    this.#networkMs = networkMs;
     this.#headers = { 'X-Etcd-Cluster-ID': hexId(cluster) };
     this.#agents = new PeerAgents(tls);
   }
 
   /**
-   * Tries the member's peer URLs in order, each with `timeoutMs`, and resolves to the response
-   * body. Rejects with an RpcError that names the member: Unimplemented for a 404 (etcd, or the
+   * Tries the member's peer URLs in order, each with `timeoutMs` to respond, and resolves to the
+   * response body. Rejects with an RpcError that names the member: Unimplemented for a 404 (etcd, or the
    * feature is off there), and Unavailable for all else, including a request that the peer
    * rejected.
    */
@@ -42,7 +48,7 @@ export class ExtensionRpcClient {
       method: 'POST',
       headers: this.#headers,
       body,
-      timeoutMs,
+      timeoutMs: timeoutMs + this.#networkMs,
     } as const;
     let reason = '';
     for (const peerURL of member.peerURLs) {

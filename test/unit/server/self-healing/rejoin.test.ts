@@ -36,6 +36,9 @@ interface Scene {
   readonly emptySize?: number;
   readonly hasLeader?: boolean;
   readonly disks?: Partial<LocalDisks>;
+  readonly electionTicks?: number;
+  /** How long `/members` takes. */
+  readonly responseMs?: number;
 }
 
 /** Starts the empty member `c`, and gives it ten seconds. */
@@ -62,6 +65,7 @@ async function start(scene: Scene) {
     ...defaults,
     selfHealing: { ...defaults.selfHealing, autoJoinUrls: scene.autoJoinUrls ?? [] },
     name: 'c',
+    electionTicks: scene.electionTicks ?? defaults.electionTicks,
     initialCluster: NAMES.map((name) => `${name}=${urlOf(name)}`).join(),
     initialAdvertisePeerUrls: [parseMemberUrl(urlOf('c'))],
   };
@@ -77,8 +81,8 @@ async function start(scene: Scene) {
     discover: () => fail('Unavailable'),
     disks: { hasWal: () => false, unmounted: () => [], rehearse: () => undefined, ...scene.disks },
     remote: {
-      cluster: (url) =>
-        peerAt(url) === 'down' || peerAt(url) === 'empty'
+      cluster: (url, timeoutMs) =>
+        peerAt(url) === 'down' || peerAt(url) === 'empty' || timeoutMs < (scene.responseMs ?? 0)
           ? fail('Unavailable')
           : Promise.resolve({ id: url === urlOf('b') ? (scene.clusterOfB ?? 7n) : 7n, members }),
       versions: () => fail('Unavailable'),
@@ -113,6 +117,12 @@ describe('Rejoin: an empty member with auto-repair', () => {
     const { outcome, rejoin } = await start({ a: 'empty', b: { term: 1 } });
     assert.deepEqual([outcome, rejoin.nonces, rejoin.report()], [OLD_ID, ['a'], undefined]);
     assert.equal((await start({ a: 'empty', b: 'etcd' })).outcome, OLD_ID);
+  });
+
+  it('peers are 1 s away, over TLS -> it is replaced if the election timeout allows for that', async () => {
+    const scene = { a: {}, b: {}, responseMs: 4000 };
+    assert.equal((await start({ ...scene, electionTicks: 50 })).outcome, NEW_ID);
+    assert.equal((await start(scene)).outcome, 'waits');
   });
 
   it('CARE-I5: a peer is silent -> it waits, reports that it is empty, and logs for whom and the override', async () => {
