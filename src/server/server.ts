@@ -27,7 +27,7 @@ import { CorruptionError } from './member/corruption/corruption-error.ts';
 import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
 import { Member } from './member/member.ts';
-import type { MemberOptions, PeerEnds } from './member/member-options.ts';
+import { memberOptions, type PeerEnds } from './member/member-options.ts';
 import type { MemberState } from './member/state/member-state.ts';
 import { askVersionsOf } from './member/tasks/version-monitor.ts';
 import { BackendMeters, WalMeters } from './meters/disk-meters.ts';
@@ -461,44 +461,4 @@ export class Server {
     );
     return this.#transport;
   }
-}
-
-function memberOptions(config: Config): MemberOptions {
-  return {
-    attributes: {
-      name: config.name,
-      clientURLs: config.advertiseClientUrls.map((url) => url.text),
-    },
-    heartbeatIntervalMs: config.heartbeatIntervalMs,
-    electionTicks: config.electionTicks,
-    preVote: config.preVote,
-    initialElectionTickAdvance: config.initialElectionTickAdvance,
-    strictReconfigCheck: config.strictReconfigCheck,
-    maxLearners: config.maxLearners,
-    bootstrapDefragThresholdBytes: config.bootstrapDefragThresholdBytes,
-    downgradeCheckTimeMs: config.downgradeCheckTimeMs,
-    corruptCheckTimeMs: config.corruptCheckTimeMs,
-    compactHashCheckTimeMs: config.compactHashCheckTimeMs,
-    scrubIntervalMs: config.scrubIntervalMs,
-    maxRequestBytes: config.maxRequestBytes,
-    priorityRequest: config.priorityRequest,
-    leaseCheckpoints: config.leaseCheckpoints,
-    authTokenTtlMs: config.authTokenTtlMs,
-    quotaBackendBytes: config.quotaBackendBytes,
-    backendBatchIntervalMs: config.backendBatchIntervalMs,
-    backendBatchLimit: config.backendBatchLimit,
-    autoCompactionRetention: config.autoCompactionRetention,
-    compactionBatchLimit: config.compactionBatchLimit,
-    compactionSleepIntervalMs: config.compactionSleepIntervalMs,
-    warningApplyDurationMs: config.warningApplyDurationMs,
-    snapshots: {
-      snapshotCount: config.snapshotCount,
-      snapshotCatchupEntries: config.snapshotCatchupEntries,
-      logBytesMax: config.memory.shares.raftLog,
-      maxWals: config.maxWals,
-      maxSnapshots: config.maxSnapshots,
-    },
-    memory: config.memory,
-    writeDbIntervalMs: config.writeDbIntervalMs,
-  };
 }

@@ -17,6 +17,7 @@ import type { RaftOptions } from '../../raft/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { CompactionRetention } from '../config/compaction-retention.ts';
+import type { Config } from '../config/config.ts';
 import type { MemoryPlan } from '../config/memory-plan.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { CreateFile, StageState } from '../snapshot/ports.ts';
@@ -172,4 +173,44 @@ export function leaseTtlSMin({ electionTicks, heartbeatIntervalMs }: MemberOptio
 /** Time that a request has from its arrival to its outcome, as in etcd: 7 s by default. */
 export function requestTimeoutOf({ electionTicks, heartbeatIntervalMs }: MemberOptions): number {
   return 5000 + 2 * electionTicks * heartbeatIntervalMs;
+}
+
+export function memberOptions(config: Config): MemberOptions {
+  return {
+    attributes: {
+      name: config.name,
+      clientURLs: config.advertiseClientUrls.map((url) => url.text),
+    },
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
+    electionTicks: config.electionTicks,
+    preVote: config.preVote,
+    initialElectionTickAdvance: config.initialElectionTickAdvance,
+    strictReconfigCheck: config.strictReconfigCheck,
+    maxLearners: config.maxLearners,
+    bootstrapDefragThresholdBytes: config.bootstrapDefragThresholdBytes,
+    downgradeCheckTimeMs: config.downgradeCheckTimeMs,
+    corruptCheckTimeMs: config.corruptCheckTimeMs,
+    compactHashCheckTimeMs: config.compactHashCheckTimeMs,
+    scrubIntervalMs: config.scrubIntervalMs,
+    maxRequestBytes: config.maxRequestBytes,
+    priorityRequest: config.priorityRequest,
+    leaseCheckpoints: config.leaseCheckpoints,
+    authTokenTtlMs: config.authTokenTtlMs,
+    quotaBackendBytes: config.quotaBackendBytes,
+    backendBatchIntervalMs: config.backendBatchIntervalMs,
+    backendBatchLimit: config.backendBatchLimit,
+    autoCompactionRetention: config.autoCompactionRetention,
+    compactionBatchLimit: config.compactionBatchLimit,
+    compactionSleepIntervalMs: config.compactionSleepIntervalMs,
+    warningApplyDurationMs: config.warningApplyDurationMs,
+    snapshots: {
+      snapshotCount: config.snapshotCount,
+      snapshotCatchupEntries: config.snapshotCatchupEntries,
+      logBytesMax: config.memory.shares.raftLog,
+      maxWals: config.maxWals,
+      maxSnapshots: config.maxSnapshots,
+    },
+    memory: config.memory,
+    writeDbIntervalMs: config.writeDbIntervalMs,
+  };
 }

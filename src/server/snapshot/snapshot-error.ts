@@ -7,15 +7,17 @@ import { CodedError } from '../../base/coded-error.ts';
  * - `SNAPSHOT_BAD_STREAM`: a row stream is malformed, truncated or fails its checksum
  * - `SNAPSHOT_OTHER_INDEX`: it ends with another entry than its message says
  * - `SNAPSHOT_NO_CONF_STATE`: it does not say who votes, or in which term it ends
+ * - `SNAPSHOT_READ_FAILED`: the backend could not be read, for a reason other than corruption
  */
 export type SnapshotErrorCode =
   | 'SNAPSHOT_NO_INDEX'
   | 'SNAPSHOT_BAD_ROW'
   | 'SNAPSHOT_BAD_STREAM'
   | 'SNAPSHOT_OTHER_INDEX'
-  | 'SNAPSHOT_NO_CONF_STATE';
+  | 'SNAPSHOT_NO_CONF_STATE'
+  | 'SNAPSHOT_READ_FAILED';
 
-/** Thrown when the state in a snapshot cannot be a member's. */
+/** Thrown when a snapshot cannot be made, or the state in it cannot be a member's. */
 export class SnapshotError extends CodedError<SnapshotErrorCode> {
   override readonly name = 'SnapshotError';
 

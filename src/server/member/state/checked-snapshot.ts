@@ -3,6 +3,7 @@
  * repair) cannot tell a local read error from their own failures, and would retry for ever.
  */
 import { BackendError, isCorruption } from '../../../base/ports/backend.ts';
+import { SnapshotError } from '../../snapshot/snapshot-error.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 
 /** Resolves to the snapshot of `opening`. Any error of opening or reading it is still thrown. */
@@ -14,7 +15,10 @@ export async function checkSnapshot(
     if (isCorruption(error)) onCorruption(error);
     // Such as EMFILE. As a BackendError it would be fatal, though a snapshot writes nothing.
     else if (error instanceof BackendError && error.code === 'BACKEND_IO')
-      throw new Error(`failed to read the backend for a snapshot: ${error.message}`);
+      throw new SnapshotError(
+        'SNAPSHOT_READ_FAILED',
+        `failed to make a snapshot: ${error.message}`,
+      );
     throw error;
   };
   const snapshot = await opening.catch(fail);
