@@ -39,7 +39,7 @@ interface Case {
   readonly source: string;
   readonly fault: Fault;
   readonly description: string;
-  apply(directory: string): void;
+  readonly apply: (directory: string) => void;
 }
 
 function pathsIn(directory: string, pattern: RegExp): string[] {

@@ -1,6 +1,6 @@
 /**
- * Reads all MVCC history slowly, pass after pass. A start reads only keys, so without this a corrupt
- * value could stay unnoticed until it is needed, perhaps when no intact copy is left.
+ * Verifies the backend, pass after pass, and reads its history slowly. A start reads only keys, so a
+ * corrupt value could otherwise stay unnoticed until it is needed, perhaps when no intact copy is left.
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
