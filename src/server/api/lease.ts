@@ -130,7 +130,7 @@ function askTimeToLive(
   call: UnaryCall,
   { ID, keys }: LeaseTimeToLiveRequest,
   member: MemberView,
-  { identity, mayShow }: { readonly identity: Identity; mayShow(): boolean },
+  { identity, mayShow }: { readonly identity: Identity; readonly mayShow: () => boolean },
 ): void {
   const { clock, atLeader } = member;
   const question: LeaderRequest<LeaseInfo | undefined> = {

@@ -48,8 +48,8 @@ function hostsEntries(name: string, hosts: string): string[] {
 /** Resolves to at least one address, those of IPv4 first. `family` is 4, 6, or 0 for both. */
 async function query(resolver: Resolver, name: string, family: number): Promise<string[]> {
   const queries = [
-    family === 6 ? [] : resolver.resolve4(name),
-    family === 4 ? [] : resolver.resolve6(name),
+    ...(family === 6 ? [] : [resolver.resolve4(name)]),
+    ...(family === 4 ? [] : [resolver.resolve6(name)]),
   ];
   const results = await Promise.allSettled(queries);
   const found = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));

@@ -21,8 +21,8 @@ interface Request {
 
 export interface ReadMonitorPorts {
   /** The sets of voters that the member may have used since the last step. */
-  voters(): readonly (readonly MemberId[])[];
-  failed(text: string): void;
+  readonly voters: () => readonly (readonly MemberId[])[];
+  readonly failed: (text: string) => void;
 }
 
 interface Observed extends ReadMonitorPorts {

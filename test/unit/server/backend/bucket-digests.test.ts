@@ -104,7 +104,8 @@ describe('BACKEND-I2: bucket digests', () => {
       ...[...older].filter(([key, value]) => newer.get(key) !== value),
     ].filter(([key], at) => key > DIGESTS && key < 'ff' && (key >= '10' || at % 16 === 2));
     assert.ok(faults.length > 25);
-    const rowFiles = async (path: string) => (await readdir(path)).filter((f) => f.endsWith('rows'));
+    const rowFiles = async (path: string) =>
+      (await readdir(path)).filter((f) => f.endsWith('rows'));
     for (const fault of faults) {
       await rm(copy, { recursive: true });
       await cp(folder, copy, { recursive: true });
