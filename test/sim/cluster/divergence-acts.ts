@@ -115,6 +115,11 @@ async function writeVictim(context: OperatorContext): Promise<Victim> {
   );
   await context.until('the put is acknowledged', () => acknowledged.has(key));
   trying.cancel();
+  // What an earlier fault has delayed on a link still holds up later messages.
+  const written = Math.max(...cluster.machines.map(({ member }) => member?.raft.appliedIndex ?? 0));
+  await context.until('every running member has the put', () =>
+    cluster.machines.every(({ member }) => (member?.raft.appliedIndex ?? written) >= written),
+  );
   await cluster.pass(1000);
   return victim;
 }
