@@ -1,7 +1,7 @@
 /** Keeps Node's agents for HTTP requests to peers, one for `http` URLs and one for `https` ones. */
 import { Agent, type AgentOptions, type RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions as HttpsRequestOptions } from 'node:https';
-import { Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { CodedError } from '../../base/coded-error.ts';
@@ -26,13 +26,15 @@ export const usualTls: DialTls = (to) => {
 export class PeerAgents {
   readonly #plain: PlainAgent;
   readonly #secure: TlsAgent;
+  readonly #tls: DialTls;
 
   /** Without `tls`, secure connections are made by {@link usualTls}. */
   constructor(tls: DialTls | undefined, options: AgentOptions = {}) {
     // Node sets this time on kept connections itself: without it, to one second.
     const all = { ...options, ...DIALLING, keepAliveMsecs: TCP_KEEPALIVE_MS };
     this.#plain = new PlainAgent(all);
-    this.#secure = new TlsAgent(tls, all);
+    this.#tls = tls ?? usualTls;
+    this.#secure = new TlsAgent(this.#tls, all);
   }
 
   /** The part of a request's options that leads it to `url`. */
@@ -43,6 +45,12 @@ export class PeerAgents {
         ? { protocol: 'https:', agent: this.#secure }
         : { protocol: 'http:', agent: this.#plain }),
     };
+  }
+
+  /** Opens a connection to `url` that no agent keeps. Throws TlsError. */
+  connect(url: MemberUrl): Socket {
+    const to = 'path' in url ? { path: url.path } : { host: url.host, port: url.port };
+    return prepared((isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING }));
   }
 
   destroy(): void {
@@ -62,7 +70,7 @@ class PlainAgent extends Agent {
 class TlsAgent extends HttpsAgent {
   readonly #tls: DialTls;
 
-  constructor(tls: DialTls = usualTls, options: AgentOptions = {}) {
+  constructor(tls: DialTls, options: AgentOptions) {
     super(options);
     this.#tls = tls;
   }

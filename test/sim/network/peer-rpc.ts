@@ -18,9 +18,6 @@ import type { PeerServices } from '../../../src/server/peer/serve/peer-services.
 import type { FoundCluster, RemoteCluster } from '../../../src/server/storage/remote-cluster.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
 
-/** So long a request waits for what is committed to be applied. */
-const APPLY_TIMEOUT_MS = 1000;
-
 type Answer<T> = (services: PeerServices, host: Host) => T | Promise<T>;
 
 export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
@@ -38,8 +35,8 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   renew(peerURLs: readonly string[], id: LeaseId): Promise<number> {
-    return this.#askAboutLease(peerURLs, async ({ leases }, host) => {
-      await applied(leases, host);
+    return this.#askAboutLease(peerURLs, async ({ leases }) => {
+      await leases.whenApplied();
       return leases.renew(id);
     });
   }
@@ -49,8 +46,8 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     id: LeaseId,
     withKeys: boolean,
   ): Promise<LeaseInfo | undefined> {
-    return this.#askAboutLease(peerURLs, async ({ leases }, host) => {
-      await applied(leases, host);
+    return this.#askAboutLease(peerURLs, async ({ leases }) => {
+      await leases.whenApplied();
       return leases.timeToLive(id, { withKeys });
     });
   }
@@ -158,17 +155,6 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
       if (fate === 'refused') from.time.defer(refuse);
     });
   }
-}
-
-/** Resolves when the member at `host` has caught up with what is committed; rejects if not in time. */
-function applied(leases: PeerServices['leases'], host: Host): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = host.time.after(APPLY_TIMEOUT_MS, () => reject(unusable()));
-    leases
-      .whenApplied()
-      .then(resolve, reject)
-      .finally(() => timer.cancel());
-  });
 }
 
 function unusable(): ServerError {

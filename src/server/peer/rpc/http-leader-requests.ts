@@ -18,6 +18,7 @@ import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
+import { RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
 
 /**
  * Idle connections are closed after this time. It is below the server's 5 s, since a request that
@@ -34,6 +35,7 @@ export class HttpLeaderRequests implements LeaderRequests {
   readonly #timeoutMs: number;
   readonly #leaseAgents: PeerAgents;
   readonly #promoteAgents: PeerAgents;
+  readonly #renewals: RenewalPipelines;
   readonly #slots = new ConnectionSlots();
   /** Counts the calls of {@link abortLeaseRequests}. */
   #aborts = 0;
@@ -43,12 +45,16 @@ export class HttpLeaderRequests implements LeaderRequests {
     this.#timeoutMs = timeoutMs;
     const pool = { keepAlive: true, maxFreeSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
     this.#leaseAgents = new PeerAgents(tls, pool);
+    this.#renewals = new RenewalPipelines(this.#leaseAgents, timeoutMs);
     this.#promoteAgents = new PeerAgents(tls);
   }
 
   async renew(peerURLs: readonly string[], ID: LeaseId): Promise<number> {
     const body = LeaseKeepAliveRequest.encode({ ID });
-    const response = await this.#postLease(peerURLs, { path: '/leases', body });
+    const start = this.#start();
+    const response = await this.#renewals
+      .post(peerURLs[0] ?? '', body)
+      .catch(() => this.#postLease(peerURLs, { path: RENEW_PATH, body }, start));
     if (response.status === 404) throw noLease();
     return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
   }
@@ -99,6 +105,7 @@ export class HttpLeaderRequests implements LeaderRequests {
 
   abortLeaseRequests(): void {
     this.#aborts++;
+    this.#renewals.close();
     this.#leaseAgents.destroy();
   }
 
@@ -108,12 +115,15 @@ export class HttpLeaderRequests implements LeaderRequests {
     this.#promoteAgents.destroy();
   }
 
+  #start(): { readonly aborts: number; readonly queuedMs: number } {
+    return { aborts: this.#aborts, queuedMs: performance.now() };
+  }
+
   #postLease(
     peerURLs: readonly string[],
     content: Pick<PeerRequest, 'path' | 'body' | 'responseBytesMax'>,
+    { aborts, queuedMs } = this.#start(),
   ): Promise<PeerResponse> {
-    const aborts = this.#aborts;
-    const queuedMs = performance.now();
     return this.#slots.run(() => {
       const timeoutMs = Math.ceil(this.#timeoutMs - (performance.now() - queuedMs));
       return firstResponse(peerURLs, (peerURL) => {
@@ -142,7 +152,7 @@ async function firstResponse(
   throw failure;
 }
 
-function bodyOf({ status, body }: PeerResponse): Buffer {
+function bodyOf({ status, body }: Pick<PeerResponse, 'status' | 'body'>): Buffer {
   if (status !== 200) throw leaderError(`responded with HTTP status ${status}: ${body.toString()}`);
   return body;
 }

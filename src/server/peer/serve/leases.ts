@@ -16,20 +16,20 @@ import { encodeInternalResponse, encodeTimeToLive } from '../../api/lease-keys.t
 import { ServerError } from '../../cluster/server-error.ts';
 import { sendText } from '../../http/answers.ts';
 import { PeerError } from '../peer-error.ts';
+import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import type { PeerCall } from './peer-call.ts';
 import { wholeBody } from './request-body.ts';
 
 /** Longest request body, which only has to hold a lease id; a longer one is answered with 413. */
 export const LEASE_REQUEST_BYTES_MAX: number = 64 * 1024;
-/** Time that a request may wait until this member has applied all committed entries. */
-export const APPLY_TIMEOUT_MS = 1000;
 
 const NOT_FOUND = 'lease not found\n';
 const NOT_PRIMARY = 'not a primary lessor\n';
 
 export async function answerLeaseKeepAlive(call: PeerCall): Promise<void> {
   const { response, services } = call;
+  response.setHeader(PIPELINING_HEADER, '1');
   const asked = await readRequest(call, LeaseKeepAliveRequest);
   if (asked === undefined || !(await isApplied(call))) return;
   try {
@@ -89,20 +89,15 @@ async function readRequest<T>(call: PeerCall, codec: MessageCodec<T>): Promise<T
  * Waits until all committed entries are applied. If that fails or takes too long, responds with 408
  * and returns false; the follower then retries.
  */
-async function isApplied({ response, services, scheduler }: PeerCall): Promise<boolean> {
-  const inTime = await new Promise<boolean>((resolve, reject) => {
-    const timer = scheduler.after(APPLY_TIMEOUT_MS, () => resolve(false));
-    services.leases
-      .whenApplied()
-      .then(() => resolve(true))
-      .catch((error: unknown) => (error instanceof ServerError ? resolve(false) : reject(error)))
-      .finally(() => timer.cancel());
-  });
-  if (!inTime) {
-    const reason = 'waiting for node to catch up its applied index has timed out';
-    sendText(response, 408, `${reason}\n`);
+async function isApplied({ response, services }: PeerCall): Promise<boolean> {
+  try {
+    await services.leases.whenApplied();
+    return true;
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error;
+    sendText(response, 408, 'waiting for node to catch up its applied index has timed out\n');
+    return false;
   }
-  return inTime;
 }
 
 function answer(response: ServerResponse, body: Chunks): void {

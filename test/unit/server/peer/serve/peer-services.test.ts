@@ -11,11 +11,9 @@ import {
   LeaseTimeToLiveRequest,
 } from '../../../../../src/pb/index.ts';
 import { MembershipError } from '../../../../../src/server/cluster/membership-error.ts';
+import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import { HASH_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/hash-kv.ts';
-import {
-  APPLY_TIMEOUT_MS,
-  LEASE_REQUEST_BYTES_MAX,
-} from '../../../../../src/server/peer/serve/leases.ts';
+import { LEASE_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/leases.ts';
 import type { PeerServices } from '../../../../../src/server/peer/serve/peer-services.ts';
 import { POSTED_MESSAGE_BYTES_MAX } from '../../../../../src/server/peer/serve/raft-messages.ts';
 import { ManualTime, until } from '../../../../support/peer/manual-time.ts';
@@ -243,18 +241,25 @@ describe('peer services', () => {
       ['/leases/internal', timeToLive],
     ] as const) {
       it(`${path}: not applied in time -> 408`, async () => {
-        let isWaiting = false;
-        leases({
-          whenApplied: () => {
-            isWaiting = true;
-            return new Promise(() => undefined);
-          },
-        });
+        const error = new ServerError('SERVER_TIMEOUT_WAIT_APPLIED', 'timed out');
+        leases({ whenApplied: () => Promise.reject(error) });
         const answered = told(path, body);
-        await until(() => isWaiting, 'the wait');
-        time.advance(APPLY_TIMEOUT_MS);
         const text = 'waiting for node to catch up its applied index has timed out\n';
         assert.deepEqual(await answered, [408, text]);
+      });
+
+      it(`${path}: a slow confirmation of leadership is awaited, since retries would add load`, async () => {
+        let confirm: (() => void) | undefined;
+        leases({
+          whenApplied: () => new Promise((resolve) => (confirm = resolve)),
+          renew: () => Promise.resolve(1),
+          timeToLive: () => undefined,
+        });
+        const answered = told(path, body);
+        await until(() => confirm !== undefined, 'the wait');
+        time.advance(3000);
+        confirm?.();
+        assert.equal((await answered)[0], path === '/leases' ? 200 : 404);
       });
 
       it(`${path}: a body beyond LEASE_REQUEST_BYTES_MAX -> 413; none, or a GET -> refused`, async () => {

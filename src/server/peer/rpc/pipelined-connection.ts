@@ -1,0 +1,118 @@
+/**
+ * One HTTP/1.1 connection on which small, idempotent requests are sent without waiting for earlier
+ * responses. Node's client cannot pipeline, and needs a socket and several system calls per request.
+ *
+ * It handles only the usual case. On anything else, such as a response without `Content-Length` or a
+ * silent server, it closes and rejects all pending requests, which the caller can then repeat.
+ */
+import type { Socket } from 'node:net';
+import { PeerError } from '../peer-error.ts';
+
+/**
+ * Further requests are sent as responses arrive. A server handles all that has arrived in one turn,
+ * and the backlog of an outage must not keep a leader from its heartbeats.
+ */
+export const PIPELINE_DEPTH_MAX = 256;
+const RESPONSE_BYTES_MAX = 16 * 1024;
+const HEAD = /^HTTP\/1\.1 ([2-5]\d\d) .*\r\ncontent-length: *(\d+)\r\n/is;
+const HEAD_END = '\r\n\r\n';
+
+export interface PipelinedResponse {
+  readonly status: number;
+  /** The status line and the header fields. */
+  readonly head: string;
+  readonly body: Buffer;
+}
+
+interface Pending {
+  readonly resolve: (response: PipelinedResponse) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export interface PipelineTimeouts {
+  readonly connectMs: number;
+  /** The connection closes when it has been silent for this long, idle or not. It may change. */
+  silenceMs: number;
+}
+
+export class PipelinedConnection {
+  readonly #socket: Socket;
+  readonly #pending: Pending[] = [];
+  /** The last of the pending requests. */
+  readonly #unsent: Uint8Array[] = [];
+  #unread: Buffer = Buffer.alloc(0);
+  #silentSinceMs = performance.now();
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `socket` must still be connecting. */
+  constructor(socket: Socket, timeouts: Readonly<PipelineTimeouts>) {
+    this.#socket = socket;
+    this.#closeWhenSilent(() => timeouts.connectMs);
+    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
+      this.#silentSinceMs = performance.now();
+      this.#closeWhenSilent(() => timeouts.silenceMs);
+    });
+    socket.on('data', (bytes: Buffer) => this.#read(bytes));
+    // 'close' follows, and the repeated request reports the cause.
+    socket.on('error', () => undefined);
+    socket.once('close', () => {
+      clearTimeout(this.#timer);
+      const error = new PeerError('PEER_UNREACHABLE', 'the connection was closed');
+      for (const { reject } of this.#pending.splice(0)) reject(error);
+    });
+  }
+
+  get isOpen(): boolean {
+    return !this.#socket.destroyed;
+  }
+
+  get inFlight(): number {
+    return this.#pending.length;
+  }
+
+  /** Sends a complete HTTP request, in one write with all others of this turn. */
+  send(request: Uint8Array): Promise<PipelinedResponse> {
+    if (this.#pending.length === 0) this.#silentSinceMs = performance.now();
+    if (this.#unsent.push(request) === 1) setImmediate(() => this.#flush());
+    return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  #flush(): void {
+    const sent = this.#pending.length - this.#unsent.length;
+    const requests = this.#unsent.splice(0, PIPELINE_DEPTH_MAX - sent);
+    if (this.isOpen && requests.length > 0) this.#socket.write(Buffer.concat(requests));
+  }
+
+  #read(bytes: Buffer): void {
+    this.#silentSinceMs = performance.now();
+    let unread = this.#unread.length === 0 ? bytes : Buffer.concat([this.#unread, bytes]);
+    for (let at = unread.indexOf(HEAD_END); at >= 0; at = unread.indexOf(HEAD_END)) {
+      const start = at + HEAD_END.length;
+      const head = unread.toString('latin1', 0, start);
+      const [, status, length] = HEAD.exec(head) ?? [];
+      if (length === undefined || this.#pending.length === this.#unsent.length) return this.close();
+      const end = start + Number(length);
+      if (end > unread.length) break;
+      const body = unread.subarray(start, end);
+      this.#pending.shift()?.resolve({ status: Number(status), head, body });
+      unread = unread.subarray(end);
+    }
+    this.#unread = unread;
+    if (unread.length > RESPONSE_BYTES_MAX) this.close();
+    this.#flush();
+  }
+
+  #closeWhenSilent(limitMs: () => number): void {
+    clearTimeout(this.#timer);
+    if (!this.isOpen) return;
+    const leftMs = this.#silentSinceMs + limitMs() - performance.now();
+    if (leftMs <= 0) return this.close();
+    // The socket is read once more before the check, since the delay may have been this process's.
+    const check = (): void => void setImmediate(() => this.#closeWhenSilent(limitMs));
+    this.#timer = setTimeout(check, leftMs).unref();
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Sends lease renewals to the leader over a few pipelined connections, so that their rate depends
+ * neither on the round trip nor on a socket for each. A rejected renewal can be sent again.
+ *
+ * Responses come in order, and etcd holds the renewal of an expired lease until it is revoked. So a
+ * connection that falls silent is closed early, and its renewals get connections of their own. An
+ * etcd-ts leader holds no renewal: its silence means a stall, which more connections would prolong.
+ */
+import type { PeerAgents } from '../../client/peer-agents.ts';
+import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
+import { hostAndPort } from '../../config/same-urls.ts';
+import {
+  PipelinedConnection,
+  type PipelinedResponse,
+  type PipelineTimeouts,
+} from './pipelined-connection.ts';
+
+export const RENEW_PATH = '/leases';
+/** The response header of a leader that holds no renewal. */
+export const PIPELINING_HEADER = 'X-Etcd-Ts-Pipelining';
+/** etcd serves one request of a connection at a time, and each may wait for entries to be applied. */
+export const PIPELINES_MAX = 16;
+/** Any other leader may be silent for this part of the request timeout: 1 s by default. */
+const SILENCE_SHARE = 1 / 7;
+
+interface Leader {
+  readonly peerURL: string;
+  readonly url: MemberUrl;
+  readonly requestHead: string;
+  readonly timeouts: PipelineTimeouts;
+}
+
+export class RenewalPipelines {
+  readonly #agents: Pick<PeerAgents, 'connect'>;
+  readonly #timeoutMs: number;
+  #leader: Leader | undefined;
+  #connections: PipelinedConnection[] = [];
+
+  constructor(agents: Pick<PeerAgents, 'connect'>, requestTimeoutMs: number) {
+    this.#agents = agents;
+    this.#timeoutMs = requestTimeoutMs;
+  }
+
+  async post(peerURL: string, body: Uint8Array): Promise<PipelinedResponse> {
+    const leader = this.#leaderAt(peerURL);
+    const head = Buffer.from(`${leader.requestHead}Content-Length: ${body.length}\r\n\r\n`);
+    const response = await this.#leastBusy(leader).send(Buffer.concat([head, body]));
+    if (response.head.includes(PIPELINING_HEADER)) leader.timeouts.silenceMs = this.#timeoutMs;
+    return response;
+  }
+
+  /** Rejects the pending renewals. Later ones open new connections. */
+  close(): void {
+    this.#leader = undefined;
+    for (const connection of this.#connections.splice(0)) connection.close();
+  }
+
+  #leaderAt(peerURL: string): Leader {
+    if (this.#leader?.peerURL === peerURL) return this.#leader;
+    this.close();
+    const url = parseMemberUrl(peerURL);
+    const host = 'host' in url ? hostAndPort(url.host, url.port) : 'localhost';
+    this.#leader = {
+      peerURL,
+      url,
+      requestHead: `POST ${RENEW_PATH} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/protobuf\r\n`,
+      timeouts: { connectMs: this.#timeoutMs, silenceMs: this.#timeoutMs * SILENCE_SHARE },
+    };
+    return this.#leader;
+  }
+
+  #leastBusy({ url, timeouts }: Leader): PipelinedConnection {
+    this.#connections = this.#connections.filter(({ isOpen }) => isOpen);
+    let least = this.#connections[0];
+    for (const each of this.#connections) if (each.inFlight < (least?.inFlight ?? 0)) least = each;
+    const isFull = this.#connections.length >= PIPELINES_MAX;
+    if (least !== undefined && (least.inFlight === 0 || isFull)) return least;
+    const opened = new PipelinedConnection(this.#agents.connect(url), timeouts);
+    this.#connections.push(opened);
+    return opened;
+  }
+}

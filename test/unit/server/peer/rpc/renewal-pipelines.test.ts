@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { PeerAgents } from '../../../../../src/server/client/peer-agents.ts';
+import { PIPELINE_DEPTH_MAX } from '../../../../../src/server/peer/rpc/pipelined-connection.ts';
+import {
+  PIPELINES_MAX,
+  PIPELINING_HEADER,
+  RenewalPipelines,
+} from '../../../../../src/server/peer/rpc/renewal-pipelines.ts';
+import { until } from '../../../../support/until.ts';
+
+const ok = (body: string, fields = '') =>
+  `HTTP/1.1 200 OK\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
+
+/** A leader that only records requests. Their bodies are numbers in brackets. */
+async function setUp(t: TestContext, requestTimeoutMs = 3_600_000) {
+  const received = new Map<Socket, string>();
+  const server = createServer({ noDelay: true }, (socket) => {
+    socket.on('error', () => undefined);
+    socket.on('data', (bytes) => received.set(socket, `${received.get(socket) ?? ''}${bytes}`));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const pipelines = new RenewalPipelines(new PeerAgents(undefined), requestTimeoutMs);
+  t.after(() => {
+    pipelines.close();
+    server.close();
+  });
+  const requests = () =>
+    [...received].flatMap(([socket, text]) =>
+      (text.match(/\[\d+\]/g) ?? []).map((body) => ({ socket, body })),
+    );
+  const arrived = async (count: number) => {
+    await until(`${count} requests arrive`, () => requests().length === count);
+    return requests();
+  };
+  const post = async (id: number) =>
+    (await pipelines.post(url, Buffer.from(`[${id}]`))).body.toString();
+  return { post, arrived, received };
+}
+
+describe('pipelined lease renewals', () => {
+  it('1,000 requests are in flight on few connections, and each gets its own response', async (t) => {
+    const { post, arrived, received } = await setUp(t);
+    const responses = Promise.all(Array.from({ length: 1000 }, (_, id) => post(id)));
+    for (const { socket, body } of await arrived(1000)) socket.write(ok(body));
+    assert.deepEqual(
+      await responses,
+      Array.from({ length: 1000 }, (_, id) => `[${id}]`),
+    );
+    assert.equal(received.size, PIPELINES_MAX);
+  });
+
+  it('a backlog is sent as responses arrive', async (t) => {
+    const { post, arrived } = await setUp(t);
+    const window = PIPELINES_MAX * PIPELINE_DEPTH_MAX;
+    for (let id = 0; id < 2 * window; id++) post(id).catch(() => undefined);
+    const [first] = await arrived(window);
+    first?.socket.write(ok('').repeat(3));
+    await arrived(window + 3);
+  });
+
+  it('a response that arrives byte by byte is read whole, even with a blank line in it', async (t) => {
+    const { post, arrived } = await setUp(t);
+    const response = post(1);
+    const [request] = await arrived(1);
+    for (const character of ok('a\r\n\r\nb')) {
+      request?.socket.write(character);
+      await nextTurn();
+    }
+    assert.equal(await response, 'a\r\n\r\nb');
+  });
+
+  for (const [name, response] of Object.entries({
+    'a chunked response': 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    'an interim response': 'HTTP/1.1 100 Continue\r\nContent-Length: 0\r\n\r\n',
+    'a head without end': 'x'.repeat(20_000),
+  })) {
+    it(`${name} rejects the request`, async (t) => {
+      const { post, arrived } = await setUp(t);
+      const rejected = assert.rejects(post(1), { code: 'PEER_UNREACHABLE' });
+      (await arrived(1))[0]?.socket.write(response);
+      await rejected;
+    });
+  }
+
+  it('a silent connection closes early, unless the leader has said that it holds nothing', async (t) => {
+    for (const fields of ['', `${PIPELINING_HEADER}: 1\r\n`]) {
+      const { post, arrived } = await setUp(t, 3500);
+      const first = post(1);
+      const [request] = await arrived(1);
+      request?.socket.write(ok('first', fields));
+      await first;
+      const second = post(2).catch(() => 'rejected');
+      await sleep(800);
+      request?.socket.write(ok('second'));
+      assert.equal(await second, fields === '' ? 'rejected' : 'second');
+    }
+  });
+});
