@@ -10,6 +10,8 @@ export interface ClientChannel {
    * the client is slow: the next text should wait for {@link ChannelUser.drained}.
    */
   write(text: string): boolean;
+  /** Says that the next texts, of `bytes` together, are one line. */
+  beginLine?(bytes: number): void;
   /** Adds the last text, if there is one, and ends the answer. */
   end(text?: string): void;
   /** Breaks the connection off, so that the client sees that the answer is not whole. */
@@ -43,6 +45,8 @@ export interface ChannelUser {
 export class HttpChannel implements ClientChannel {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
+  /** Bytes that the open HTTP chunk still lacks. */
+  #chunkBytesLeft = 0;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
     this.#request = request;
@@ -65,12 +69,34 @@ export class HttpChannel implements ClientChannel {
     for (const [name, value] of fields) this.#response.setHeader(name, value);
   }
 
+  /**
+   * Opens an HTTP chunk for the line. Clients such as etcd3gw parse each chunk as one message, and
+   * Node would make a chunk of each write.
+   */
+  beginLine(bytes: number): void {
+    const response = this.#response;
+    response.flushHeaders();
+    // HTTP/1.0 has no chunks.
+    if (!response.chunkedEncoding) return;
+    response.chunkedEncoding = false;
+    this.#chunkBytesLeft = bytes;
+    response.write(`${bytes.toString(16)}\r\n`);
+  }
+
   write(text: string): boolean {
-    return this.#response.write(text);
+    const response = this.#response;
+    if (this.#chunkBytesLeft === 0) return response.write(text);
+    this.#chunkBytesLeft -= Buffer.byteLength(text);
+    if (this.#chunkBytesLeft > 0) return response.write(text);
+    const hasRoom = response.write(`${text}\r\n`);
+    response.chunkedEncoding = true;
+    return hasRoom;
   }
 
   end(text?: string): void {
-    this.#response.end(text);
+    if (text === undefined || this.#chunkBytesLeft === 0) return void this.#response.end(text);
+    this.write(text);
+    this.#response.end();
   }
 
   cut(): void {

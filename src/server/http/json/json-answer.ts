@@ -28,6 +28,15 @@ const HTTP_STATUS: Readonly<Record<StatusCodeName, number>> = {
 /** The text before and behind each message of a stream. */
 const RESULT = ['{"result":', '}\n'] as const;
 
+/** A stream message of up to this length becomes one text. A longer one is measured first. */
+export const JOINED_MESSAGE_BYTES_MAX = 131_072;
+/** Bytes of JSON that are measured in one turn. */
+const MEASURED_BYTES_PER_TURN = 1024 * 1024;
+
+/** Text; or the length of the line that follows; or the end of a slice of measuring. */
+type Piece = string | number | typeof NEXT_TURN;
+const NEXT_TURN = Symbol('next turn');
+
 const JSON_FIELD = ['Content-Type', 'application/json'] as const;
 const MESSAGES: AnswerHead = {
   httpStatus: 200,
@@ -42,19 +51,23 @@ export class JsonAnswer {
   readonly #channel: ClientChannel;
   readonly #codec: MessageCodec<object>;
   readonly #isStream: boolean;
+  readonly #onNextTurn: () => void;
   /** Texts still to be written, each as its pieces; some pieces of the first one may be out. */
-  readonly #waiting: Iterator<string>[] = [];
+  readonly #waiting: Iterator<Piece>[] = [];
   /** The next piece. It is made ahead, so that the last piece is known to be the last. */
-  #piece: string | undefined;
+  #piece: Piece | undefined;
   #hasBegun = false;
   #isBlocked = false;
   /** The answer ends with what waits, and the channel has not been told yet. */
   #isEnding = false;
 
+  /** `onNextTurn` must call {@link drained}, as after backpressure. */
   constructor(
     channel: ClientChannel,
     method: { readonly response: MessageCodec<object>; readonly responseStream: boolean },
+    onNextTurn: () => void,
   ) {
+    this.#onNextTurn = onNextTurn;
     this.#channel = channel;
     this.#codec = method.response;
     this.#isStream = method.responseStream;
@@ -66,7 +79,9 @@ export class JsonAnswer {
    */
   message(message: Uint8Array): boolean {
     this.#begin(MESSAGES);
-    this.#waiting.push(jsonFromMessage(this.#codec, message, this.#isStream ? RESULT : undefined));
+    this.#waiting.push(
+      this.#isStream ? this.#line(message) : jsonFromMessage(this.#codec, message),
+    );
     // The message of a unary call waits for `end`: an answer that is written at once and ended gets
     // a Content-Length from Node.
     if (this.#isStream) this.#write();
@@ -96,6 +111,23 @@ export class JsonAnswer {
     return !this.#isBlocked;
   }
 
+  /** One message of a stream, which the channel must be able to frame as a whole. */
+  *#line(message: Uint8Array): Generator<Piece, void, undefined> {
+    const texts = (): Iterable<string> => jsonFromMessage(this.#codec, message, RESULT);
+    if (message.length <= JOINED_MESSAGE_BYTES_MAX) return yield [...texts()].join('');
+    if (this.#channel.beginLine !== undefined) {
+      let [bytes, sliceEnd] = [0, MEASURED_BYTES_PER_TURN];
+      for (const text of texts()) {
+        bytes += Buffer.byteLength(text);
+        if (bytes < sliceEnd) continue;
+        sliceEnd = bytes + MEASURED_BYTES_PER_TURN;
+        yield NEXT_TURN;
+      }
+      yield bytes;
+    }
+    yield* texts();
+  }
+
   #begin(head: AnswerHead): void {
     if (this.#hasBegun) return;
     this.#hasBegun = true;
@@ -107,7 +139,11 @@ export class JsonAnswer {
     while (this.#piece !== undefined && !this.#isBlocked) {
       const piece = this.#piece;
       this.#piece = this.#makePiece();
-      if (this.#piece === undefined && this.#isEnding) this.#endWith(piece);
+      if (piece === NEXT_TURN) {
+        this.#isBlocked = true;
+        setImmediate(this.#onNextTurn);
+      } else if (typeof piece === 'number') this.#channel.beginLine?.(piece);
+      else if (this.#piece === undefined && this.#isEnding) this.#endWith(piece);
       else this.#isBlocked = !this.#channel.write(piece);
     }
     if (this.#piece === undefined && this.#isEnding) this.#endWith();
@@ -118,7 +154,7 @@ export class JsonAnswer {
     this.#channel.end(text);
   }
 
-  #makePiece(): string | undefined {
+  #makePiece(): Piece | undefined {
     for (let text = this.#waiting[0]; text !== undefined; text = this.#waiting[0]) {
       const { done, value } = text.next();
       if (done !== true) return value;

@@ -44,7 +44,7 @@ export class JsonCall implements ChannelUser, CallClient {
     this.#method = method;
     this.#target = target;
     this.#values = new ValueSplitter({ valueBytesMax });
-    this.#answer = new JsonAnswer(channel, method);
+    this.#answer = new JsonAnswer(channel, method, () => this.drained());
   }
 
   take(bytes: Uint8Array): void {
