@@ -59,9 +59,10 @@ export class Writer {
     if (this.length <= COPIED_BYTES_MAX) return this.#buffer.slice(this.#at);
     const message = this.view();
     // A retained message retains the whole buffer: rather copy than hold on to much unused.
-    if (this.#at > message.length / SPARE_PART_MAX) return new Uint8Array(message);
-    this.#renew(INITIAL_BYTES);
-    return message;
+    const isCopied = this.#at > message.length / SPARE_PART_MAX;
+    // An idle writer must not keep a large buffer until its next reset.
+    if (!isCopied || this.#buffer.length > RETAINED_BYTES_MAX) this.#renew(INITIAL_BYTES);
+    return isCopied ? new Uint8Array(message) : message;
   }
 
   /** As `finish`, for a message that is soon dropped: a short one is stored in {@link briefBytes}. */
