@@ -5,7 +5,7 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { ByteSink } from './byte-sink.ts';
-import { ControlQueue } from './control-queue.ts';
+import { CONTROL_BYTES_MAX, CONTROL_BYTES_PER_STREAM, ControlQueue } from './control-queue.ts';
 import { DataReceiver } from './data-receiver.ts';
 import { ErrorCode } from './error-code.ts';
 import { FloodGuard } from './flood-guard.ts';
@@ -39,10 +39,6 @@ export const FRAME_MS_MAX = 60_000;
  * Time to answer the PING of a graceful end; after it, new streams are refused without an answer.
  */
 export const DRAIN_PING_MS_MAX = 5000;
-/**
- * Bytes of answers that let a client send one more PING: it measures how fast it reads with them.
- */
-const BYTES_PER_PING = 4096;
 /** Time for the peer, after the end, to read what was written and to close. */
 export const LINGER_MS_MAX = 5000;
 
@@ -164,7 +160,8 @@ export class Http2Connection implements Flushable {
     const sentBytes = slab.size - controlBytes;
     if (sentBytes > 0) {
       this.#pings.forgive();
-      this.#guard.allow('pings', 1 + Math.floor(sentBytes / BYTES_PER_PING));
+      this.#guard.served(sentBytes, sendQueue.sentBlocks);
+      sendQueue.sentBlocks = 0;
     }
     slab.finish();
     this.#sinkTakesMore = slab.takesMore;
@@ -182,6 +179,7 @@ export class Http2Connection implements Flushable {
     }
     this.#checkTimeLimits(nowMs);
     if (this.isClosed) return;
+    this.#table.tick();
     const action = this.#keepalive.tick(nowMs);
     if (action === 'close') {
       this.#close();
@@ -223,7 +221,7 @@ export class Http2Connection implements Flushable {
     this.#data.checkInvariants();
     this.#guard.checkInvariants();
     this.#table.checkInvariants();
-    assert(!this.#control.isOverfull, 'connection: too much waits for a peer that does not read');
+    assert(!this.#isOverfull, 'connection: too much waits for a peer that does not read');
     const hasOutput = this.#control.size > 0 || this.#table.sendQueue.isReady;
     const willFlush = this.isClosed || this.#isDirty || !this.#sinkTakesMore;
     assert(!hasOutput || willFlush, 'connection: output that nobody flushes');
@@ -259,9 +257,13 @@ export class Http2Connection implements Flushable {
     else throw error;
   }
 
+  get #isOverfull(): boolean {
+    return this.#control.size > CONTROL_BYTES_MAX + CONTROL_BYTES_PER_STREAM * this.#table.sizeMax;
+  }
+
   #afterInput(): void {
     if (this.isClosed) return;
-    if (this.#control.isOverfull) {
+    if (this.#isOverfull) {
       this.abort(
         ErrorCode.ENHANCE_YOUR_CALM,
         'too many control frames are queued for a client that does not read',

@@ -9,6 +9,8 @@ import type { OutputSlab } from './output-slab.ts';
  * ENHANCE_YOUR_CALM.
  */
 export const CONTROL_BYTES_MAX = 262_144;
+/** Added for each stream, since all may end at once: one WINDOW_UPDATE and one RST_STREAM. */
+export const CONTROL_BYTES_PER_STREAM: number = 2 * (FRAME_HEADER_BYTES + 4);
 const FIRST_BYTES = 128;
 const PING_BYTES = 8;
 
@@ -18,10 +20,6 @@ export class ControlQueue {
 
   get size(): number {
     return this.#fill;
-  }
-
-  get isOverfull(): boolean {
-    return this.#fill > CONTROL_BYTES_MAX;
   }
 
   settings(payload: Uint8Array): void {

@@ -87,8 +87,7 @@ export class DataReceiver {
     if (this.#table.isIdle(streamId)) {
       throw new Http2Error('PROTOCOL_ERROR', 'DATA on an idle stream');
     }
-    if (this.#table.wasResetByUs(streamId)) this.#guard.count('ignored');
-    else this.#table.refuse(streamId, ErrorCode.STREAM_CLOSED, this.#endsStream);
+    this.#table.onLateData(streamId, this.#endsStream);
   }
 
   #violation(stream: Stream, payloadBytes: number, bodyBytes: number): ErrorCode | undefined {

@@ -1,11 +1,12 @@
 /**
- * Bounds frames that cost us more than their sender. Each kind has a token bucket: a peer that
- * sends more of them than any real client does, for longer, loses its connection by
- * ENHANCE_YOUR_CALM.
+ * Bounds frames that cause work and serve nobody. Each kind has a token bucket, which time refills, and
+ * so does every response: a client may follow one with a reset, window updates or a ping. A peer that
+ * empties a bucket loses its connection with ENHANCE_YOUR_CALM.
  */
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import { Http2Error } from './http2-error.ts';
+import { STREAMS_MAX } from './shared.ts';
 
 export interface FloodLimit {
   /** Frames that are taken at once. */
@@ -19,7 +20,7 @@ export type FloodKind =
   | 'resets'
   /** Requests refused, malformed or cut off. */
   | 'badRequests'
-  /** Frames that change nothing: PRIORITY, unknown types, frames of streams that we reset. */
+  /** Frames that change nothing: PRIORITY, unknown types, frames of closed streams. */
   | 'ignored'
   /** WINDOW_UPDATE: some clients send two for every answer that they read. */
   | 'windowUpdates'
@@ -32,16 +33,19 @@ export type FloodKind =
   /** DATA frames without a byte of body that do not end their stream. */
   | 'emptyData';
 
-/** Ten times and more of what real clients send, at little cost to us. */
+/** A client may cancel all its streams at once, or have frames in flight when the server ends all. */
 export const FLOOD_LIMITS: Readonly<Record<FloodKind, FloodLimit>> = {
-  resets: { burstMax: 20_000, perSecond: 2000 },
+  resets: { burstMax: STREAMS_MAX, perSecond: 2000 },
   badRequests: { burstMax: 20_000, perSecond: 2000 },
-  ignored: { burstMax: 20_000, perSecond: 2000 },
+  ignored: { burstMax: STREAMS_MAX, perSecond: 2000 },
   windowUpdates: { burstMax: 200_000, perSecond: 100_000 },
   pings: { burstMax: 1000, perSecond: 100 },
   settings: { burstMax: 1000, perSecond: 10 },
   emptyData: { burstMax: 1000, perSecond: 100 },
 };
+
+/** Bytes of responses that allow one more PING and two WINDOW_UPDATEs. */
+const BYTES_PER_ACKNOWLEDGEMENT = 4096;
 
 interface Bucket {
   readonly limit: FloodLimit;
@@ -68,8 +72,16 @@ export class FloodGuard {
     bucket.tokens -= times;
   }
 
-  /** Lets the peer send `times` more of a kind: what we have sent makes them no flood. */
-  allow(kind: FloodKind, times: number): void {
+  /** To be called after a write of `bytes` of responses, with `blocks` header blocks among them. */
+  served(bytes: number, blocks: number): void {
+    const acknowledgements = 1 + Math.floor(bytes / BYTES_PER_ACKNOWLEDGEMENT);
+    this.#allow('pings', acknowledgements);
+    this.#allow('windowUpdates', 2 * (acknowledgements + blocks));
+    this.#allow('resets', blocks);
+    this.#allow('ignored', blocks);
+  }
+
+  #allow(kind: FloodKind, times: number): void {
     const bucket = this.#buckets[kind];
     if (bucket !== undefined)
       bucket.tokens = Math.min(bucket.limit.burstMax, bucket.tokens + times);

@@ -1,18 +1,25 @@
 /**
- * Accounts for the memory that clients make the server hold: request bodies not yet consumed,
- * responses not yet read, and the overhead of each open stream.
+ * Accounts for the memory that clients make the server hold, in two parts.
+ *
+ * _Paced_ bytes are stream messages and long responses. They are always queued: their producers wait,
+ * for the stream to drain or for room in the budget. When memory is short, stalled streams are reset.
+ *
+ * The _unpaced_ rest has no producer that could wait: request bodies, short unary responses, and the
+ * overhead of each open stream. Beyond its limits, new data is rejected.
  */
 import { assert } from '../base/assert.ts';
 
-/** The limit for one connection. Once it is reached, nothing more is buffered for it. */
+/** The limit for the unpaced bytes of one connection. */
 export const HELD_BYTES_MAX = 268_435_456;
 /**
- * The default limit for all connections of a server together. Once it is reached, each connection
- * is limited to {@link HELD_BYTES_SHARE}.
+ * The default limit for all connections of a server together. If the unpaced bytes alone reach it,
+ * each connection is limited to {@link HELD_BYTES_SHARE} of them.
  */
 export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
 /** What a connection may always hold, so that greedy connections cannot starve the others. */
 export const HELD_BYTES_SHARE = 1_048_576;
+/** Memory is short from this part of the limit on, so that it is freed before producers wait. */
+const SHORT_FRACTION = 3 / 4;
 
 /** What a connection may hold for streams that allow bursts; below its share, so none is reset. */
 export const BURST_BYTES_MAX: number = HELD_BYTES_SHARE / 2;
@@ -21,10 +28,13 @@ export const BURST_BYTES_MAX: number = HELD_BYTES_SHARE / 2;
 const THREADS = 33;
 /** Distance between two threads' counters, in cells: one cache line, to avoid false sharing. */
 const STRIDE = 8;
+/** The cells of a thread. */
+const UNPACED = 0;
+const PACED = 1;
 
 /**
  * The bytes held for all connections of a server, across its threads. Each thread writes only its
- * own counter, so no atomics are needed; the sum may be slightly stale.
+ * own counters, so no atomics are needed; the sums may be slightly stale.
  */
 export class MemoryBudget {
   readonly bytesMax: number;
@@ -46,13 +56,23 @@ export class MemoryBudget {
   }
 
   get bytes(): number {
-    let bytes = 0;
-    for (let at = 0; at < THREADS * STRIDE; at += STRIDE) bytes += this.#cells[at] as number;
-    return bytes;
+    return this.#sum(UNPACED) + this.#sum(PACED);
   }
 
-  add(bytes: number): void {
-    this.#cells[this.#own] = (this.#cells[this.#own] as number) + bytes;
+  get unpacedBytes(): number {
+    return this.#sum(UNPACED);
+  }
+
+  /** Negative `bytes` are released. */
+  add(bytes: number, isPaced = false): void {
+    const at = this.#own + (isPaced ? PACED : UNPACED);
+    this.#cells[at] = (this.#cells[at] as number) + bytes;
+  }
+
+  #sum(cell: number): number {
+    let bytes = 0;
+    for (let at = cell; at < THREADS * STRIDE; at += STRIDE) bytes += this.#cells[at] as number;
+    return bytes;
   }
 }
 
@@ -60,6 +80,7 @@ export class MemoryBudget {
 export class ConnectionBudget {
   readonly #total: MemoryBudget;
   #bytes = 0;
+  #unpacedBytes = 0;
 
   constructor(total: MemoryBudget) {
     this.#total = total;
@@ -69,13 +90,19 @@ export class ConnectionBudget {
     return this.#bytes;
   }
 
-  /**
-   * Whether `bytes` more may be held. Until a limit is reached this is true for any size, so that a
-   * response larger than the limits can still be sent to a client that reads it.
-   */
+  get isAboveShare(): boolean {
+    return this.#bytes > HELD_BYTES_SHARE;
+  }
+
+  /** Whether the stalled streams of this connection have to give up their memory. */
+  get mustFree(): boolean {
+    return this.isAboveShare && this.#total.bytes >= SHORT_FRACTION * this.#total.bytesMax;
+  }
+
+  /** Whether `bytes` more unpaced bytes may be held. */
   hasRoom(bytes: number): boolean {
-    if (this.#bytes >= HELD_BYTES_MAX) return false;
-    return this.#bytes + bytes <= HELD_BYTES_SHARE || this.#total.bytes < this.#total.bytesMax;
+    if (this.#unpacedBytes + bytes <= HELD_BYTES_SHARE) return true;
+    return this.#unpacedBytes < HELD_BYTES_MAX && this.#total.unpacedBytes < this.#total.bytesMax;
   }
 
   /** Bursts are optional, so all of them together stop at a quarter of the total. */
@@ -83,18 +110,19 @@ export class ConnectionBudget {
     return this.#bytes < BURST_BYTES_MAX && 4 * this.#total.bytes < this.#total.bytesMax;
   }
 
-  add(bytes: number): void {
+  add(bytes: number, isPaced = false): void {
     this.#bytes += bytes;
-    this.#total.add(bytes);
+    if (!isPaced) this.#unpacedBytes += bytes;
+    this.#total.add(bytes, isPaced);
   }
 
-  release(bytes: number): void {
-    this.#bytes -= bytes;
-    this.#total.add(-bytes);
+  release(bytes: number, isPaced = false): void {
+    this.add(-bytes, isPaced);
   }
 
   checkInvariants(): void {
-    assert(this.#bytes >= 0, 'held bytes: more was released than held');
+    const isReleasedTwice = this.#unpacedBytes < 0 || this.#bytes < this.#unpacedBytes;
+    assert(!isReleasedTwice, 'held bytes: more was released than held');
     assert(this.#total.bytes >= this.#bytes, 'held bytes: the total lacks some');
   }
 }

@@ -25,6 +25,10 @@ import { SEND_BUFFER_BYTES } from './stream-port.ts';
 const TABLE_SIZE_ZERO = 0x20;
 
 export class SendQueue {
+  /** Whether DATA was sent; the owner resets this. */
+  hasSentData = false;
+  /** The number of header blocks that were sent; the owner resets this. */
+  sentBlocks = 0;
   readonly #held: ConnectionBudget;
   readonly #onSent: (stream: Stream) => void;
   /** Streams that may send now. */
@@ -54,7 +58,7 @@ export class SendQueue {
 
   /** To be called when something was queued on the stream, `bytes` of it body. */
   add(stream: Stream, bytes: number): void {
-    this.#held.add(bytes);
+    this.#held.add(bytes, stream.isPaced);
     this.resume(stream);
     if (!stream.isFed) this.#fed.push(stream);
     stream.isFed = true;
@@ -77,7 +81,7 @@ export class SendQueue {
 
   /** Forgets what the stream had to send. */
   remove(stream: Stream): void {
-    this.#held.release(stream.body.length);
+    this.#held.release(stream.body.length, stream.isPaced);
     stream.body.clear();
     stream.list?.remove(stream);
   }
@@ -174,11 +178,14 @@ export class SendQueue {
     stream.body.moveTo(out.bytes, at + FRAME_HEADER_BYTES, length);
     stream.sendWindow -= length;
     this.#window -= length;
-    this.#held.release(length);
+    this.#held.release(length, stream.isPaced);
+    stream.stalledTicks = 0;
+    this.hasSentData = true;
   }
 
   #writeBlock(streamId: number, block: Uint8Array, endsStream: boolean, out: OutputSlab): void {
     const endStream = endsStream ? FrameFlag.END_STREAM : FrameFlag.NONE;
+    this.sentBlocks++;
     if (this.#tellsTableSize || block.length > FRAME_PAYLOAD_BYTES_MAX) {
       this.#writeLongBlock(streamId, block, endStream, out);
       return;

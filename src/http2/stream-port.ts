@@ -62,8 +62,7 @@ export interface Http2Stream {
 
   /**
    * Queues body bytes, which must not change any more. False when {@link SEND_BUFFER_BYTES} or
-   * more wait: the user should pause until `onDrain`. Also false when the peer makes the server
-   * hold too much already: the bytes are dropped, and `onCancel` follows.
+   * more wait: the user should pause until `onDrain`.
    */
   send(bytes: Uint8Array): boolean;
 
@@ -73,7 +72,7 @@ export interface Http2Stream {
    */
   allowBursts(): void;
 
-  /** As `send`, of bytes in pieces: all of them are queued, or none. */
+  /** As `send`, of bytes in pieces. */
   sendPieces(pieces: readonly Uint8Array[]): boolean;
 
   /** As `send`, with gRPC's five-byte prefix of an uncompressed message before the bytes. */
@@ -86,7 +85,10 @@ export interface Http2Stream {
    */
   endWithTrailers(block: Uint8Array): void;
 
-  /** The whole answer at once: `sendHeaders`, `sendMessage` and `endWithTrailers`. */
+  /**
+   * The whole answer at once: `sendHeaders`, `sendMessage` and `endWithTrailers`. A short one is
+   * dropped if the peer has left too many unread, and `onCancel` follows.
+   */
   answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void;
 
   /** Ends the answer with the data that is queued; cuts the request off as `endWithTrailers`. */

@@ -18,6 +18,9 @@ export const RECENT_RESETS_MAX = 1024;
 /** Bytes that an open stream counts as holding, besides the fields of its request. */
 export const HELD_BYTES_PER_STREAM = 1024;
 
+/** A stream is stalled when the peer has neither read nor sent its data for so many ticks. */
+export const STALLED_TICKS = 5;
+
 export interface TableParts {
   readonly control: ControlQueue;
   readonly guard: FloodGuard;
@@ -33,10 +36,13 @@ export class StreamTable implements StreamHost {
   /** Counts the bytes that all of the streams hold, and those that wait to be sent on them. */
   readonly held: ConnectionBudget;
   readonly sendQueue: SendQueue;
-  /** Streams whose users queued more than there was room for. */
+  /** Streams with a short response for which there was no room. */
   readonly #overdrawn = new Set<Stream>();
   #initialSendWindow: number = WINDOW_BYTES_DEFAULT;
   #lastId = 0;
+  #sizeMax = 0;
+  /** Whether DATA has arrived since the last tick. */
+  #hasReceivedData = false;
   /** Ids between these two, both used, were passed over last. */
   #passedOverFrom = 0;
   #passedOverTo = 0;
@@ -52,6 +58,11 @@ export class StreamTable implements StreamHost {
 
   get size(): number {
     return this.#streams.size;
+  }
+
+  /** The most streams that were open at once. */
+  get sizeMax(): number {
+    return this.#sizeMax;
   }
 
   /** The highest id that the peer has used. */
@@ -93,6 +104,7 @@ export class StreamTable implements StreamHost {
     stream.ownBytes = HELD_BYTES_PER_STREAM + fieldBytes;
     this.held.add(stream.ownBytes);
     this.#streams.add(stream);
+    this.#sizeMax = Math.max(this.#sizeMax, this.size);
     return stream;
   }
 
@@ -103,6 +115,12 @@ export class StreamTable implements StreamHost {
   refuse(id: number, code: ErrorCode, isEnded: boolean): void {
     this.#guard.count('badRequests');
     this.#reset(id, code, isEnded);
+  }
+
+  /** Handles DATA for a stream that has closed. May throw Http2Error. */
+  onLateData(id: number, isEnded: boolean): void {
+    this.#guard.count('ignored');
+    if (!this.wasResetByUs(id)) this.#reset(id, ErrorCode.STREAM_CLOSED, isEnded);
   }
 
   /** Resets a stream on which a rule or limit was broken. May throw Http2Error. */
@@ -149,11 +167,8 @@ export class StreamTable implements StreamHost {
   }
 
   mayQueue(stream: Stream, bytes: number): boolean {
-    if (stream.isOverdrawn) return false;
     if (this.held.hasRoom(bytes)) return true;
     stream.isOverdrawn = true;
-    stream.headers = undefined;
-    this.sendQueue.remove(stream);
     this.#overdrawn.add(stream);
     this.#onChange();
     return false;
@@ -161,11 +176,34 @@ export class StreamTable implements StreamHost {
 
   /** Ends the streams for whose answers there was no room. */
   cutOffOverdrawn(): void {
-    for (const stream of this.#overdrawn) {
-      const user = this.#remove(stream);
-      this.#reset(stream.id, ErrorCode.ENHANCE_YOUR_CALM, stream.isRequestEnded);
-      user?.onCancel();
+    for (const stream of this.#overdrawn) this.#evict(stream);
+  }
+
+  /**
+   * To be called about every second: while memory is short, resets stalled streams. It counts ticks,
+   * not time, so that a pause of this process stalls no stream.
+   */
+  tick(): void {
+    if (this.held.isAboveShare) {
+      for (const stream of this.#streams.values()) {
+        stream.stalledTicks = this.#waitsForPeer(stream) ? stream.stalledTicks + 1 : 0;
+        if (stream.stalledTicks > STALLED_TICKS && this.held.mustFree) this.#evict(stream);
+      }
     }
+    this.sendQueue.hasSentData = false;
+    this.#hasReceivedData = false;
+  }
+
+  /** A stream that only waits for its turn on a busy connection does not. */
+  #waitsForPeer({ body, sendWindow, heldBytes, isRequestEnded }: Stream): boolean {
+    if (body.length > 0) return sendWindow <= 0 || !this.sendQueue.hasSentData;
+    return heldBytes > 0 && !isRequestEnded && !this.#hasReceivedData;
+  }
+
+  #evict(stream: Stream): void {
+    const user = this.#remove(stream);
+    this.#reset(stream.id, ErrorCode.ENHANCE_YOUR_CALM, stream.isRequestEnded);
+    user?.onCancel();
   }
 
   onWindowGrown(stream: Stream, increment: number): void {
@@ -180,6 +218,7 @@ export class StreamTable implements StreamHost {
   /** Counts bytes that the user of the stream is given. */
   hold(stream: Stream, bytes: number): void {
     stream.heldBytes += bytes;
+    this.#hasReceivedData = true;
     this.held.add(bytes);
   }
 

@@ -24,7 +24,7 @@ export interface StreamHost {
   /** Something was queued, `bytes` of it body. */
   onQueued(stream: Stream, bytes: number): void;
   onResetByUser(stream: Stream, code: ErrorCode): void;
-  /** Whether `bytes` more of body may be queued; if not, the stream is about to be cut off. */
+  /** Whether an unpaced response may be queued; if not, the stream is about to be reset. */
   mayQueue(stream: Stream, bytes: number): boolean;
   readonly hasRoomForBurst: boolean;
   /** The user holds `bytes` of the body no more. */
@@ -63,8 +63,12 @@ export class Stream implements Http2Stream {
   /** Whether the user was told to pause. */
   isPaused = false;
   #allowsBursts = false;
-  /** Whether queued data exceeded the memory budget. The next flush then resets the stream. */
+  /** Whether the body counts as paced in the memory budget: all but a short unary response. */
+  isPaced = true;
+  /** Whether its response exceeded the memory budget. The next flush then resets the stream. */
   isOverdrawn = false;
+  /** Ticks in a row in which the stream held data, and the peer moved none of it. */
+  stalledTicks = 0;
   /** Whether the stream is not in the table any more. */
   isClosed = false;
 
@@ -98,9 +102,8 @@ export class Stream implements Http2Stream {
   }
 
   sendPieces(pieces: readonly Uint8Array[]): boolean {
-    if (this.isClosed || this.isAnswerEnded) return true;
+    if (this.#isOver) return true;
     const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    if (!this.#host.mayQueue(this, bytes)) return false;
     for (const piece of pieces) this.body.add(piece, 0);
     return this.#queued(bytes);
   }
@@ -113,7 +116,9 @@ export class Stream implements Http2Stream {
 
   answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     const bytes = message.length + MESSAGE_PREFIX_BYTES;
-    if (this.#isOver || !this.#host.mayQueue(this, bytes)) return;
+    if (this.#isOver) return;
+    this.isPaced = bytes > SEND_BUFFER_BYTES;
+    if (!this.isPaced && !this.#host.mayQueue(this, bytes)) return;
     this.headers = headers;
     this.body.add(message, MESSAGE_PREFIX_BYTES);
     this.trailers = trailers;
@@ -162,8 +167,7 @@ export class Stream implements Http2Stream {
   }
 
   #queue(bytes: Uint8Array, prefixBytes: number): boolean {
-    if (this.isClosed || this.isAnswerEnded) return true;
-    if (!this.#host.mayQueue(this, bytes.length + prefixBytes)) return false;
+    if (this.#isOver) return true;
     this.body.add(bytes, prefixBytes);
     return this.#queued(bytes.length + prefixBytes);
   }

@@ -27,6 +27,8 @@ export type MvccErrorCode =
   | 'MVCC_FUTURE_REVISION'
   /** As many reads as the store allows are already waiting for the disk. */
   | 'MVCC_TOO_MANY_READS'
+  /** The caller of a read no longer waits for it. */
+  | 'MVCC_CANCELLED'
   /** The store is closing, or has closed, and gave the work up. */
   | 'MVCC_CLOSED';
 
@@ -47,3 +49,7 @@ export class MvccError extends CodedError<MvccErrorCode> {
  * after it.
  */
 export type OrMvccError<T> = T | MvccError;
+
+export function cancelled(): MvccError {
+  return new MvccError('MVCC_CANCELLED', 'the caller no longer waits');
+}

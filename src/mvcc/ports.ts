@@ -13,6 +13,18 @@ export interface LeaseAttacher {
   detach(slot: number): void;
 }
 
+/** The client of a read. Its read stops when it is cancelled, and waits for {@link ResponseRoom}. */
+export interface Caller {
+  readonly cancelled: boolean;
+}
+
+/** The memory for responses that clients have not read yet. */
+export interface ResponseRoom {
+  readonly hasRoom: boolean;
+  /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
+  wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
+}
+
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */
 export interface Change {
   readonly type: 'put' | 'delete';

@@ -2,7 +2,7 @@
 import type { Revision } from '../base/ids.ts';
 import type { Backend } from '../base/ports/backend.ts';
 import type { KeyIndex } from './key-index.ts';
-import type { ChangeSink, LeaseAttacher } from './ports.ts';
+import type { ChangeSink, LeaseAttacher, ResponseRoom } from './ports.ts';
 import { RANGE_BYTES_MAX } from './range/range-budget.ts';
 import type { StoreCounters } from './store-counters.ts';
 import type { ValueCache } from './value-cache.ts';
@@ -18,6 +18,8 @@ export interface StorePorts {
   readonly buffer: WriteBuffer;
   readonly leases: LeaseAttacher;
   readonly sink: ChangeSink;
+  /** Without it, no response waits. */
+  readonly responses?: ResponseRoom | undefined;
   /** Resolves after the events that are waiting now have been handled: between slices of work. */
   yieldTurn(): Promise<void>;
   /** Resolves after the pause between two batches of a compaction (10 ms by default). */

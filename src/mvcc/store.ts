@@ -1,7 +1,8 @@
 /**
  * The multi-version key-value store: what every member keeps the same, one applied entry after
  * the other. Writes happen in apply, within one turn unless they cover many keys; reads at any
- * time, at one revision.
+ * time, at one revision. Unless a write `isAwaited` by a client of this member, its response has no
+ * results of ranges and no previous values.
  *
  * A user's mistake is an {@link MvccError} that is returned. What is thrown or rejected is a
  * failing disk (BackendError) or a bug: either stops the member.
@@ -33,9 +34,8 @@ import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
-import type { History, HistoryRow } from './ports.ts';
-import type { RangeAnswer } from './range/range-answer.ts';
-import { RangeReader } from './range/range-reader.ts';
+import type { Caller, History, HistoryRow } from './ports.ts';
+import { RangeReader, type RangeResult } from './range/range-reader.ts';
 import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
 import {
   type CompactionMeta,
@@ -174,30 +174,33 @@ export class Store implements History {
    * else in slices. Of the header only the revision is set: the current one, not the one asked.
    * With `part` only its first rows, of a request in key order and without filters.
    */
-  range(request: RangeRequest, part?: RangePart): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
+  range(request: RangeRequest, part?: RangePart, caller?: Caller): RangeResult {
     if (this.#isClosed) return closed();
     this.counters.ranges++;
     const { current } = this.#revisions;
     if (request.revision <= 0) {
-      return this.#ranges.read({ request, revision: current, current, part });
+      return this.#ranges.read({ request, revision: current, current, part, caller });
     }
     const mistake = unreadable(request.revision, this.#revisions);
     if (mistake !== undefined) return mistake;
-    return this.#ranges.read({ request, revision: request.revision, current, part });
+    return this.#ranges.read({ request, revision: request.revision, current, part, caller });
   }
 
   /**
    * Serves a checked txn of ranges only (see `isReadTxn`), all of it from the state of this turn.
    * Waits for a suspended write.
    */
-  readTxn(request: TxnRequest): OrMvccError<TxnResponse> | Promise<OrMvccError<TxnResponse>> {
+  readTxn(
+    request: TxnRequest,
+    caller?: Caller,
+  ): OrMvccError<TxnResponse> | Promise<OrMvccError<TxnResponse>> {
     assert(isReadTxn(request), 'a txn that writes goes through apply');
     if (this.#isClosed) return closed();
     if (this.#revisions.isIndexAhead === true) {
       // Without a hold, the write was abandoned.
-      return this.#ports.buffer.released?.then(() => this.readTxn(request)) ?? closed();
+      return this.#ports.buffer.released?.then(() => this.readTxn(request, caller)) ?? closed();
     }
-    return this.#readTxns.serve(request);
+    return this.#readTxns.serve(request, caller);
   }
 
   /** Keeps `rows` true to this store from now on, for other threads to read. */
@@ -239,10 +242,10 @@ export class Store implements History {
   }
 
   /** Applies a checked put. header.revision is the new revision. */
-  put(request: PutRequest): OrMvccError<PutResponse> {
+  put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> {
     const mistake = this.#executor.checkPut(request);
     if (mistake !== undefined) return mistake;
-    const txn = this.#begin();
+    const txn = this.#begin(isAwaited);
     const response = this.#executor.put(request, txn);
     this.#commit(txn);
     return response;
@@ -252,9 +255,10 @@ export class Store implements History {
    * Applies a checked delete; without a match nothing changes, the revision included. No other
    * write may begin before the last step.
    */
-  *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
-    if (request.rangeEnd.length > 0) return yield* this.#beginSliced().deleteRange(request);
-    const txn = this.#begin();
+  *deleteRange(request: DeleteRangeRequest, isAwaited = true): Steps<DeleteRangeResponse> {
+    if (request.rangeEnd.length > 0)
+      return yield* this.#beginSliced(isAwaited).deleteRange(request);
+    const txn = this.#begin(isAwaited);
     const response = this.#executor.deleteKey(request, txn);
     this.#commit(txn);
     return response;
@@ -265,9 +269,12 @@ export class Store implements History {
    * then the writes. A txn that may cover many keys returns its steps; no other write may begin
    * before the last.
    */
-  txn(request: TxnRequest): OrMvccError<TxnResponse> | Steps<OrMvccError<TxnResponse>> {
+  txn(
+    request: TxnRequest,
+    isAwaited = true,
+  ): OrMvccError<TxnResponse> | Steps<OrMvccError<TxnResponse>> {
     if (txnKeysMax(request) > this.#walkOptions.sliceKeysMax) {
-      return this.#beginSliced().txn(request);
+      return this.#beginSliced(isAwaited).txn(request);
     }
     this.counters.begin();
     const decided = this.#executor.decide(request);
@@ -275,7 +282,7 @@ export class Store implements History {
     this.counters.end();
     const mistake = this.#executor.check(decided);
     if (mistake !== undefined) return mistake;
-    const txn = this.#begin();
+    const txn = this.#begin(isAwaited);
     const response = this.#executor.execute(decided, txn);
     response.header = ResponseHeader.create({ revision: this.#commit(txn) });
     return response;
@@ -286,18 +293,20 @@ export class Store implements History {
    * lease. Returns how many were deleted. No other write may begin before the last step.
    */
   *deleteKeys(keys: Iterable<Uint8Array>): Steps<number> {
-    return yield* this.#beginSliced().deleteKeys(keys);
+    return yield* this.#beginSliced(false).deleteKeys(keys);
   }
 
-  #beginSliced(): SlicedTxn {
-    return new SlicedTxn(this.#executor, this.#begin(), this.#walkOptions.sliceKeysMax);
+  #beginSliced(isAwaited: boolean): SlicedTxn {
+    return new SlicedTxn(this.#executor, this.#begin(isAwaited), this.#walkOptions.sliceKeysMax);
   }
 
-  #begin(): WriteTxn {
+  #begin(isAwaited: boolean): WriteTxn {
     assert(!this.#isClosed, 'nothing is applied to a closed store');
     assert(this.#revisions.isIndexAhead !== true, 'one write txn at a time');
     this.counters.begin();
-    return new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
+    const txn = new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
+    txn.isAwaited = isAwaited;
+    return txn;
   }
 
   #commit(txn: WriteTxn): Revision {
@@ -393,10 +402,7 @@ export class Store implements History {
    * Runs the steps of a long read, sharing the turns with ranges. Resolves to undefined if its caller
    * is cancelled before the last one.
    */
-  readInSlices<Result>(
-    steps: Steps<Result>,
-    caller: { readonly cancelled: boolean },
-  ): Promise<Result | undefined> {
+  readInSlices<Result>(steps: Steps<Result>, caller: Caller): Promise<Result | undefined> {
     return this.#ranges.keepReadable(Infinity, async (nextSlice) => {
       for (; !caller.cancelled; await nextSlice()) {
         const step = steps.next();

@@ -344,6 +344,7 @@ export class Server {
       atLeader: this.#leaderRequests,
       askVersions: askVersionsOf(this.#remote, requestTimeoutMs(config)),
       remoteHashes: this.#remoteHashes,
+      clientBuffers: this.#ports?.clientBuffers,
       inspect: (state) => this.#inspect(config, opened, state),
       fatal: this.#fail,
     });

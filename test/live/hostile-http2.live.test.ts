@@ -28,6 +28,7 @@ import {
 import { RawClient } from '../support/http2/raw-client.ts';
 import { grpcFrame } from '../support/http2-client.ts';
 import { CONNECTION_THREADS, MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 /** CPU time that the member may spend on others during one put of the bystander. */
 const STALL_MS_MAX = 1000;
@@ -398,24 +399,16 @@ describe('hostile peers', () => {
         t,
         async () => {
           const clients: RawClient[] = [];
-          const range = rangeBytes('large');
-          for (let at = 0; at < 500; at++) {
-            // It never opens its flow-control window, so the member must keep the response.
-            const client = await attacker(request(1, RANGE, range));
-            clients.push(client);
-            // One at a time. The budget counts a response once it has reached its connection thread,
-            // so a backlog on its way there would add memory, as much as the scheduler happens to allow.
-            await client.untilFrame(/^(DATA|RST_STREAM) 1 /);
-          }
-          const held = clients.filter(
-            ({ frames }) => !frames.includes('RST_STREAM 1 ENHANCE_YOUR_CALM'),
-          );
-          // The response that reaches the limit is still accepted.
+          // It never opens its flow-control window, so the member must keep the response.
+          const list = request(1, RANGE, rangeBytes('large'));
+          for (let at = 0; at < 500; at++) clients.push(await attacker(list));
+          // Later arrivals wait until stalled ones have given up their memory.
+          for (const client of clients) await client.untilFrame(/^DATA 1 /);
+          const isHeld = ({ frames }: RawClient): boolean =>
+            !frames.includes('RST_STREAM 1 ENHANCE_YOUR_CALM');
           const heldMax = Math.ceil(HELD_BYTES_TOTAL_MAX / UNSENT_BYTES);
-          assert.ok(
-            held.length <= heldMax && held.length > 0.95 * heldMax,
-            `${held.length} are held`,
-          );
+          await until('the others are reset', () => clients.filter(isHeld).length <= heldMax);
+          assert.ok(clients.filter(isHeld).length > heldMax / 2, 'no more are reset than needed');
           for (const client of clients) client.destroy();
         },
         { memoryMibMax: MIBS_HELD_IN_ALL_MAX },

@@ -1,7 +1,7 @@
 /** Runs ranges: at once when memory has everything, else in slices off the main thread. */
 import type { Revision } from '../../base/ids.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
-import { MvccError, type OrMvccError } from '../errors.ts';
+import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
@@ -17,6 +17,21 @@ const FETCH_ROWS_FIRST = 16;
 /** Reads of a single key that may be in progress beyond the budget, so that no list delays them. */
 const POINT_READS_AHEAD = 32;
 
+/** A range that reads at most so many rows is a _page_. It does not wait for the memory of lists. */
+export const PAGE_ROWS_MAX = 1024;
+/** The part of the budget that is for pages. */
+const PAGES_FRACTION = 1 / 4;
+/** A response of up to this length never waits for room in the client buffers. */
+export const SHORT_RESPONSE_BYTES = 60_000;
+
+interface OpenRead {
+  readonly scan: RangeScan;
+  readonly query: RangeQuery;
+  readonly pinned: PinnedState;
+  readonly budget: RangeBudget;
+  readonly ticket: RangeTicket;
+}
+
 export interface RangeReaderParts {
   readonly revisions: RevisionState;
   /** Bytes that unfinished ranges may hold together. */
@@ -24,16 +39,21 @@ export interface RangeReaderParts {
   readonly sliceKeysMax: number;
 }
 
+/** At once if memory has everything, and the response need not wait. */
+export type RangeResult = OrMvccError<RangeAnswer> | Promise<OrMvccError<RangeAnswer>>;
+
 export class RangeReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #sources: RangeSources;
   readonly #revisions: RevisionState;
-  readonly #budget: RangeBudget;
+  readonly #pages: RangeBudget;
+  readonly #lists: RangeBudget;
   readonly #slices: SliceQueue;
   /** Reads that have yielded their turn and are not complete yet. */
   readonly #open = new Set<Pick<RangeQuery, 'revision'>>();
   #pointReads = 0;
+  #isEnding = false;
 
   constructor(
     ports: StorePorts,
@@ -44,30 +64,33 @@ export class RangeReader {
     this.#values = values;
     this.#sources = { index: ports.index, values, revisions, sliceKeysMax };
     this.#revisions = revisions;
-    this.#budget = new RangeBudget(bytesMax);
+    this.#pages = new RangeBudget(PAGES_FRACTION * bytesMax);
+    this.#lists = new RangeBudget((1 - PAGES_FRACTION) * bytesMax);
     this.#slices = new SliceQueue(ports);
   }
 
   /** Reads the state of this turn. Rejects with BackendError when the disk fails. */
-  read(query: RangeQuery): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
+  read(query: RangeQuery): RangeResult {
     const scan = new RangeScan(this.#sources, query);
     scan.collect(this.#ports.buffer, true);
-    if (scan.isDone) return runSteps(scan.respond());
-    const ticket = this.#budget.enter();
+    if (scan.isDone && !this.#mustWait(scan, query)) return runSteps(scan.respond());
+    const isPoint = query.request.rangeEnd.length === 0;
+    const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#pages : this.#lists;
+    const ticket = budget.enter();
     if (ticket === undefined) {
       return new MvccError(
         'MVCC_TOO_MANY_READS',
         'too many range requests are waiting for the disk',
       );
     }
-    if (query.request.rangeEnd.length === 0 && this.#pointReads < POINT_READS_AHEAD) {
+    if (isPoint && this.#pointReads < POINT_READS_AHEAD) {
       this.#pointReads++;
-      return this.#readOn(scan, query, ticket).finally(() => this.#pointReads--);
+      return this.#readOn(scan, query, { budget, ticket }).finally(() => this.#pointReads--);
     }
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
-    if (this.#budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, ticket);
+    if (budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, { budget, ticket });
     // A range must not hold memory during a long wait, so this one starts from scratch after it.
-    return this.#readOn(new RangeScan(this.#sources, query), query, ticket);
+    return this.#readOn(new RangeScan(this.#sources, query), query, { budget, ticket });
   }
 
   /** Reads a single key within this turn, for apply: blocks if its value is not in memory. */
@@ -122,7 +145,7 @@ export class RangeReader {
   }
 
   get bytesHeld(): number {
-    return this.#budget.bytes;
+    return this.#pages.bytes + this.#lists.bytes;
   }
 
   /** Whether a range that reads below `floor` is in progress. Once none is, none can begin. */
@@ -133,41 +156,64 @@ export class RangeReader {
 
   /** Resolves when no range is going on. */
   async ended(): Promise<void> {
+    this.#isEnding = true;
     while (this.#open.size > 0) await this.#ports.yieldTurn();
   }
 
-  async #readOn(scan: RangeScan, query: RangeQuery, ticket: RangeTicket): Promise<RangeAnswer> {
+  async #readOn(
+    scan: RangeScan,
+    query: RangeQuery,
+    { budget, ticket }: Pick<OpenRead, 'budget' | 'ticket'>,
+  ): Promise<OrMvccError<RangeAnswer>> {
     this.#open.add(query);
     const pinned = this.#ports.buffer.pin();
     const nextSlice = this.#slices.join();
+    const read = { scan, query, pinned, budget, ticket };
+    budget.hold(ticket, scan.bytesHeld);
     try {
-      if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
-      while (!scan.isDone) {
-        await this.#budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+      if (scan.misses.length > 0) await this.#fetchMisses(read);
+      while (!scan.isDone && !isCancelled(query)) {
+        await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+        if (isCancelled(query)) break;
         await nextSlice();
         const { current, isIndexAhead } = this.#revisions;
         scan.collect(pinned, current === query.current && isIndexAhead !== true);
-        if (scan.misses.length > 0) await this.#fetchMisses(scan, pinned, ticket);
-        else this.#budget.hold(ticket, scan.bytesHeld);
+        if (scan.misses.length > 0) await this.#fetchMisses(read);
+        else budget.hold(ticket, scan.bytesHeld);
       }
-      return await runInTurns(scan.respond(), nextSlice);
+      if (isCancelled(query)) return cancelled();
+      const answer = await runInTurns(scan.respond(), nextSlice);
+      // It keeps its ticket meanwhile, so that further ranges wait too.
+      if (this.#mustWait(scan, query)) {
+        const isAbandoned = (): boolean => isCancelled(query) || this.#isEnding;
+        await this.#ports.responses?.wait(scan.bytesHeld, isAbandoned);
+      }
+      return answer;
     } finally {
-      this.#budget.leave(ticket);
+      budget.leave(ticket);
       this.#open.delete(query);
       await pinned.close();
     }
   }
 
-  /** Fetches in steps that grow while they stay small, since nobody knows how long values are. */
-  async #fetchMisses(scan: RangeScan, pinned: PinnedState, ticket: RangeTicket): Promise<void> {
+  /** Whether the response is long, and the client buffers have no room for it. */
+  #mustWait(scan: RangeScan, { caller }: RangeQuery): boolean {
+    const isPaced = scan.bytesHeld > SHORT_RESPONSE_BYTES && caller !== undefined;
+    return isPaced && this.#ports.responses?.hasRoom === false;
+  }
+
+  /**
+   * Fetches in steps that grow while they stay small, since nobody knows how long values are. Leaves
+   * the slice unsettled if the caller is cancelled.
+   */
+  async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
     const fetched: Uint8Array[] = [];
     let bytes = 0;
     // The first fetch was let in before; a range that has just begun must count at once.
-    this.#budget.hold(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+    budget.hold(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
     for (let rowsMax = FETCH_ROWS_FIRST; fetched.length < scan.misses.length; ) {
-      if (bytes > 0) {
-        await this.#budget.reserve(ticket, scan.bytesHeld + bytes + SLICE_BYTES_MAX);
-      }
+      if (bytes > 0) await budget.reserve(ticket, scan.bytesHeld + bytes + SLICE_BYTES_MAX);
+      if (isCancelled(query)) return;
       const wanted = scan.misses.slice(fetched.length, fetched.length + rowsMax);
       const step = await this.#values.fromBackend(wanted, pinned.view);
       let stepBytes = 0;
@@ -179,10 +225,15 @@ export class RangeReader {
       if (stepBytes < SLICE_BYTES_MAX / 4) rowsMax *= 2;
     }
     scan.settle(fetched);
-    this.#budget.hold(ticket, scan.bytesHeld);
+    budget.hold(ticket, scan.bytesHeld);
   }
 
   checkInvariants(): void {
-    this.#budget.checkInvariants();
+    this.#pages.checkInvariants();
+    this.#lists.checkInvariants();
   }
+}
+
+function isCancelled({ caller }: RangeQuery): boolean {
+  return caller?.cancelled === true;
 }

@@ -15,6 +15,7 @@ import {
   type RevisionPair,
   type Slot,
 } from '../key-index.ts';
+import type { Caller } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
@@ -57,6 +58,8 @@ export interface RangeQuery {
   readonly current: Revision;
   /** The part that is wanted; undefined for the whole range. */
   readonly part: RangePart | undefined;
+  /** Undefined for the member's own reads. */
+  readonly caller?: Caller | undefined;
 }
 
 export interface RangeSources {
@@ -78,7 +81,7 @@ export class RangeScan {
   readonly #query: RangeQuery;
   readonly #sliceKeysMax: number;
   /** Rows to fetch before filters and sort: no more than there are, when that is known. */
-  readonly #rowsMax: number;
+  readonly rowsMax: number;
   readonly #hasFilter: boolean;
   /**
    * Whether a row is what the index knows of a key: nobody wants the value, and the sort does not
@@ -124,7 +127,7 @@ export class RangeScan {
     this.#values = values;
     this.#query = query;
     this.#sliceKeysMax = sliceKeysMax;
-    this.#rowsMax = part?.rowsMax ?? rowsToFetch(request);
+    this.rowsMax = part?.rowsMax ?? rowsToFetch(request);
     this.#bytesMax = part?.bytesMax ?? Infinity;
     this.#missBytes =
       part === undefined ? 0 : SLICE_BYTES_MAX / (part.fetchRows ?? PART_FETCH_ROWS);
@@ -137,7 +140,7 @@ export class RangeScan {
     this.#countsKeys = !this.#isNewest && part === undefined;
     if (this.#rest.kind === 'span' && this.#isNewest) {
       this.#count = index.countLive(this.#rest.span);
-      this.#rowsMax = Math.min(this.#rowsMax, this.#count);
+      this.rowsMax = Math.min(this.rowsMax, this.#count);
     }
   }
 
@@ -188,7 +191,7 @@ export class RangeScan {
   /** Newest values: the index finds live keys alone, however many tombstones lie between. */
   #collectLive(span: KeySpan, rows: RowSource): void {
     const index = this.#index;
-    const wanted = Math.min(this.#rowsMax - this.#rowsTaken, this.#sliceKeysMax);
+    const wanted = Math.min(this.rowsMax - this.#rowsTaken, this.#sliceKeysMax);
     const slots = wanted === 0 ? [] : index.liveSlots(span, wanted);
     this.#rest = undefined;
     for (const slot of slots) {
@@ -232,7 +235,7 @@ export class RangeScan {
   }
 
   get #wantsRows(): boolean {
-    return this.#rowsTaken < this.#rowsMax;
+    return this.#rowsTaken < this.rowsMax;
   }
 
   get #wantsKeys(): boolean {
@@ -244,7 +247,7 @@ export class RangeScan {
    * more.
    */
   get #keysToVisit(): number {
-    return this.#countsKeys ? this.#sliceKeysMax : Math.max(this.#rowsMax - this.#rowsTaken, 16);
+    return this.#countsKeys ? this.#sliceKeysMax : Math.max(this.rowsMax - this.#rowsTaken, 16);
   }
 
   get #isSliceFull(): boolean {
@@ -319,7 +322,7 @@ export class RangeScan {
    */
   get #rowsToFollow(): number {
     const { length } = this.#rows;
-    return this.#isNewest && !this.#hasFilter ? this.#rowsMax - length - 1 : length;
+    return this.#isNewest && !this.#hasFilter ? this.rowsMax - length - 1 : length;
   }
 
   #hold(row: Uint8Array, unsorted: Uint8Array[]): void {

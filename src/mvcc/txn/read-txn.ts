@@ -13,8 +13,9 @@ import {
   type TxnRequest,
   TxnResponse,
 } from '../../pb/index.ts';
-import { MvccError, type OrMvccError } from '../errors.ts';
-import type { RangeAnswer } from '../range/range-answer.ts';
+import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
+import type { Caller } from '../ports.ts';
+import type { RangeResult } from '../range/range-reader.ts';
 import { type RangePart, SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import { holdsForRow, readsRow } from './compare-evaluator.ts';
 import type { ExecutorParts, TxnExecutor } from './txn-executor.ts';
@@ -25,6 +26,11 @@ const FETCH_ROWS = 256;
 
 type Response = OrMvccError<TxnResponse>;
 type NextSlice = () => Promise<void>;
+
+interface Reading {
+  readonly revision: Revision;
+  readonly caller: Caller | undefined;
+}
 
 export class ReadTxns {
   readonly #executor: TxnExecutor;
@@ -39,21 +45,25 @@ export class ReadTxns {
   }
 
   /** A compare of a single key blocks if it needs a value that is not in memory. */
-  serve(request: TxnRequest): Response | Promise<Response> {
-    if (comparesRange(request)) return this.#serveInSlices(request);
+  serve(request: TxnRequest, caller: Caller | undefined): Response | Promise<Response> {
+    if (comparesRange(request)) return this.#serveInSlices(request, caller);
     const { counters, revisions } = this.#parts;
     counters.begin();
     const decided = this.#executor.decide(request);
     const mistake = this.#executor.check(decided);
     if (mistake === undefined) counters.ranges += decided.ops.length;
     counters.end();
-    return mistake ?? this.#respond(decided, revisions.current);
+    return mistake ?? this.#respond(decided, { revision: revisions.current, caller });
   }
 
   /** Writes and compactions go on meanwhile, so everything that depends on them is fixed first. */
-  #serveInSlices({ compare, success, failure }: TxnRequest): Promise<Response> {
+  #serveInSlices(
+    { compare, success, failure }: TxnRequest,
+    caller: Caller | undefined,
+  ): Promise<Response> {
     const { counters, ranges, revisions } = this.#parts;
     const { current } = revisions;
+    const at = { revision: current, caller };
     const branchOf = (succeeded: boolean, ops: readonly RequestOp[]) => {
       const mistake = this.#executor.check({ succeeded, ops, nested: [] });
       return { succeeded, ops: mistake === undefined ? ops : [], mistake };
@@ -68,7 +78,7 @@ export class ReadTxns {
       let evaluated = 0;
       for (const one of compare) {
         evaluated++;
-        holds = await this.#holds(one, current, nextSlice);
+        holds = await this.#holds(one, at, nextSlice);
         if (holds !== true) break;
       }
       if (holds instanceof MvccError) return holds;
@@ -76,20 +86,17 @@ export class ReadTxns {
       counters.begin();
       counters.ranges += evaluated + branch.ops.length;
       counters.end();
-      return branch.mistake ?? this.#respond(branch, current);
+      return branch.mistake ?? this.#respond(branch, at);
     });
   }
 
   /** Whether the compare holds for all of its keys. An empty range counts as one missing key. */
-  async #holds(
-    compare: Compare,
-    revision: Revision,
-    nextSlice: NextSlice,
-  ): Promise<OrMvccError<boolean>> {
+  async #holds(compare: Compare, at: Reading, nextSlice: NextSlice): Promise<OrMvccError<boolean>> {
     const { rangeEnd } = compare;
     for (let { key } = compare; ; await nextSlice()) {
+      if (at.caller?.cancelled === true) return cancelled();
       const request = RangeRequest.create({ key, rangeEnd, keysOnly: !readsRow(compare) });
-      const read = await this.#read(request, revision, this.#part);
+      const read = await this.#read(request, at, this.#part);
       if (read instanceof MvccError) return read;
       const rows = read.kvs.map((row) => KeyValue.decode(row));
       const last = rows.at(-1);
@@ -102,9 +109,11 @@ export class ReadTxns {
 
   #respond(
     { succeeded, ops }: { succeeded: boolean; ops: readonly RequestOp[] },
-    revision: Revision,
+    { revision, caller }: Reading,
   ): Response | Promise<Response> {
-    const reads = ops.map(rangeOf).map((range) => this.#read(range, revisionOf(range, revision)));
+    const reads = ops
+      .map(rangeOf)
+      .map((range) => this.#read(range, { revision: revisionOf(range, revision), caller }));
     const respond = (ranges: readonly OrMvccError<RangeResponse>[]): Response => {
       const responses: ResponseOp[] = [];
       for (const range of ranges) {
@@ -120,13 +129,9 @@ export class ReadTxns {
       : Promise.all(reads.map(async (read) => read)).then(respond);
   }
 
-  #read(
-    request: RangeRequest,
-    revision: Revision,
-    part?: RangePart,
-  ): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
+  #read(request: RangeRequest, { revision, caller }: Reading, part?: RangePart): RangeResult {
     const { ranges, revisions } = this.#parts;
-    return ranges.read({ request, revision, current: revisions.current, part });
+    return ranges.read({ request, revision, current: revisions.current, part, caller });
   }
 }
 

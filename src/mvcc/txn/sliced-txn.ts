@@ -110,10 +110,10 @@ export class SlicedTxn {
     if (nested !== undefined) {
       return ResponseOp.create({ responseTxn: yield* this.#execute(nested) });
     }
-    if (op.requestRange !== undefined) {
+    if (op.requestRange !== undefined && this.#txn.isAwaited) {
       return ResponseOp.create({ responseRange: yield* this.#range(op.requestRange) });
     }
-    if (op.requestPut === undefined && op.requestDeleteRange !== undefined) {
+    if ((op.requestRange ?? op.requestPut) === undefined && op.requestDeleteRange !== undefined) {
       const responseDeleteRange = yield* this.#deleteRange(op.requestDeleteRange);
       return ResponseOp.create({ responseDeleteRange });
     }
@@ -136,8 +136,9 @@ export class SlicedTxn {
     this.#executor.countDelete(request);
     const { index } = this.#parts;
     const deleted = index.countLive(range.span);
+    const wantsPrevKvs = request.prevKv && txn.isAwaited;
     const long =
-      request.prevKv && deleted > SHORT_RESPONSE_ROWS ? new LongDeleteResponse() : undefined;
+      wantsPrevKvs && deleted > SHORT_RESPONSE_ROWS ? new LongDeleteResponse() : undefined;
     const response = long ?? DeleteRangeResponse.create({ deleted });
     for (let left = deleted; left > 0; ) {
       // Deleted keys are no longer live, so each search may begin at the start of the span.
@@ -145,7 +146,7 @@ export class SlicedTxn {
         if (slice.isFull) yield* slice.pause();
         left--;
         if (long !== undefined) long.add(txn.value(slot), left);
-        else if (request.prevKv) response.prevKvs.push(txn.value(slot));
+        else if (wantsPrevKvs) response.prevKvs.push(txn.value(slot));
         txn.delete(slot);
         slice.add(1);
       }

@@ -117,6 +117,7 @@ export class TxnExecutor {
       return ResponseOp.create({ responseTxn: this.execute(nested, txn) });
     }
     if (op.requestRange !== undefined) {
+      if (!txn.isAwaited) return ResponseOp.create();
       const query = this.countedQuery(op.requestRange, txn);
       return ResponseOp.create({ responseRange: this.parts.ranges.readNow(query) });
     }
@@ -142,7 +143,8 @@ export class TxnExecutor {
   put(request: PutRequest, txn: WriteTxn): PutResponse {
     const { key, ignoreValue, ignoreLease } = request;
     const { counters } = this.parts;
-    const needsFormer = ignoreValue || ignoreLease || request.prevKv;
+    const wantsPrevKv = request.prevKv && txn.isAwaited;
+    const needsFormer = ignoreValue || ignoreLease || wantsPrevKv;
     if (needsFormer) counters.ranges++;
     counters.puts++;
     counters.putBytes += key.length + request.value.length;
@@ -157,7 +159,7 @@ export class TxnExecutor {
     // Spelled out: `create` takes 2 % of a put.
     return {
       header: { clusterId: 0n, memberId: 0n, revision: txn.revision, raftTerm: 0 },
-      prevKv: request.prevKv ? prevKv : undefined,
+      prevKv: wantsPrevKv ? prevKv : undefined,
     };
   }
 
@@ -166,7 +168,7 @@ export class TxnExecutor {
     this.countDelete(request);
     const slot = this.#liveSlot(request.key);
     const exists = slot !== NO_SLOT;
-    const prevKvs = exists && request.prevKv ? [txn.value(slot)] : [];
+    const prevKvs = exists && request.prevKv && txn.isAwaited ? [txn.value(slot)] : [];
     if (exists) txn.delete(slot);
     const header = ResponseHeader.create({ revision: txn.revision });
     return DeleteRangeResponse.create({ header, deleted: Number(exists), prevKvs });

@@ -34,6 +34,8 @@ function encodedHere(kv: KeyValue): Uint8Array {
 export class WriteTxn {
   /** Bytes of the values that were read for compares, responses and events. */
   bytesRead = 0;
+  /** Whether a client waits for the response. If not, nothing is read for it. */
+  isAwaited = true;
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;

@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Steps } from '../../base/steps.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { storedKey } from '../backend/stored-key.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
@@ -13,10 +12,12 @@ import type { WatcherGroups } from './watcher-groups.ts';
 import { WatcherIndex, type WatcherSet } from './watcher-index.ts';
 
 /**
- * Bytes of stored changes that one pass collects, counted for each watcher that gets them and
+ * Bytes of events that one pass collects, with their `prev_kv`, counted for each watcher that gets them and
  * exceeded by no more than the last revision; the stretch that is left is for the next pass.
  */
 export const PASS_BYTES_MAX: number = 8 * 1024 * 1024;
+/** The same while the client buffers are full: watchers go on, and a stalled one holds little. */
+export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
 /** Distinct revisions in a response, as in etcd: clients count on messages of a moderate size. */
 export const RESPONSE_REVISIONS_MAX = 1000;
 /**
@@ -26,11 +27,24 @@ const READ_BYTES_MAX = 2 * 1024 * 1024;
 /** Events of a long revision whose `prev_kv` is read, or that are encoded, in one turn. */
 const SLICE_EVENTS_MAX = 1024;
 
+/** Values for `prev_kv` that a pass looks up at first. */
+const LOOKUPS_FIRST = 8;
+
 /** An event whose `prev_kv` is wanted, and its key. */
 interface Lookup {
   readonly event: WatchEvent;
   readonly key: Uint8Array;
 }
+
+/** The events of consecutive rows, up to the row at `end`, with the text of their keys. */
+interface Group {
+  readonly events: { readonly text: string; readonly event: WatchEvent }[];
+  readonly lookups: Lookup[];
+  end: number;
+}
+
+/** Work that yields what it has to wait for. Unlike an async function, it may end in its turn. */
+type Waits = Generator<Promise<void>, void, undefined>;
 
 /**
  * One pass of the catch-up: reads a stretch of history once, for all the watchers that need it,
@@ -48,7 +62,8 @@ export class CatchUpPass {
   readonly #readers = new Map<Watcher, WatcherSet>();
   readonly #index: WatcherIndex = new WatcherIndex();
   readonly #batches: EventBatches = new EventBatches(this.#index);
-  readonly #lookups: Lookup[] = [];
+  readonly #bytesMax: number;
+  #lookupsMax = LOOKUPS_FIRST;
   /** The stretch collected so far is [start, end). */
   #start: Revision = Number.MAX_SAFE_INTEGER;
   #end: Revision = 0;
@@ -56,7 +71,8 @@ export class CatchUpPass {
   /** Whether the pass has met a revision of more than `LONG_REVISION_ROWS` changes. */
   #isLong = false;
 
-  constructor(groups: WatcherGroups, history: () => History) {
+  constructor(groups: WatcherGroups, history: () => History, bytesMax: number) {
+    this.#bytesMax = bytesMax;
     this.#groups = groups;
     this.#history = history;
   }
@@ -67,18 +83,9 @@ export class CatchUpPass {
     try {
       while (this.#wantsMore()) {
         const to = this.#readEnd();
-        const rows = this.#history().changes(this.#end, to, READ_BYTES_MAX);
-        const steps = this.#collect(rows instanceof Promise ? await rows : rows, to);
-        while (steps.next().done !== true) await this.#history().yieldTurn();
-      }
-      const lookupsMax = this.#isLong ? SLICE_EVENTS_MAX : Infinity;
-      for (let at = 0; at < this.#lookups.length; at += lookupsMax) {
-        const lookups = this.#lookups.slice(at, at + lookupsMax);
-        const values = this.#history().valuesAt(
-          lookups.map(({ event, key }) => ({ key, revision: event.revision - 1 })),
-        );
-        supplyPrevKvs(lookups, values instanceof Promise ? await values : values);
-        if (this.#isLong) await this.#history().yieldTurn();
+        const rows = this.#history().changes(this.#end, to, this.#readBytesMax);
+        for (const wait of this.#collect(rows instanceof Promise ? await rows : rows, to))
+          await wait;
       }
       if (this.#isLong) await this.#encodeInSlices();
     } catch (error) {
@@ -123,7 +130,7 @@ export class CatchUpPass {
   }
 
   get #isFull(): boolean {
-    return this.#bytes >= PASS_BYTES_MAX || this.#batches.revisionsMost >= RESPONSE_REVISIONS_MAX;
+    return this.#bytes >= this.#bytesMax || this.#batches.revisionsMost >= RESPONSE_REVISIONS_MAX;
   }
 
   /**
@@ -136,38 +143,71 @@ export class CatchUpPass {
     return Math.min(this.#groups.revision, this.#start + revisions - 1);
   }
 
+  get #readBytesMax(): number {
+    return Math.min(READ_BYTES_MAX, this.#bytesMax);
+  }
+
   /** Takes whole revisions of what was read up to `to`, until the pass is full. */
-  *#collect(rows: readonly HistoryRow[], to: Revision): Steps {
+  *#collect(rows: readonly HistoryRow[], to: Revision): Waits {
     let last = this.#end;
     let bytes = 0;
     for (const row of rows) {
       assert(row.main >= last, 'watch: history is out of order');
-      if (row.main > last && this.#isFull) {
-        this.#end = row.main;
-        return;
-      }
-      if (row.sub > 0 && row.sub % LONG_REVISION_ROWS === 0) {
-        this.#isLong = true;
-        yield;
-      }
       last = row.main;
       bytes += row.kv.length;
-      this.#collectRow(row);
+      this.#isLong ||= row.sub >= LONG_REVISION_ROWS;
+    }
+    let added = this.#end;
+    for (let at = 0; at < rows.length; ) {
+      if (this.#isLong) yield this.#history().yieldTurn();
+      const group = this.#groupAt(rows, at);
+      at = group.end;
+      yield* this.#lookUp(group.lookups);
+      for (const { text, event } of group.events) {
+        if (event.revision > added && this.#isFull) {
+          this.#end = event.revision;
+          return;
+        }
+        added = event.revision;
+        this.#bytes += event.bytes * this.#batches.add(text, event);
+      }
     }
     // History was cut behind the last row if it brought so much.
-    this.#end = bytes < READ_BYTES_MAX ? to + 1 : last + 1;
+    this.#end = bytes < this.#readBytesMax ? to + 1 : last + 1;
   }
 
-  #collectRow(row: HistoryRow): void {
-    const key = storedKey(row.kv);
-    const text = latin1(key);
-    const interest = this.#index.interest(text);
-    if (interest === 'none') return;
-    const event = WatchEvent.fromHistory(row, key);
-    this.#bytes += row.kv.length * this.#batches.add(text, event);
-    if (interest !== 'event-with-prev') return;
-    const { createRevision } = KeyValue.decode(row.kv);
-    if (createRevision !== row.main) this.#lookups.push({ event, key });
+  #groupAt(rows: readonly HistoryRow[], start: number): Group {
+    const group: Group = { events: [], lookups: [], end: start };
+    const end = Math.min(rows.length, start + SLICE_EVENTS_MAX);
+    while (group.end < end && group.lookups.length < this.#lookupsMax) {
+      const row = rows[group.end++] as HistoryRow;
+      const key = storedKey(row.kv);
+      const text = latin1(key);
+      const interest = this.#index.interest(text);
+      if (interest === 'none') continue;
+      const event = WatchEvent.fromHistory(row, key);
+      group.events.push({ text, event });
+      if (interest !== 'event-with-prev') continue;
+      if (KeyValue.decode(row.kv).createRevision !== row.main) group.lookups.push({ event, key });
+    }
+    return group;
+  }
+
+  /** Supplies `prev_kv`. The groups grow while their values stay small, as no length is known. */
+  *#lookUp(lookups: readonly Lookup[]): Waits {
+    if (lookups.length === 0) return;
+    const supply = (values: readonly (Uint8Array | undefined)[]): void => {
+      assert(values.length === lookups.length, 'watch: a former value for each that is wanted');
+      for (const [i, { event }] of lookups.entries()) event.supplyPrevKv(values[i]);
+      const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0);
+      const mayGrow = lookups.length === this.#lookupsMax && 2 * bytes < this.#readBytesMax;
+      if (mayGrow) this.#lookupsMax *= 2;
+    };
+    const values = this.#history().valuesAt(
+      lookups.map(({ event, key }) => ({ key, revision: event.revision - 1 })),
+    );
+    if (values instanceof Promise) yield values.then(supply);
+    else supply(values);
   }
 
   /** Encodes the events of each reader, so that the delivery takes little time. */
@@ -193,7 +233,7 @@ export class CatchUpPass {
     for (const watcher of this.#readers.keys()) {
       if (watcher.state !== 'reading' || !this.#canServe(watcher)) this.#readers.delete(watcher);
     }
-    const fillsUp = this.#bytes < 2 * PASS_BYTES_MAX;
+    const fillsUp = this.#bytes < 2 * this.#bytesMax;
     for (const [watcher, watcherSet] of this.#readers) {
       if (fillsUp || !watcher.outlet.isFull) this.#deliverTo(watcher, watcherSet);
       this.#groups.place(watcher);
@@ -205,12 +245,4 @@ export class CatchUpPass {
     if (due !== undefined) watcher.outlet.deliver(watcher, this.#groups.revision, due);
     watcher.next = Math.max(watcher.next, this.#end);
   }
-}
-
-function supplyPrevKvs(
-  lookups: readonly Lookup[],
-  values: readonly (Uint8Array | undefined)[],
-): void {
-  assert(values.length === lookups.length, 'watch: a former value for each that is wanted');
-  for (const [i, { event }] of lookups.entries()) event.supplyPrevKv(values[i]);
 }

@@ -8,8 +8,8 @@
 import { assert, defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Change, ChangeSink, History, Interest } from '../ports.ts';
-import { CatchUpPass } from './catch-up.ts';
+import type { Change, ChangeSink, History, Interest, ResponseRoom } from '../ports.ts';
+import { CatchUpPass, PASS_BYTES_MAX, SMALL_PASS_BYTES_MAX } from './catch-up.ts';
 import { CommitDelivery } from './commit-delivery.ts';
 import { EventBatches } from './event-batches.ts';
 import { ResponseEncoder, type ResponseEncoderOptions } from './response-encoder.ts';
@@ -20,6 +20,8 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
+  /** Passes are smaller while it has no room. */
+  readonly responses?: Pick<ResponseRoom, 'hasRoom'> | undefined;
 }
 
 export interface WatchCounts {
@@ -35,6 +37,7 @@ export class WatchHub implements ChangeSink {
   readonly #groups: WatcherGroups;
   readonly #encoder: ResponseEncoder;
   readonly #commits: CommitDelivery;
+  readonly #responses: WatchHubOptions['responses'];
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
@@ -47,6 +50,7 @@ export class WatchHub implements ChangeSink {
   constructor(options: WatchHubOptions) {
     this.#groups = new WatcherGroups(options.observer);
     this.#commits = new CommitDelivery(this.#groups);
+    this.#responses = options.responses;
     this.#encoder = new ResponseEncoder(options);
   }
 
@@ -162,7 +166,8 @@ export class WatchHub implements ChangeSink {
     this.#commits.release();
     this.#isReading = true;
     try {
-      const pass = new CatchUpPass(this.#groups, () => this.#store());
+      const bytesMax = this.#responses?.hasRoom === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
+      const pass = new CatchUpPass(this.#groups, () => this.#store(), bytesMax);
       await pass.run();
     } finally {
       this.#isReading = false;

@@ -7,6 +7,7 @@ import { isLasting } from '../../base/byte-slabs.ts';
 import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
+  type Caller,
   checkDeleteRangeRequest,
   checkPutRequest,
   checkRangeRequest,
@@ -18,8 +19,8 @@ import {
   isSerializableTxn,
   MvccError,
   type OrMvccError,
-  type RangeAnswer,
   type RangePart,
+  type RangeResult,
 } from '../../mvcc/index.ts';
 import {
   CompactionRequest,
@@ -84,7 +85,7 @@ class KvService {
       const wanted = { kind: 'range', request } as const;
       if (this.#isDenied(call, wanted, identity)) return;
       if (isPlainGet(request) && this.#getFromCache(call, request.key)) return;
-      this.#respond(call, measuredRange(request, this.#member), {
+      this.#respond(call, measuredRange(request, this.#member, call), {
         isDenied: () => this.#isDenied(call, wanted, identity),
         encode: (answer) => answer.encode(),
       });
@@ -117,7 +118,7 @@ class KvService {
       this.#whenReadable(call, isSerializableTxn(request), (identity) => {
         const isDenied = (): boolean => this.#isDenied(call, wanted, identity);
         if (isDenied()) return;
-        this.#respond(call, this.#member.store.readTxn(request), {
+        this.#respond(call, this.#member.store.readTxn(request, call), {
           isDenied,
           encode: (response) => encodeResponse(TxnResponse, response),
         });
@@ -244,15 +245,16 @@ function refused(call: UnaryCall, mistake: MvccError | undefined): boolean {
 export function measuredRange(
   request: RangeRequest,
   { store, clock, meters }: Pick<MemberView, 'store' | 'clock' | 'meters'>,
+  caller?: Caller,
   part?: RangePart,
-): OrMvccError<RangeAnswer> | Promise<RangeAnswer> {
+): RangeResult {
   const startMs = clock.monotonicMs();
   const ended = (isSuccess: boolean): void =>
     meters.ranges.ended(isSuccess, clock.monotonicMs() - startMs);
-  const result = store.range(request, part);
+  const result = store.range(request, part, caller);
   if (result instanceof Promise) {
     result.then(
-      () => ended(true),
+      (found) => ended(!(found instanceof MvccError)),
       () => ended(false),
     );
   } else {

@@ -11,7 +11,12 @@ import { defined } from '../../base/assert.ts';
 import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { RpcError, type ServerStreamCall } from '../../grpc/index.ts';
-import { checkRangeStreamRequest, MvccError, type RangePart } from '../../mvcc/index.ts';
+import {
+  type Caller,
+  checkRangeStreamRequest,
+  MvccError,
+  type RangePart,
+} from '../../mvcc/index.ts';
 import {
   KeyValue,
   RangeRequest,
@@ -41,7 +46,7 @@ export function rangeStreamMethod(
     const mistake = checkRangeStreamRequest(request);
     if (mistake !== undefined) return call.fail(rpcFailure(mistake));
     const serve = (identity: Identity): void => {
-      const source = { member, identity, chunkBytes: maxRequestBytes };
+      const source = { member, call, identity, chunkBytes: maxRequestBytes };
       send(call, new RangeChunks(request, source)).catch((error: unknown) =>
         call.fail(unexpectedFailure(error, member)),
       );
@@ -68,6 +73,7 @@ async function send(call: ServerStreamCall, chunks: RangeChunks): Promise<void> 
 
 interface ChunkSource {
   readonly member: MemberView;
+  readonly call: Caller;
   readonly identity: Identity;
   /** The size that chunks should have, about. */
   readonly chunkBytes: number;
@@ -136,7 +142,7 @@ class RangeChunks {
   }
 
   async #read(request: RangeRequest, part?: RangePart): Promise<RangeResponse> {
-    const result = await measuredRange(request, this.#source.member, part);
+    const result = await measuredRange(request, this.#source.member, this.#source.call, part);
     if (result instanceof MvccError) throw result;
     // Permissions may have changed since the last chunk.
     this.#checkAccess();

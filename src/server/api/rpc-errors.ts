@@ -52,6 +52,7 @@ const TABLE: Record<MappedCode, Row> = {
   MVCC_LEASE_NOT_FOUND: ['NotFound', 'etcdserver: requested lease not found'],
   // etcd has no gRPC code for this error, so clients get Unknown.
   MVCC_TOO_MANY_READS: ['Unknown', 'etcdserver: too many requests'],
+  MVCC_CANCELLED: ['Canceled', 'context canceled'],
   MVCC_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   // The member stops, or a snapshot of another member has replaced this state.
   BACKEND_CLOSED: ['Unavailable', 'etcdserver: server stopped'],

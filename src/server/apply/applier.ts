@@ -25,6 +25,8 @@ import { type SpaceCheck, spaceCost } from './space-cost.ts';
 
 /** Calls by which the applier tells others of what it has applied. */
 export interface ApplyEvents {
+  /** Whether a caller on this member waits for the request. Only then is a full response built. */
+  isAwaited(request: LoggedRequest): boolean;
   /**
    * A request has been applied, which began at `sinceMs` or later. `settled` then notifies the caller that
    * waits for it.
@@ -99,10 +101,11 @@ export class Applier {
   }
 
   #normal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
-    const { state, quota } = this.#ports;
+    const { state, quota, events } = this.#ports;
     const hasRoom = quota.hasRoomFor(spaceCost(request));
     const begun = { request, entry, nowMs, hasRoom, version: state.cluster.version };
-    const result = applyRequest(request, state, { index: entry.index, nowMs });
+    const isAwaited = events.isAwaited(request);
+    const result = applyRequest(request, state, { index: entry.index, nowMs, isAwaited });
     if ('next' in result) {
       const steps = this.#inSteps(begun, result);
       return steps.next().done === true ? undefined : steps;

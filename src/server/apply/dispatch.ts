@@ -31,6 +31,8 @@ export interface EntryContext {
   readonly index: LogIndex;
   /** Monotonic time; it reaches nothing that is replicated. */
   readonly nowMs: number;
+  /** Whether a client of this member waits for the outcome. It changes only the response. */
+  readonly isAwaited: boolean;
 }
 
 /**
@@ -40,7 +42,7 @@ export interface EntryContext {
 export function applyRequest(
   logged: LoggedRequest,
   state: ReplicatedState,
-  { index, nowMs }: EntryContext,
+  { index, nowMs, isAwaited }: EntryContext,
 ): Outcome | Steps<Outcome> {
   const { identity } = logged;
   const refusal = alarmRefusal(logged, state.alarms) ?? keyRefusal(logged, identity, state);
@@ -48,11 +50,11 @@ export function applyRequest(
   const { store } = state;
   switch (logged.kind) {
     case 'put':
-      return outcomeOf(store.put(logged.request));
+      return outcomeOf(store.put(logged.request, isAwaited));
     case 'txn':
-      return txnOutcome(store.txn(logged.request));
+      return txnOutcome(store.txn(logged.request, isAwaited));
     case 'deleteRange':
-      return slicedOutcome(store.deleteRange(logged.request));
+      return slicedOutcome(store.deleteRange(logged.request, isAwaited));
     case 'compaction':
       return outcomeOf(store.compact(logged.request));
     case 'leaseGrant':

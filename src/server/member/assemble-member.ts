@@ -235,6 +235,7 @@ function applyEvents(
 ): ApplyEvents {
   const { clock, meters } = member;
   return {
+    isAwaited: (request) => member.requests.isAwaited(request),
     applied: (request, outcome, sinceMs) => {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
       for (const observer of member.observers) observer.applied?.(request);

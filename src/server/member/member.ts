@@ -34,6 +34,7 @@ import type { Leadership } from './peers/leadership.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
+import { ResponseGate } from './response-gate.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentStarting } from './state/defragmentation.ts';
@@ -97,13 +98,16 @@ export class Member implements MemberView {
     const slowApplies = new BoundedLog(ports.logger, ports);
     const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
     const meters = new MemberMeters({ ...options, ...ports, onSlowApply });
+    const responses = ports.clientBuffers && new ResponseGate(ports.clientBuffers, ports);
     const hub = watchHubOf(options, storage, {
+      responses,
       term: () => started?.raft.term ?? 0,
       observer: meters.watches,
     });
     const restore = stateRestorer(options, storage, {
       ...ports,
       hub,
+      responses,
       compactions: new CompactionLog({ ...ports, meters: meters.compactions }),
       fatal: (error) => (started ?? ports).fatal(error),
     });

@@ -98,6 +98,10 @@ export class MemberListeners {
     this.#ports = ports;
   }
 
+  get clientBuffers(): MemoryBudget {
+    return this.#ports.all.held;
+  }
+
   /**
    * Binds all ports, with what TLS needs read, or none and rejects with TlsError or ListenError.
    * Who connects waits until the port is served.

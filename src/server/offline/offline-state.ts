@@ -37,6 +37,7 @@ const NO_WATCHERS: ChangeSink = {
 
 /** Ignores the outcomes of entries: no client waits for them here. */
 const NOBODY: ApplyEvents = {
+  isAwaited: () => false,
   applied: nothing,
   settled: nothing,
   outgrown: nothing,

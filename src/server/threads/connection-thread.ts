@@ -9,6 +9,7 @@ import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
+import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -85,10 +86,15 @@ export class ConnectionThread {
   ) {
     this.number = given.number;
     this.#ports = ports;
+    // A batch counts until the thread has received it, and counts its responses itself.
+    const held = new MemoryBudget(given.config.memory.shares.clientBuffers, given.held);
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
       clock: realClock,
       scheduler: realScheduler,
-      post: (batch) => postBatch(this.#worker, batch),
+      post: (batch) => {
+        held.add(batch.length, true);
+        postBatch(this.#worker, batch);
+      },
       shared: ports.shared,
       onHandlerError: ports.onHandlerError,
     });

@@ -103,8 +103,9 @@ async function serve(): Promise<void> {
     if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
   });
   parent.on('message', (message: ArrayBuffer | ToThread) => {
-    if (message instanceof ArrayBuffer) main.receive(new Uint8Array(message));
-    else handle(message);
+    if (!(message instanceof ArrayBuffer)) return handle(message);
+    main.receive(new Uint8Array(message));
+    held.add(-message.byteLength, true);
   });
 }
 

@@ -6,7 +6,13 @@ import { runSteps } from '../../../src/base/steps.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import type { OrMvccError } from '../../../src/mvcc/errors.ts';
 import { KeyIndex } from '../../../src/mvcc/key-index.ts';
-import type { Change, ChangeSink, Interest, LeaseAttacher } from '../../../src/mvcc/ports.ts';
+import type {
+  Change,
+  ChangeSink,
+  Interest,
+  LeaseAttacher,
+  ResponseRoom,
+} from '../../../src/mvcc/ports.ts';
 import type { RestoreProgress } from '../../../src/mvcc/restore.ts';
 import { Store } from '../../../src/mvcc/store.ts';
 import {
@@ -142,6 +148,7 @@ export interface HarnessOptions {
   readonly valueBytesMax?: number;
   readonly buffer?: WriteBufferBounds;
   readonly compactionObserver?: CompactionObserver;
+  readonly responses?: ResponseRoom;
 }
 
 /** The smallest cache there can be: a few rows, so that most reads miss it. */
@@ -212,6 +219,7 @@ export class StoreHarness {
         values,
         sink,
         leases: lessor,
+        responses: options.responses,
         yieldTurn: turns.next,
         compactionPause: turns.next,
         fatal: (error) => {

@@ -63,10 +63,13 @@ export class WatchBench {
   readonly hub: WatchHub;
   raftTerm = 3;
 
+  readonly responses = { hasRoom: true };
+
   constructor(fragmentBytesMin: number = Number.POSITIVE_INFINITY, revisions = 1) {
     this.hub = new WatchHub({
       header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: this.raftTerm }),
       fragmentBytesMin,
+      responses: this.responses,
     });
     while (this.store.currentRevision < revisions) this.store.commit([{ key: 'old', value: 'x' }]);
     this.hub.attach(this.store);

@@ -332,6 +332,28 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.equal(peer.read().at(-1), 'GOAWAY 1 ENHANCE_YOUR_CALM too_many_pings');
   });
 
+  it('H2-I13: a late end and a reset for every response, beyond the burst -> no flood', () => {
+    const peer = TestPeer.greeted({ maxConcurrentStreams: 2000 });
+    for (let first = 1; first < 2.2 * FLOOD_LIMITS.resets.burstMax; first += 4000) {
+      const ids = Array.from({ length: 2000 }, (_, at) => first + 2 * at);
+      peer.send(...ids.map((id) => headers(id, POST, 'open')));
+      for (const id of ids) peer.acceptor.stream(id).endWithTrailers(Uint8Array.of(0x88));
+      peer.turns();
+      peer.send(...ids.flatMap((id) => [data(id, NO_BYTES, 'end'), reset(id)]));
+      peer.readBytes();
+    }
+    assert.ok(!peer.connection.isClosed);
+  });
+
+  it('H2-I13: the server ends 30,000 open streams at once -> their resets fit', () => {
+    const peer = TestPeer.greeted({ maxConcurrentStreams: 30_000 });
+    const ids = Array.from({ length: 30_000 }, (_, at) => 1 + 2 * at);
+    for (const id of ids) peer.connection.receive(headers(id, POST, 'open'));
+    for (const id of ids) peer.acceptor.stream(id).reset(ErrorCode.CANCEL);
+    peer.send(windowUpdate(0, 1));
+    assert.ok(!peer.connection.isClosed);
+  });
+
   it('a ping for every answer, as Go sends them, for very long -> no flood', () => {
     const peer = TestPeer.greeted();
     for (let at = 0; at < 2 * FLOOD_LIMITS.pings.burstMax; at++) {

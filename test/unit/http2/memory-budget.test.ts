@@ -7,11 +7,25 @@ import {
   HELD_BYTES_TOTAL_MAX,
 } from '../../../src/http2/memory-budget.ts';
 import { Setting } from '../../../src/http2/settings.ts';
-import { data, GET, HELLO, headers, POST, reset, settings } from '../../support/http2/frames.ts';
+import { STALLED_TICKS } from '../../../src/http2/stream-table.ts';
+import {
+  data,
+  GET,
+  HELLO,
+  headers,
+  POST,
+  reset,
+  settings,
+  windowUpdate,
+} from '../../support/http2/frames.ts';
 import { TestPeer } from '../../support/http2/test-peer.ts';
 
 const OK = encodeHeaderBlock([[':status', '200']]);
 const PIECE = data(1, new Uint8Array(16_384), 'open');
+const LONG = new Uint8Array(2 * HELD_BYTES_SHARE);
+const SHORT = new Uint8Array(32_768);
+
+const resets = (peer: TestPeer): string[] => peer.read().filter((line) => line.startsWith('RST'));
 
 /** Streams 1 and 3 have been asked for, and the peer's window lets none of an answer through. */
 function asked(beside?: TestPeer): TestPeer {
@@ -37,50 +51,34 @@ describe('http2: H2-I9 bytes held for a peer', () => {
     assert.ok(peer.shared.held.bytes < HELD_BYTES_SHARE, 'and what it held is free');
   });
 
-  it('answers of HELD_BYTES_MAX -> no new streams until they are read', () => {
-    const peer = asked();
-    assert.equal(peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_MAX)), false);
-    peer.send(headers(5, GET, 'end'));
-    assert.deepEqual(peer.read(), ['RST_STREAM 5 REFUSED_STREAM']);
-    peer.send(reset(3), headers(7, GET, 'end'));
-    assert.equal(peer.acceptor.events().at(-1), '7 end');
+  it('long responses beyond every limit -> other calls go on, on any connection', () => {
+    const first = asked();
+    first.acceptor.stream(3).answer(OK, new Uint8Array(HELD_BYTES_TOTAL_MAX), OK);
+    const second = asked(first);
+    second.acceptor.stream(3).sendPieces([LONG, LONG]);
+    for (const peer of [first, second]) {
+      peer.send(PIECE, headers(5, GET, 'end'));
+      peer.acceptor.stream(5).answer(OK, SHORT, OK);
+      peer.turns();
+      assert.deepEqual(resets(peer), []);
+    }
   });
 
-  it('an answer in pieces that goes beyond -> all of it is held, as of one piece', () => {
+  it('short responses at the total limit -> those beyond the share are reset, and told once', () => {
     const peer = asked();
-    const stream = peer.acceptor.stream(3);
-    const piece = new Uint8Array(HELD_BYTES_MAX / 2);
-    assert.equal(stream.sendPieces([piece, piece, piece]), false);
-    peer.turns();
-    assert.deepEqual(peer.read(), []);
-    assert.ok(peer.shared.held.bytes >= 3 * piece.length);
-    assert.equal(peer.acceptor.stream(1).sendPieces([piece]), false);
-    peer.turns();
-    assert.deepEqual(peer.read(), ['RST_STREAM 1 ENHANCE_YOUR_CALM']);
-  });
-
-  it('a further answer -> ENHANCE_YOUR_CALM on its stream at the end of the turn', () => {
-    const peer = asked();
-    peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_MAX));
-    const stream = peer.acceptor.stream(1);
-    stream.sendHeaders(OK);
-    assert.equal(stream.send(new Uint8Array(1)), false);
-    assert.equal(stream.send(new Uint8Array(1)), false);
-    stream.endWithTrailers(OK);
-    peer.connection.checkInvariants();
+    const ids = Array.from({ length: HELD_BYTES_SHARE / SHORT.length + 1 }, (_, at) => 5 + 2 * at);
+    peer.send(...ids.map((id) => headers(id, GET, 'end')));
+    peer.acceptor.events();
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX);
+    for (const id of ids) peer.acceptor.stream(id).answer(OK, SHORT, OK);
     assert.deepEqual(peer.acceptor.events(), []);
-    peer.turns();
-    assert.deepEqual(peer.read(), ['RST_STREAM 1 ENHANCE_YOUR_CALM']);
-    assert.deepEqual(peer.acceptor.events(), ['1 cancel']);
-  });
-
-  it('it is reset before that -> told once', () => {
-    const peer = asked();
-    peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_MAX));
-    peer.acceptor.stream(1).send(new Uint8Array(1));
-    peer.send(reset(1));
-    assert.deepEqual(peer.acceptor.events(), ['1 cancel']);
-    assert.deepEqual(peer.read(), []);
+    peer.send(reset(ids.at(-1) as number));
+    const rejected = ids.slice(-3);
+    assert.deepEqual(peer.acceptor.events().sort(), rejected.map((id) => `${id} cancel`).sort());
+    assert.deepEqual(
+      resets(peer),
+      rejected.slice(0, -1).map((id) => `RST_STREAM ${id} ENHANCE_YOUR_CALM`),
+    );
   });
 
   it('the fields of open requests count', () => {
@@ -91,21 +89,68 @@ describe('http2: H2-I9 bytes held for a peer', () => {
     peer.send(reset(5));
     assert.equal(peer.shared.held.bytes, before);
   });
+});
 
-  it('HELD_BYTES_TOTAL_MAX of all connections -> each may hold HELD_BYTES_SHARE and no more', () => {
-    const first = asked();
-    // An answer larger than every bound is given to who asks for it while there is room.
-    first.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_TOTAL_MAX));
-    const second = asked(first);
-    const room = HELD_BYTES_SHARE / 2;
-    second.acceptor.stream(1).send(new Uint8Array(room));
-    second.acceptor.stream(3).send(new Uint8Array(room));
-    first.turns();
-    assert.deepEqual(second.read(), ['RST_STREAM 3 ENHANCE_YOUR_CALM']);
-    first.connection.onSinkClosed();
-    assert.ok(first.shared.held.bytes < HELD_BYTES_SHARE);
-    second.acceptor.stream(1).send(new Uint8Array(room));
-    first.turns();
-    assert.deepEqual(second.read(), []);
+describe('http2: H2-I12 stalled streams', () => {
+  const wait = (peer: TestPeer, ticks: number, each = (): void => undefined): void => {
+    for (let tick = 0; tick < ticks; tick++) {
+      each();
+      peer.wait(1000);
+    }
+  };
+
+  it('are kept while there is memory, and reset as soon as it is short', () => {
+    const peer = asked();
+    peer.acceptor.stream(3).send(LONG);
+    wait(peer, 3 * STALLED_TICKS);
+    assert.deepEqual(resets(peer), []);
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    wait(peer, 1);
+    assert.deepEqual(resets(peer), ['RST_STREAM 3 ENHANCE_YOUR_CALM']);
+    assert.deepEqual(peer.acceptor.events(), ['3 cancel']);
+    assert.ok(peer.shared.held.bytes < HELD_BYTES_TOTAL_MAX + HELD_BYTES_SHARE);
+  });
+
+  it('a stream that is read slowly stays; a stalled one on its connection goes', () => {
+    const peer = asked();
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    for (const id of [1, 3]) peer.acceptor.stream(id).send(LONG);
+    const read = (): void => peer.send(windowUpdate(1, 100));
+    wait(peer, STALLED_TICKS, read);
+    assert.deepEqual(resets(peer), []);
+    wait(peer, 3 * STALLED_TICKS, read);
+    assert.deepEqual(resets(peer), ['RST_STREAM 3 ENHANCE_YOUR_CALM']);
+  });
+
+  it('streams that wait for their turn on a slow connection stay, until it stalls', () => {
+    const peer = asked();
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    const ids = Array.from({ length: 50 }, (_, at) => 5 + 2 * at);
+    peer.send(settings([Setting.INITIAL_WINDOW_SIZE, 1 << 20]));
+    peer.send(...ids.map((id) => headers(id, GET, 'end')));
+    for (const id of ids) peer.acceptor.stream(id).send(LONG);
+    wait(peer, 3 * STALLED_TICKS, () => peer.send(windowUpdate(0, 100)));
+    assert.deepEqual(resets(peer), []);
+    wait(peer, STALLED_TICKS + 1);
+    assert.equal(resets(peer).length, ids.length);
+  });
+
+  it('a connection within its share keeps them', () => {
+    const peer = asked();
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_SHARE / 2));
+    wait(peer, 3 * STALLED_TICKS);
+    assert.deepEqual(resets(peer), []);
+  });
+
+  it('an upload that has stopped is reset too', () => {
+    const peer = asked();
+    peer.acceptor.stream(1).expect(LONG.length);
+    while (peer.shared.held.bytes <= HELD_BYTES_SHARE) peer.send(PIECE);
+    peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    wait(peer, 3 * STALLED_TICKS, () => peer.send(PIECE));
+    assert.deepEqual(resets(peer), []);
+    wait(peer, STALLED_TICKS + 1);
+    assert.deepEqual(resets(peer), ['RST_STREAM 1 ENHANCE_YOUR_CALM']);
   });
 });

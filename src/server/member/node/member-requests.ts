@@ -103,6 +103,10 @@ export class MemberRequests {
     else this.#ports.raft.whenApplied(read);
   }
 
+  isAwaited(request: LoggedRequest): boolean {
+    return request instanceof LocalRequest ? request.isWaiting : this.#waiters.has(request.id);
+  }
+
   /**
    * To be called with the outcome of every applied request. Completes the request if it waits on
    * this member; the requests of other members, and those that have timed out, are ignored.

@@ -13,6 +13,7 @@ import {
   type BackendMeta,
   type ChangeSink,
   KeyIndex,
+  type ResponseRoom,
   STORE_OPTIONS_DEFAULT,
   Store,
   ValueCache,
@@ -50,6 +51,7 @@ export interface MemberStatePorts {
   readonly logger: Logger;
   /** Hears of every change of a key, for watchers. The caller lets it read the state's history. */
   readonly hub: ChangeSink;
+  readonly responses?: ResponseRoom | undefined;
   /** Login tokens. They outlive the state, when a snapshot of another member takes its place. */
   readonly tokens: Tokens;
   /**
@@ -144,6 +146,7 @@ function restoreStore(
       buffer,
       leases: lessor,
       sink: hub,
+      responses: ports.responses,
       yieldTurn: ports.yieldTurn,
       compactionPause: ports.compactionPause,
       compactionObserver: {

@@ -6,7 +6,7 @@ import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import { type DeliveryObserver, WatchHub } from '../../../mvcc/index.ts';
+import { WatchHub, type WatchHubOptions } from '../../../mvcc/index.ts';
 import type { OpenState } from '../../storage/recover-state.ts';
 import { leaseTtlSMin, type MemberOptions } from '../member-options.ts';
 import {
@@ -34,6 +34,7 @@ export interface StateRestorerPorts {
   readonly compactions: MemberStatePorts['compactions'];
   /** Hears of every change of a key, in whichever state is the member's. */
   readonly hub: WatchHub;
+  readonly responses?: MemberStatePorts['responses'];
   readonly fatal: (error: unknown) => void;
 }
 
@@ -73,12 +74,15 @@ export function stateRestorer(
 export function watchHubOf(
   { maxRequestBytes }: MemberOptions,
   { cluster, member }: MemberIdentity,
-  { term, observer }: { readonly term: () => Term; readonly observer: DeliveryObserver },
+  {
+    term,
+    ...ports
+  }: { readonly term: () => Term } & Pick<WatchHubOptions, 'observer' | 'responses'>,
 ): WatchHub {
   return new WatchHub({
     // Without a spread: that takes V8 a microsecond, and there is a header for each response.
     header: () => ({ clusterId: cluster, memberId: member, raftTerm: term() }),
     fragmentBytesMin: maxRequestBytes + REQUEST_OVERHEAD_BYTES,
-    observer,
+    ...ports,
   });
 }

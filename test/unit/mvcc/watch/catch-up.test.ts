@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PASS_BYTES_MAX, RESPONSE_REVISIONS_MAX } from '../../../../src/mvcc/watch/catch-up.ts';
+import {
+  PASS_BYTES_MAX,
+  RESPONSE_REVISIONS_MAX,
+  SMALL_PASS_BYTES_MAX,
+} from '../../../../src/mvcc/watch/catch-up.ts';
 import {
   PASS_REVISIONS_MAX,
   PASS_WATCHERS_MAX,
@@ -138,6 +142,27 @@ describe('watch catch-up: bounds', () => {
       [8, 8, 8, 6],
     );
   });
+
+  for (const [hasRoom, bytesMax] of [
+    [true, PASS_BYTES_MAX],
+    [false, SMALL_PASS_BYTES_MAX],
+  ] as const) {
+    it(`deletes with prev_kv -> their values count towards a pass of ${bytesMax} bytes`, async () => {
+      const bench = new WatchBench();
+      bench.responses.hasRoom = hasRoom;
+      const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+      for (const key of keys) bench.put(key, 'v'.repeat(bytesMax / 8));
+      const [startRevision = 0] = keys.map((key) => bench.delete(key));
+      const client = bench.client();
+      client.create({ ...ALL, startRevision, prevKv: true });
+      client.take();
+      await bench.catchUp();
+      assert.deepEqual(
+        client.take().map(({ events = [] }) => events.length),
+        [8, 8, 4],
+      );
+    });
+  }
 
   it('PASS_WATCHERS_MAX watchers in a pass, the others in the next', async () => {
     const bench = new WatchBench(undefined, 3);

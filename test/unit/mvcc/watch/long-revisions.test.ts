@@ -29,8 +29,8 @@ describe('watch catch-up: a long revision', () => {
     let turns = 0;
     for (; bench.readsWaiting > 0; turns++) await bench.store.answerReads();
     await pass;
-    // Two to collect, five to read previous values, and four to encode for each of two watchers.
-    assert.equal(turns, 15);
+    // Sixteen to collect, in groups that grow, and four to encode for each of two watchers.
+    assert.equal(turns, 24);
     const events = [withPrev, filtered, cancelled].map((client) =>
       client.take().map((response) => response.events),
     );

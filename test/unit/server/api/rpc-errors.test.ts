@@ -26,6 +26,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
   MVCC_FUTURE_REVISION: ['OutOfRange', 'etcdserver: mvcc: required revision is a future revision'],
   MVCC_LEASE_NOT_FOUND: ['NotFound', 'etcdserver: requested lease not found'],
   MVCC_TOO_MANY_READS: ['Unknown', 'etcdserver: too many requests'],
+  MVCC_CANCELLED: ['Canceled', 'context canceled'],
   MVCC_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   BACKEND_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   // etcd passes the error of the operating system on, so clients get Unknown.

@@ -1,0 +1,85 @@
+/**
+ * Makes long responses wait while the client buffers are full, instead of resetting a stream.
+ *
+ * The transport resets stalled streams within seconds. What is still held after that belongs to clients
+ * that read slowly. They are neither reset nor allowed to block the others, so the limit yields.
+ */
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { ResponseRoom } from '../../mvcc/index.ts';
+
+/** Connection threads free memory without telling the main thread, so the gate polls. */
+export const GATE_POLL_MS = 5;
+/** The limit yields after this time without room. It exceeds the time that a stream may stall. */
+export const GATE_WAIT_MS_MAX = 7000;
+/** The room that the limit then leaves, as a part of the budget. */
+const HEADROOM_FRACTION = 1 / 4;
+
+/** The bytes that all client connections hold. */
+export interface ClientBuffers {
+  readonly bytes: number;
+  readonly bytesMax: number;
+}
+
+interface Waiting {
+  readonly bytes: number;
+  readonly isAbandoned: () => boolean;
+  readonly resume: () => void;
+}
+
+interface GatePorts {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export class ResponseGate implements ResponseRoom {
+  readonly #buffers: ClientBuffers;
+  readonly #ports: GatePorts;
+  /** In order of arrival. While there are any, a poll is scheduled. */
+  readonly #waiting = new Set<Waiting>();
+  #limitBytes: number;
+  #closedSinceMs = 0;
+
+  constructor(buffers: ClientBuffers, ports: GatePorts) {
+    this.#buffers = buffers;
+    this.#ports = ports;
+    this.#limitBytes = buffers.bytesMax;
+  }
+
+  get hasRoom(): boolean {
+    return this.#waiting.size === 0 && this.#roomBytes() > 0;
+  }
+
+  wait(bytes: number, isAbandoned: () => boolean): Promise<void> {
+    if (this.#waiting.size === 0) {
+      this.#closedSinceMs = this.#ports.clock.monotonicMs();
+      this.#ports.scheduler.after(GATE_POLL_MS, () => this.#poll());
+    }
+    return new Promise((resume) => this.#waiting.add({ bytes, isAbandoned, resume }));
+  }
+
+  #poll(): void {
+    const { clock, scheduler } = this.#ports;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#closedSinceMs >= GATE_WAIT_MS_MAX) this.#limitBytes = Infinity;
+    let roomBytes = this.#roomBytes();
+    if (roomBytes > 0) this.#closedSinceMs = nowMs;
+    for (const waiting of this.#waiting) {
+      if (!waiting.isAbandoned()) {
+        if (roomBytes <= 0) continue;
+        roomBytes -= waiting.bytes;
+      }
+      this.#waiting.delete(waiting);
+      waiting.resume();
+    }
+    if (this.#waiting.size > 0) scheduler.after(GATE_POLL_MS, () => this.#poll());
+  }
+
+  /** Also lowers a limit that has yielded, as the slow clients make progress. */
+  #roomBytes(): number {
+    const { bytes, bytesMax } = this.#buffers;
+    const neededBytes = bytes + HEADROOM_FRACTION * bytesMax;
+    this.#limitBytes = Math.max(bytesMax, Math.min(this.#limitBytes, neededBytes));
+    return this.#limitBytes - bytes;
+  }
+}

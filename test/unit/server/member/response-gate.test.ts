@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import {
+  GATE_POLL_MS,
+  GATE_WAIT_MS_MAX,
+  ResponseGate,
+} from '../../../../src/server/member/response-gate.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
+
+/** Full buffers of 100 bytes. A response that passes is added to them. */
+function setUp() {
+  const time = new ManualTime();
+  const buffers = { bytes: 100, bytesMax: 100 };
+  const gate = new ResponseGate(buffers, { clock: time, scheduler: time });
+  const passed: string[] = [];
+  const wait = (name: string, bytes: number, isAbandoned = () => false) =>
+    void gate.wait(bytes, isAbandoned).then(() => {
+      passed.push(name);
+      if (!isAbandoned()) buffers.bytes += bytes;
+    });
+  const pass = async (ms: number) => {
+    for (let left = ms; left > 0; left -= GATE_POLL_MS) {
+      time.advance(GATE_POLL_MS);
+      await nextTurn();
+    }
+    return passed.splice(0);
+  };
+  return { time, buffers, gate, wait, pass };
+}
+
+describe('FLOW-I1: the response gate', () => {
+  it('lets responses pass in order, as many as there is room for', async () => {
+    const { time, buffers, gate, wait, pass } = setUp();
+    for (const name of ['a', 'b', 'c']) wait(name, 30);
+    assert.deepEqual(await pass(100), []);
+    buffers.bytes = 50;
+    assert.equal(gate.hasRoom, false, 'a new response must not overtake');
+    assert.deepEqual(await pass(100), ['a', 'b']);
+    buffers.bytes = 0;
+    assert.deepEqual(await pass(100), ['c']);
+    assert.deepEqual([gate.hasRoom, time.timers], [true, 0]);
+  });
+
+  it('releases an abandoned response without room', async () => {
+    const { wait, pass } = setUp();
+    wait('a', 30);
+    wait('gone', 30, () => true);
+    assert.deepEqual(await pass(100), ['gone']);
+  });
+
+  it('yields to slow readers after GATE_WAIT_MS_MAX, and recovers with them', async () => {
+    const { buffers, gate, wait, pass } = setUp();
+    buffers.bytes = 500;
+    for (const name of ['a', 'b']) wait(name, 30);
+    assert.deepEqual(await pass(GATE_WAIT_MS_MAX - 100), []);
+    assert.deepEqual(await pass(200), ['a']);
+    buffers.bytes = 500;
+    assert.deepEqual(await pass(100), ['b'], 'fast readers no longer wait for the slow one');
+    buffers.bytes = 10;
+    assert.equal(gate.hasRoom, true);
+    buffers.bytes = 100;
+    assert.equal(gate.hasRoom, false);
+  });
+});
