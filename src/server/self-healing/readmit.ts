@@ -33,7 +33,7 @@ export interface RejoinRequest {
  * A member that has never started keeps its ID, which makes a repeated request harmless. Any other
  * member is removed only if all of these hold; otherwise this rejects with a RepairError:
  *
- * - this member is the leader;
+ * - this member has been the leader since the request arrived;
  * - a member has exactly the requested URLs, and the requested ID if the request has one;
  * - that member is not connected to the leader;
  * - a quorum of voters is healthy without it.
@@ -51,7 +51,10 @@ export async function readmit(
   if (!raft.isLeader)
     throw rejection(raft.leader === 0n ? 'it has no leader' : 'it is not the leader');
   // Confirms the leadership, and that all committed membership changes are applied here.
+  const { term } = raft;
   await awaitReadIndex(member);
+  // The read may have outlasted a lost quorum. The requester may have its disk back by now.
+  if (raft.term !== term) throw rejection('it lost its leadership while the request waited');
   const old = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
   if (old === undefined) throw rejection('no member has these peer URLs; run etcdctl member add');
   // An initial member has a name from the bootstrap on, so it always counts as started.
