@@ -90,13 +90,9 @@ export class ConnectionBudget {
     return this.#bytes;
   }
 
-  get isAboveShare(): boolean {
-    return this.#bytes > HELD_BYTES_SHARE;
-  }
-
-  /** Whether the stalled streams of this connection have to give up their memory. */
-  get mustFree(): boolean {
-    return this.isAboveShare && this.#total.bytes >= SHORT_FRACTION * this.#total.bytesMax;
+  /** Whether stalled streams have to give up their memory. */
+  get isShort(): boolean {
+    return this.#total.bytes >= SHORT_FRACTION * this.#total.bytesMax;
   }
 
   /** Whether `bytes` more unpaced bytes may be held. */

@@ -4,7 +4,7 @@ import type { ControlQueue } from './control-queue.ts';
 import { ErrorCode } from './error-code.ts';
 import type { FloodGuard } from './flood-guard.ts';
 import { WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from './frame.ts';
-import type { ConnectionBudget } from './memory-budget.ts';
+import { type ConnectionBudget, HELD_BYTES_SHARE } from './memory-budget.ts';
 import { SendQueue } from './send-queue.ts';
 import { STREAM_WINDOW_BYTES, Stream, type StreamHost } from './stream.ts';
 import { StreamMap } from './stream-map.ts';
@@ -184,14 +184,19 @@ export class StreamTable implements StreamHost {
    * not time, so that a pause of this process stalls no stream.
    */
   tick(): void {
-    if (this.held.isAboveShare) {
-      for (const stream of this.#streams.values()) {
-        stream.stalledTicks = this.#waitsForPeer(stream) ? stream.stalledTicks + 1 : 0;
-        if (stream.stalledTicks > STALLED_TICKS && this.held.mustFree) this.#evict(stream);
-      }
-    }
+    if (this.held.bytes > HELD_BYTES_SHARE) this.#evictStalled();
     this.sendQueue.hasSentData = false;
     this.#hasReceivedData = false;
+  }
+
+  #evictStalled(): void {
+    const stalled = this.#streams.values().filter((stream) => {
+      stream.stalledTicks = this.#waitsForPeer(stream) ? stream.stalledTicks + 1 : 0;
+      return stream.stalledTicks > STALLED_TICKS;
+    });
+    const bytes = stalled.reduce((sum, { body, heldBytes }) => sum + body.length + heldBytes, 0);
+    if (bytes <= HELD_BYTES_SHARE) return;
+    for (const stream of stalled) if (this.held.isShort && !stream.isClosed) this.#evict(stream);
   }
 
   /** A stream that only waits for its turn on a busy connection does not. */

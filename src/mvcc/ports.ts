@@ -20,7 +20,8 @@ export interface Caller {
 
 /** The memory for responses that clients have not read yet. */
 export interface ResponseRoom {
-  readonly hasRoom: boolean;
+  /** Whether a response of `bytes` may be sent now. */
+  hasRoomFor(bytes: number): boolean;
   /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
 }

@@ -73,6 +73,16 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     assert.deepEqual(await lists, ['ok', 'ok', 'ok']);
   });
 
+  it('FLOW-I4: a page does not wait for a list that fills the buffers', async (t) => {
+    const { stream, outcome } = clientOf(t, member).open('KV/Range', LIST);
+    await once(stream.end(), 'data');
+    stream.pause();
+    // Had the page waited for room, the list would have been reset to make it.
+    assert.equal(await clientOf(t, member).call('KV/Range', { ...LIST, limit: 500 }), 'ok');
+    stream.resume();
+    assert.equal(await outcome, 'ok');
+  });
+
   it('FLOW-I2: stalled watchers are reset, and pages on new connections are served', async (t) => {
     const stalled: FlowCall[] = [];
     for (let count = 0; count < 20; count++) {

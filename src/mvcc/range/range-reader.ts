@@ -199,7 +199,7 @@ export class RangeReader {
   /** Whether the response is long, and the client buffers have no room for it. */
   #mustWait(scan: RangeScan, { caller }: RangeQuery): boolean {
     const isPaced = scan.bytesHeld > SHORT_RESPONSE_BYTES && caller !== undefined;
-    return isPaced && this.#ports.responses?.hasRoom === false;
+    return isPaced && this.#ports.responses?.hasRoomFor(scan.bytesHeld) === false;
   }
 
   /**

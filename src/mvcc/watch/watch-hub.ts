@@ -20,8 +20,8 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
-  /** Passes are smaller while it has no room. */
-  readonly responses?: Pick<ResponseRoom, 'hasRoom'> | undefined;
+  /** Passes are smaller while it has no room for a response of any length. */
+  readonly responses?: Pick<ResponseRoom, 'hasRoomFor'> | undefined;
 }
 
 export interface WatchCounts {
@@ -166,7 +166,8 @@ export class WatchHub implements ChangeSink {
     this.#commits.release();
     this.#isReading = true;
     try {
-      const bytesMax = this.#responses?.hasRoom === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
+      const bytesMax =
+        this.#responses?.hasRoomFor(Infinity) === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
       const pass = new CatchUpPass(this.#groups, () => this.#store(), bytesMax);
       await pass.run();
     } finally {

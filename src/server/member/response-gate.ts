@@ -1,7 +1,8 @@
 /**
  * Makes long responses wait while the client buffers are full, instead of resetting a stream.
  *
- * The transport resets stalled streams within seconds. What is still held after that belongs to clients
+ * Responses of a moderate length have a headroom of their own, so that they do not wait for a long one
+ * that is being read. The transport resets stalled streams within seconds. What is still held after that belongs to clients
  * that read slowly. They are neither reset nor allowed to block the others, so the limit yields.
  */
 import type { Clock } from '../../base/ports/clock.ts';
@@ -12,7 +13,7 @@ import type { ResponseRoom } from '../../mvcc/index.ts';
 export const GATE_POLL_MS = 5;
 /** The limit yields after this time without room. It exceeds the time that a stream may stall. */
 export const GATE_WAIT_MS_MAX = 7000;
-/** The room that the limit then leaves, as a part of the budget. */
+/** The headroom, and the room that a limit leaves when it yields, as a part of the budget. */
 const HEADROOM_FRACTION = 1 / 4;
 
 /** The bytes that all client connections hold. */
@@ -38,6 +39,8 @@ export class ResponseGate implements ResponseRoom {
   /** In order of arrival. While there are any, a poll is scheduled. */
   readonly #waiting = new Set<Waiting>();
   #limitBytes: number;
+  /** While there is no room: the lowest use since then, plus the headroom. */
+  #headroomEndBytes = Infinity;
   #closedSinceMs = 0;
 
   constructor(buffers: ClientBuffers, ports: GatePorts) {
@@ -46,8 +49,9 @@ export class ResponseGate implements ResponseRoom {
     this.#limitBytes = buffers.bytesMax;
   }
 
-  get hasRoom(): boolean {
-    return this.#waiting.size === 0 && this.#roomBytes() > 0;
+  hasRoomFor(bytes: number): boolean {
+    const { room, headroom } = this.#measure();
+    return (room > 0 && this.#waiting.size === 0) || bytes <= headroom;
   }
 
   wait(bytes: number, isAbandoned: () => boolean): Promise<void> {
@@ -62,12 +66,13 @@ export class ResponseGate implements ResponseRoom {
     const { clock, scheduler } = this.#ports;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#closedSinceMs >= GATE_WAIT_MS_MAX) this.#limitBytes = Infinity;
-    let roomBytes = this.#roomBytes();
-    if (roomBytes > 0) this.#closedSinceMs = nowMs;
+    let { room, headroom } = this.#measure();
+    if (room > 0) this.#closedSinceMs = nowMs;
     for (const waiting of this.#waiting) {
       if (!waiting.isAbandoned()) {
-        if (roomBytes <= 0) continue;
-        roomBytes -= waiting.bytes;
+        if (room <= 0 && waiting.bytes > headroom) continue;
+        room -= waiting.bytes;
+        headroom -= waiting.bytes;
       }
       this.#waiting.delete(waiting);
       waiting.resume();
@@ -76,10 +81,12 @@ export class ResponseGate implements ResponseRoom {
   }
 
   /** Also lowers a limit that has yielded, as the slow clients make progress. */
-  #roomBytes(): number {
+  #measure(): { room: number; headroom: number } {
     const { bytes, bytesMax } = this.#buffers;
     const neededBytes = bytes + HEADROOM_FRACTION * bytesMax;
     this.#limitBytes = Math.max(bytesMax, Math.min(this.#limitBytes, neededBytes));
-    return this.#limitBytes - bytes;
+    const room = this.#limitBytes - bytes;
+    this.#headroomEndBytes = room > 0 ? Infinity : Math.min(this.#headroomEndBytes, neededBytes);
+    return { room, headroom: Math.min(this.#headroomEndBytes, neededBytes) - bytes };
   }
 }

@@ -63,7 +63,7 @@ export class WatchBench {
   readonly hub: WatchHub;
   raftTerm = 3;
 
-  readonly responses = { hasRoom: true };
+  readonly responses = { hasRoomFor: (): boolean => true };
 
   constructor(fragmentBytesMin: number = Number.POSITIVE_INFINITY, revisions = 1) {
     this.hub = new WatchHub({

@@ -135,11 +135,12 @@ describe('http2: H2-I12 stalled streams', () => {
     assert.equal(resets(peer).length, ids.length);
   });
 
-  it('a connection within its share keeps them', () => {
+  it('those that hold less than the share stay, also beside a long response', () => {
     const peer = asked();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
+    peer.acceptor.stream(1).send(LONG);
     peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_SHARE / 2));
-    wait(peer, 3 * STALLED_TICKS);
+    wait(peer, 3 * STALLED_TICKS, () => peer.send(windowUpdate(1, 100)));
     assert.deepEqual(resets(peer), []);
   });
 

@@ -28,7 +28,7 @@ function fullBuffers() {
   const waiting: { isAbandoned: () => boolean; resume: () => void }[] = [];
   const wait = (_bytes: number, isAbandoned: () => boolean) =>
     new Promise<void>((resume) => waiting.push({ isAbandoned, resume }));
-  return { waiting, responses: { hasRoom: false, wait } };
+  return { waiting, responses: { hasRoomFor: () => false, wait } };
 }
 
 describe('FLOW-I4: a cancelled caller', () => {

@@ -149,7 +149,7 @@ describe('watch catch-up: bounds', () => {
   ] as const) {
     it(`deletes with prev_kv -> their values count towards a pass of ${bytesMax} bytes`, async () => {
       const bench = new WatchBench();
-      bench.responses.hasRoom = hasRoom;
+      bench.responses.hasRoomFor = () => hasRoom;
       const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
       for (const key of keys) bench.put(key, 'v'.repeat(bytesMax / 8));
       const [startRevision = 0] = keys.map((key) => bench.delete(key));

@@ -35,11 +35,23 @@ describe('FLOW-I1: the response gate', () => {
     for (const name of ['a', 'b', 'c']) wait(name, 30);
     assert.deepEqual(await pass(100), []);
     buffers.bytes = 50;
-    assert.equal(gate.hasRoom, false, 'a new response must not overtake');
+    assert.equal(gate.hasRoomFor(30), false, 'a new response must not overtake');
     assert.deepEqual(await pass(100), ['a', 'b']);
     buffers.bytes = 0;
     assert.deepEqual(await pass(100), ['c']);
-    assert.deepEqual([gate.hasRoom, time.timers], [true, 0]);
+    assert.deepEqual([gate.hasRoomFor(30), time.timers], [true, 0]);
+  });
+
+  it('lets responses within the headroom pass a long one, as long as their clients read', async () => {
+    const { buffers, gate, wait, pass } = setUp();
+    buffers.bytes = 500;
+    assert.equal(gate.hasRoomFor(10), true);
+    wait('list', 30);
+    for (const name of ['a', 'b', 'c']) wait(name, 10);
+    assert.deepEqual(await pass(100), ['a', 'b']);
+    assert.equal(gate.hasRoomFor(10), false);
+    buffers.bytes -= 10;
+    assert.deepEqual(await pass(100), ['c']);
   });
 
   it('releases an abandoned response without room', async () => {
@@ -58,8 +70,8 @@ describe('FLOW-I1: the response gate', () => {
     buffers.bytes = 500;
     assert.deepEqual(await pass(100), ['b'], 'fast readers no longer wait for the slow one');
     buffers.bytes = 10;
-    assert.equal(gate.hasRoom, true);
+    assert.equal(gate.hasRoomFor(30), true);
     buffers.bytes = 100;
-    assert.equal(gate.hasRoom, false);
+    assert.equal(gate.hasRoomFor(30), false);
   });
 });
