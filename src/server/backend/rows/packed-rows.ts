@@ -55,6 +55,8 @@ export interface RowsMark extends DirectoryMark {
   readonly rewrites: number;
   /** Rows with lower keys were not appended after this moment. */
   readonly lastChunkKey: Uint8Array;
+  /** Whether chunks were being moved: LevelDB may then have merged some that the directory lists. */
+  readonly isMoving: boolean;
 }
 
 export class PackedRows {
@@ -73,6 +75,7 @@ export class PackedRows {
    * nothing more is written: nobody knows what is on the disk.
    */
   #isUnsettled = false;
+  #isMoving = false;
 
   constructor(ports: PackedRowsPorts) {
     this.#ports = ports;
@@ -115,7 +118,7 @@ export class PackedRows {
   get mark(): RowsMark {
     const { replaced, size } = this.#directory.mark;
     const lastChunkKey = size === 0 ? EMPTY_BYTES : copyBytes(this.#directory.keyAt(size - 1));
-    return { replaced, size, rewrites: this.#rewrites, lastChunkKey };
+    return { replaced, size, rewrites: this.#rewrites, lastChunkKey, isMoving: this.#isMoving };
   }
 
   /** An empty list of changes, to be filled by {@link put} and {@link remove}. */
@@ -229,9 +232,10 @@ export class PackedRows {
     return values;
   }
 
-  /** The key of the chunk that has `key` in that view; undefined if chunks were replaced since. */
+  /** The key of the chunk that has `key` in that view; undefined if only LevelDB can tell. */
   chunkOf(key: Uint8Array, { mark }: PackedView): Uint8Array | undefined {
-    const number = this.#directory.hasOnlyGrown(mark) ? this.#directory.floor(key) : -1;
+    const isKnown = !mark.isMoving && this.#directory.hasOnlyGrown(mark);
+    const number = isKnown ? this.#directory.floor(key) : -1;
     return number < 0 ? undefined : copyBytes(this.#directory.keyAt(number));
   }
 
@@ -320,7 +324,10 @@ export class PackedRows {
       else batch.put(bucket, key, addressBytes(address));
     }
     for (const { key, address } of updates.fragments) batch.put(bucket, key, addressBytes(address));
+    const { drainedFile } = updates;
+    this.#isMoving = drainedFile !== undefined;
     await batch.commit();
+    this.#isMoving = false;
     this.#isUnsettled = false;
     for (const [at, { key }] of updates.updates.entries()) {
       const address = addresses[at];
@@ -334,7 +341,6 @@ export class PackedRows {
     }
     updates.release();
     files.retireEmpty();
-    const { drainedFile } = updates;
     if (drainedFile !== undefined) files.truncate(drainedFile, this.#directory.endOf(drainedFile));
   }
 

@@ -14,6 +14,7 @@ import {
   Bucket,
 } from '../../../../../src/base/ports/backend.ts';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
+import { BucketDigests } from '../../../../../src/server/backend/bucket-digests.ts';
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 
@@ -231,6 +232,29 @@ describe('packed backend', () => {
       upTo(600, (number) => number >= 400),
     );
     await backend.close();
+  });
+
+  test('ROWS-I1: a scan that begins while small chunks are being merged -> misses no row', async (t) => {
+    const backend = await PackedBackend.open(await newFolder(t), 'create');
+    t.after(() => backend.close());
+    for (let number = 0; number < 10; number++) await write(backend, number, number + 1);
+    await remove(backend, [0, 1]);
+    const { commit } = BucketDigests.prototype;
+    const firstRows: (number | undefined)[] = [];
+    // LevelDB shows a batch from its own thread, before the main thread learns of the commit.
+    t.mock.method(
+      BucketDigests.prototype,
+      'commit',
+      async function (this: BucketDigests, ...parameters: Parameters<typeof commit>) {
+        await commit.apply(this, parameters);
+        const cursor = backend.scan({ bucket: Bucket.key, from: keyOf(5) });
+        const [row] = await cursor.next(1);
+        firstRows.push(row && readU64Be(row.key, 0));
+        await cursor.close();
+      },
+    );
+    await backend.compact({});
+    assert.deepEqual(firstRows, [5]);
   });
 
   test('shared: scans alone, of the files as they are then', async (t) => {
