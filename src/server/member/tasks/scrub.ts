@@ -3,7 +3,7 @@
  * corrupt value could otherwise stay unnoticed until it is needed, perhaps when no intact copy is left.
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import { BackendError } from '../../../base/ports/backend.ts';
+import { BackendError, isCorruption } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTask, PeriodicTasks } from './periodic-tasks.ts';
@@ -23,7 +23,7 @@ export class Scrub implements PeriodicTask {
   readonly purpose = 'scrub the backend';
   /** The pause until the next step. */
   intervalMs: number;
-  /** Passes by their outcome. A pass fails at the first row that cannot be read. */
+  /** Passes by their outcome. A pass fails at the first data that is corrupt or lost. */
   readonly passes = { intact: 0, failed: 0 };
   readonly #passIntervalMs: number;
   readonly #ports: ScrubPorts;
@@ -57,6 +57,12 @@ export class Scrub implements PeriodicTask {
       // Not fatal here: no request has needed the row, and the member still serves all others.
       if (!(error instanceof BackendError)) throw error;
       if (error.code === 'BACKEND_CLOSED') return;
+      if (!isCorruption(error)) {
+        // Such as too many open files, which is no reason to replace a member.
+        logger.warn('failed to scrub the backend; will retry', { error });
+        this.intervalMs = Math.min(DELAY_MS, this.#passIntervalMs);
+        return;
+      }
       const hint = 'check the disk, and replace this member';
       logger.error('scrub failed to read stored data', { error, hint });
       this.#endPass('failed');

@@ -92,6 +92,19 @@ describe('member: values on the disk', () => {
     assert.deepEqual(sim.fatals, []);
     assert.ok(sim.logLines.some(({ message }) => message === 'scrub failed to read stored data'));
   });
+
+  it('the scrub cannot open a file -> no pass fails, and it continues later', async (t) => {
+    const sim = new SimMember(1, { scrubIntervalMs: 1000 });
+    await sim.start();
+    const { passes } = sim.member.tasks.scrub;
+    await sim.until(() => passes.intact === 1);
+    const next = () => Promise.reject(new BackendError('BACKEND_IO', 'too many open files'));
+    const scan = () => ({ next, close: async () => undefined });
+    t.mock.method(sim.backend, 'scan', scan, { times: 1 });
+    await sim.until(() => passes.intact === 2);
+    assert.equal(passes.failed, 0);
+    assert.ok(sim.logLines.some(({ message }) => message.startsWith('failed to scrub')));
+  });
 });
 
 describe('member: the key index and the budget', () => {
