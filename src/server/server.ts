@@ -19,7 +19,12 @@ import { checkRecipients } from './backup/archive/encryption.ts';
 import { entriesBeforeSnapshot } from './backup/archive/stored-entries.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
-import { type Config, electionTimeoutMs, requestTimeoutMs } from './config/config.ts';
+import {
+  type Config,
+  dialTimeoutMs,
+  electionTimeoutMs,
+  requestTimeoutMs,
+} from './config/config.ts';
 import { urlTexts } from './config/member-url.ts';
 import type { NameResolver } from './config/name-resolver.ts';
 import { discover } from './discovery/discover.ts';
@@ -322,7 +327,8 @@ export class Server {
     const files = new NodeFileSystem({ unsafeNoFsync: config.unsafeNoFsync });
     const provenance = new Provenance(files, resolve(config.dataDir, 'member'), storage);
     this.#provenance = provenance;
-    this.#leaderRequests = new HttpLeaderRequests(requestTimeoutMs(config), this.#dialTls);
+    const timeouts = { requestMs: requestTimeoutMs(config), dialMs: dialTimeoutMs(config) };
+    this.#leaderRequests = new HttpLeaderRequests(timeouts, this.#dialTls);
     this.#remoteHashes = new HttpRemoteHashes(requestTimeoutMs(config), this.#dialTls);
     return Member.start(memberOptions(config), storage, {
       logger: this.#logger.named('member'),
@@ -450,7 +456,7 @@ export class Server {
         memberId: storage.member,
         clusterId: storage.cluster,
         peerURLs: urlTexts(config.initialAdvertisePeerUrls),
-        dialTimeoutMs: 1000 + electionTimeoutMs(config),
+        dialTimeoutMs: dialTimeoutMs(config),
         tls: this.#dialTls,
       },
       {

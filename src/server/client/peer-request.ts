@@ -19,6 +19,8 @@ export interface PeerRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
   /** Timeout of the whole exchange, from connecting to the last byte of the response. */
   readonly timeoutMs: number;
+  /** Timeout of connecting alone, with the TLS handshake. */
+  readonly dialTimeoutMs?: number | undefined;
   /** A larger response body fails the request. */
   readonly responseBytesMax?: number;
   readonly body?: Uint8Array;
@@ -59,7 +61,18 @@ function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   const timer = setTimeout(() => {
     request.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${timeoutMs} ms`));
   }, timeoutMs).unref();
+  if (options.dialTimeoutMs !== undefined) limitDial(request, options.dialTimeoutMs);
   return request.once('close', () => clearTimeout(timer));
+}
+
+function limitDial(request: ClientRequest, timeoutMs: number): void {
+  request.once('socket', (socket) => {
+    if (request.reusedSocket) return;
+    const timer = setTimeout(() => {
+      request.destroy(new ClientError('CLIENT_TIMEOUT', `no connection within ${timeoutMs} ms`));
+    }, timeoutMs).unref();
+    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => clearTimeout(timer));
+  });
 }
 
 async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {

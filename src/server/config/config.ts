@@ -202,6 +202,14 @@ export function requestTimeoutMs(config: {
   return 5000 + 2 * electionTimeoutMs(config);
 }
 
+/** How long a connection to a peer may take to open, as in etcd. */
+export function dialTimeoutMs(config: {
+  readonly electionTicks: number;
+  readonly heartbeatIntervalMs: number;
+}): number {
+  return 1000 + electionTimeoutMs(config);
+}
+
 /** Also the allowance for the network in a peer request: it is set to about ten round trips. */
 export function electionTimeoutMs(config: {
   readonly electionTicks: number;

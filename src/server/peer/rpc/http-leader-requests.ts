@@ -18,7 +18,7 @@ import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
-import { RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
+import { type LeaderTimeouts, RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
 
 /**
  * Idle connections are closed after this time. It is below the server's 5 s, since a request that
@@ -32,7 +32,7 @@ const LEASE_KEYS_BYTES_MAX = 2 ** 31 - 1;
 const POST = { method: 'POST', headers: { 'Content-Type': 'application/protobuf' } } as const;
 
 export class HttpLeaderRequests implements LeaderRequests {
-  readonly #timeoutMs: number;
+  readonly #timeouts: LeaderTimeouts;
   readonly #leaseAgents: PeerAgents;
   readonly #promoteAgents: PeerAgents;
   readonly #renewals: RenewalPipelines;
@@ -40,12 +40,12 @@ export class HttpLeaderRequests implements LeaderRequests {
   /** Counts the calls of {@link abortLeaseRequests}. */
   #aborts = 0;
 
-  /** `timeoutMs` applies to each request; `tls` is used for `https` URLs. */
-  constructor(timeoutMs: number, tls?: DialTls) {
-    this.#timeoutMs = timeoutMs;
+  /** `tls` is used for `https` URLs. */
+  constructor(timeouts: LeaderTimeouts, tls?: DialTls) {
+    this.#timeouts = timeouts;
     const pool = { keepAlive: true, maxFreeSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
     this.#leaseAgents = new PeerAgents(tls, pool);
-    this.#renewals = new RenewalPipelines(this.#leaseAgents, timeoutMs);
+    this.#renewals = new RenewalPipelines(this.#leaseAgents, timeouts);
     this.#promoteAgents = new PeerAgents(tls);
   }
 
@@ -53,7 +53,7 @@ export class HttpLeaderRequests implements LeaderRequests {
     const body = LeaseKeepAliveRequest.encode({ ID });
     const start = this.#start();
     const response = await this.#renewals
-      .post(peerURLs[0] ?? '', body)
+      .post(this.#renewals.inOrder(peerURLs)[0] ?? '', body)
       .catch(() => this.#postLease(peerURLs, { path: RENEW_PATH, body }, start));
     if (response.status === 404) throw noLease();
     return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
@@ -87,10 +87,10 @@ export class HttpLeaderRequests implements LeaderRequests {
       ...POST,
       headers,
       path: `/members/promote/${id}`,
-      timeoutMs: this.#timeoutMs,
+      timeoutMs: this.#timeouts.requestMs,
     };
-    const response = await firstResponse(peerURLs, (peerURL) =>
-      requestPeer({ ...request, peerURL }, this.#promoteAgents),
+    const response = await this.#firstResponse(peerURLs, (to) =>
+      requestPeer({ ...request, ...to }, this.#promoteAgents),
     );
     const text = response.body.toString();
     if (response.status === 404) throw new MembershipError('MEMBERSHIP_ID_NOT_FOUND', text);
@@ -125,31 +125,32 @@ export class HttpLeaderRequests implements LeaderRequests {
     { aborts, queuedMs } = this.#start(),
   ): Promise<PeerResponse> {
     return this.#slots.run(() => {
-      const timeoutMs = Math.ceil(this.#timeoutMs - (performance.now() - queuedMs));
-      return firstResponse(peerURLs, (peerURL) => {
+      const timeoutMs = Math.ceil(this.#timeouts.requestMs - (performance.now() - queuedMs));
+      return this.#firstResponse(peerURLs, (to) => {
         if (aborts !== this.#aborts) throw leaderError('has changed');
         if (timeoutMs <= 0) throw leaderError('did not respond in time');
-        return requestPeer({ ...POST, ...content, peerURL, timeoutMs }, this.#leaseAgents);
+        return requestPeer({ ...POST, ...content, ...to, timeoutMs }, this.#leaseAgents);
       });
     });
   }
-}
 
-/** Posts to each URL in order, and resolves to the first response, whatever its status. */
-async function firstResponse(
-  peerURLs: readonly string[],
-  post: (peerURL: string) => Promise<PeerResponse>,
-): Promise<PeerResponse> {
-  if (peerURLs.length === 0) throw leaderError('has no peer URL');
-  let failure: unknown;
-  for (const peerURL of peerURLs) {
-    try {
-      return await post(peerURL);
-    } catch (error) {
-      failure = error;
+  /** Posts to one URL after the other, and resolves to the first response, whatever its status. */
+  async #firstResponse(
+    peerURLs: readonly string[],
+    post: (to: Pick<PeerRequest, 'peerURL' | 'dialTimeoutMs'>) => Promise<PeerResponse>,
+  ): Promise<PeerResponse> {
+    if (peerURLs.length === 0) throw leaderError('has no peer URL');
+    let failure: unknown;
+    for (const [at, peerURL] of this.#renewals.inOrder(peerURLs).entries()) {
+      const isLast = at === peerURLs.length - 1;
+      try {
+        return await post({ peerURL, dialTimeoutMs: isLast ? undefined : this.#timeouts.dialMs });
+      } catch (error) {
+        failure = error;
+      }
     }
+    throw failure;
   }
-  throw failure;
 }
 
 function bodyOf({ status, body }: Pick<PeerResponse, 'status' | 'body'>): Buffer {

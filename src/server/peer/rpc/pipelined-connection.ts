@@ -43,12 +43,14 @@ export class PipelinedConnection {
   #unread: Buffer = Buffer.alloc(0);
   #silentSinceMs = performance.now();
   #timer: NodeJS.Timeout | undefined;
+  #hasConnected = false;
 
   /** `socket` must still be connecting. */
   constructor(socket: Socket, timeouts: Readonly<PipelineTimeouts>) {
     this.#socket = socket;
     this.#closeWhenSilent(() => timeouts.connectMs);
     socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
+      this.#hasConnected = true;
       this.#silentSinceMs = performance.now();
       this.#closeWhenSilent(() => timeouts.silenceMs);
     });
@@ -64,6 +66,10 @@ export class PipelinedConnection {
 
   get isOpen(): boolean {
     return !this.#socket.destroyed;
+  }
+
+  get hasConnected(): boolean {
+    return this.#hasConnected;
   }
 
   get inFlight(): number {

@@ -23,6 +23,12 @@ export const PIPELINES_MAX = 16;
 /** Any other leader may be silent for this part of the request timeout: 1 s by default. */
 const SILENCE_SHARE = 1 / 7;
 
+export interface LeaderTimeouts {
+  readonly requestMs: number;
+  /** Of connecting. It leaves a request the time to try another peer URL. */
+  readonly dialMs: number;
+}
+
 interface Leader {
   readonly peerURL: string;
   readonly url: MemberUrl;
@@ -32,20 +38,34 @@ interface Leader {
 
 export class RenewalPipelines {
   readonly #agents: Pick<PeerAgents, 'connect'>;
-  readonly #timeoutMs: number;
+  readonly #timeouts: LeaderTimeouts;
+  /** When a connection to each peer URL last failed to open. */
+  readonly #failedAtMs = new Map<string, number>();
   #leader: Leader | undefined;
   #connections: PipelinedConnection[] = [];
 
-  constructor(agents: Pick<PeerAgents, 'connect'>, requestTimeoutMs: number) {
+  constructor(agents: Pick<PeerAgents, 'connect'>, timeouts: LeaderTimeouts) {
     this.#agents = agents;
-    this.#timeoutMs = requestTimeoutMs;
+    this.#timeouts = timeouts;
+  }
+
+  /** Puts the URLs that could not be reached last, so that not every request waits for them. */
+  inOrder(peerURLs: readonly string[]): readonly string[] {
+    const failedAtMs = (peerURL: string): number => this.#failedAtMs.get(peerURL) ?? 0;
+    return peerURLs.toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
   }
 
   async post(peerURL: string, body: Uint8Array): Promise<PipelinedResponse> {
     const leader = this.#leaderAt(peerURL);
     const head = Buffer.from(`${leader.requestHead}Content-Length: ${body.length}\r\n\r\n`);
-    const response = await this.#leastBusy(leader).send(Buffer.concat([head, body]));
-    if (response.head.includes(PIPELINING_HEADER)) leader.timeouts.silenceMs = this.#timeoutMs;
+    const connection = this.#leastBusy(leader);
+    const response = await connection.send(Buffer.concat([head, body])).catch((error: unknown) => {
+      const isUnreachable = !connection.hasConnected && leader === this.#leader;
+      if (isUnreachable) this.#failedAtMs.set(peerURL, performance.now());
+      throw error;
+    });
+    const holdsNothing = response.head.includes(PIPELINING_HEADER);
+    if (holdsNothing) leader.timeouts.silenceMs = this.#timeouts.requestMs;
     return response;
   }
 
@@ -60,11 +80,12 @@ export class RenewalPipelines {
     this.close();
     const url = parseMemberUrl(peerURL);
     const host = 'host' in url ? hostAndPort(url.host, url.port) : 'localhost';
+    const { requestMs, dialMs } = this.#timeouts;
     this.#leader = {
       peerURL,
       url,
       requestHead: `POST ${RENEW_PATH} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/protobuf\r\n`,
-      timeouts: { connectMs: this.#timeoutMs, silenceMs: this.#timeoutMs * SILENCE_SHARE },
+      timeouts: { connectMs: dialMs, silenceMs: requestMs * SILENCE_SHARE },
     };
     return this.#leader;
   }

@@ -1,7 +1,7 @@
 /** Tests the questions to a leader together with the answers of `peer/serve`, over a real port. */
 import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { latin1 } from '../../../../../src/base/bytes.ts';
 import { LeaseError } from '../../../../../src/lease/index.ts';
@@ -51,7 +51,7 @@ const services: PeerServices = {
 describe('requests to a leader', () => {
   let leader: TestMember;
   let urls: string[];
-  const requests = new HttpLeaderRequests(10_000);
+  const requests = new HttpLeaderRequests({ requestMs: 10_000, dialMs: 10_000 });
 
   before(async () => {
     leader = await TestMember.start(1n, { time: new ManualTime(), services });
@@ -90,11 +90,34 @@ describe('requests to a leader', () => {
     await assert.rejects(requests.renew(['http://127.0.0.1:1'], 1n), { code: 'ECONNREFUSED' });
   });
 
+  it('no connection to the first URL opens -> the second is used, and from then on first', async (t) => {
+    let dials = 0;
+    // Like an address that drops packets: the TLS handshake never completes.
+    const dead = createTcpServer((socket) => {
+      dials++;
+      socket.on('error', () => undefined).resume();
+    });
+    await new Promise<void>((resolve) => dead.listen(0, '127.0.0.1', resolve));
+    const hasty = new HttpLeaderRequests({ requestMs: 3_600_000, dialMs: 1000 });
+    t.after(() => {
+      hasty.close();
+      dead.close();
+    });
+    const both = [`https://127.0.0.1:${(dead.address() as AddressInfo).port}`, leader.url];
+    const [lease, ttl] = await Promise.all([
+      hasty.timeToLive(both, 1n, false),
+      hasty.renew(both, 1n),
+    ]);
+    assert.deepEqual([lease?.grantedTtlS, ttl], [10, 60]);
+    assert.equal(await hasty.renew(both, 1n), 60);
+    assert.equal(dials, 2);
+  });
+
   it('NODE-I27: an abort rejects sent and queued lease requests, but no promotion', async (t) => {
     const held = new Map<string | undefined, ServerResponse>();
     const paused = createServer((request, response) => void held.set(request.url, response));
     await new Promise<void>((resolve) => paused.listen(0, '127.0.0.1', resolve));
-    const patient = new HttpLeaderRequests(3_600_000);
+    const patient = new HttpLeaderRequests({ requestMs: 3_600_000, dialMs: 3_600_000 });
     t.after(() => {
       patient.close();
       paused.close();

@@ -16,7 +16,7 @@ const ok = (body: string, fields = '') =>
   `HTTP/1.1 200 OK\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
 
 /** A leader that only records requests. Their bodies are numbers in brackets. */
-async function setUp(t: TestContext, requestTimeoutMs = 3_600_000) {
+async function setUp(t: TestContext, requestMs = 3_600_000) {
   const received = new Map<Socket, string>();
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on('error', () => undefined);
@@ -24,7 +24,7 @@ async function setUp(t: TestContext, requestTimeoutMs = 3_600_000) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const pipelines = new RenewalPipelines(new PeerAgents(undefined), requestTimeoutMs);
+  const pipelines = new RenewalPipelines(new PeerAgents(undefined), { requestMs, dialMs: 20_000 });
   t.after(() => {
     pipelines.close();
     server.close();
