@@ -5,6 +5,7 @@ import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
 import { deltaQuantile, summedCounts } from '../meters/histogram-delta.ts';
 import { LATENCY_BOUNDS_S } from '../meters/request-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
+import { residentBytes } from '../platform/process-facts.ts';
 
 export const SAMPLE_MS = 5000;
 const MINUTE_SAMPLES = 60_000 / SAMPLE_MS;
@@ -52,7 +53,7 @@ function readings({ member, disk, connections }: SeriesSources): Record<string, 
     commit: quantileMs(0.99, DISK_BOUNDS_S, () => disk.backend.commitSeconds.cumulativeCounts()),
     size: () => member.size.totalBytes,
     inUse: () => member.size.inUseBytes,
-    memory: () => process.memoryUsage.rss(),
+    memory: () => residentBytes() ?? Number.NaN,
     connections,
     watchers: () => member.hub.counts().watchers,
     pending: () => member.requests.pending,

@@ -3,7 +3,7 @@
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { type ProcessFacts, readProcessFacts } from '../platform/process-facts.ts';
+import { type ProcessFacts, readProcessFacts, residentBytes } from '../platform/process-facts.ts';
 import { goProcessSeries } from './go-series.ts';
 import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
 
@@ -62,15 +62,6 @@ export function processSeries(): SeriesGroup {
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
-}
-
-/** Undefined when the system gives no descriptor to read it by: the other series are shown then. */
-function residentBytes(): number | undefined {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return undefined;
-  }
 }
 
 const NANOSECONDS = 1e-9;

@@ -38,6 +38,15 @@ export async function readProcessFacts(folder = '/proc/self'): Promise<ProcessFa
   };
 }
 
+/** Undefined if the process has too many open files: Node opens one to read it. */
+export function residentBytes(): number | undefined {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return undefined;
+  }
+}
+
 /** The soft limit called `name`, such as `Max open files`, in the text of `/proc/self/limits`. */
 export function parseLimit(limits: string, name: string): number | undefined {
   const line = limits.split('\n').find((each) => each.startsWith(`${name} `));
