@@ -3,7 +3,7 @@
  * responses. Node's client cannot pipeline, and needs a socket and several system calls per request.
  *
  * It handles only the usual case. On anything else, such as a response without `Content-Length` or a
- * silent server, it closes and rejects all pending requests, which the caller can then repeat.
+ * late response, it closes and rejects all pending requests, which the caller can then repeat.
  */
 import type { Socket } from 'node:net';
 import { PeerError } from '../peer-error.ts';
@@ -31,8 +31,8 @@ interface Pending {
 
 export interface PipelineTimeouts {
   readonly connectMs: number;
-  /** The connection closes when it has been silent for this long, idle or not. It may change. */
-  silenceMs: number;
+  /** The longest wait for the response to a sent request, and the longest idle time. It may change. */
+  responseMs: number;
 }
 
 export class PipelinedConnection {
@@ -40,19 +40,21 @@ export class PipelinedConnection {
   readonly #pending: Pending[] = [];
   /** The last of the pending requests. */
   readonly #unsent: Uint8Array[] = [];
+  /** When each of the other pending requests was sent. */
+  readonly #sentAtMs: number[] = [];
   #unread: Buffer = Buffer.alloc(0);
-  #silentSinceMs = performance.now();
+  #usedAtMs = performance.now();
   #timer: NodeJS.Timeout | undefined;
   #hasConnected = false;
 
   /** `socket` must still be connecting. */
   constructor(socket: Socket, timeouts: Readonly<PipelineTimeouts>) {
     this.#socket = socket;
-    this.#closeWhenSilent(() => timeouts.connectMs);
+    this.#closeWhenLate(() => timeouts.connectMs);
     socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
       this.#hasConnected = true;
-      this.#silentSinceMs = performance.now();
-      this.#closeWhenSilent(() => timeouts.silenceMs);
+      this.#sentAtMs.fill(performance.now());
+      this.#closeWhenLate(() => timeouts.responseMs);
     });
     socket.on('data', (bytes: Buffer) => this.#read(bytes));
     // 'close' follows, and the repeated request reports the cause.
@@ -78,7 +80,7 @@ export class PipelinedConnection {
 
   /** Sends a complete HTTP request, in one write with all others of this turn. */
   send(request: Uint8Array): Promise<PipelinedResponse> {
-    if (this.#pending.length === 0) this.#silentSinceMs = performance.now();
+    if (this.#pending.length === 0) this.#usedAtMs = performance.now();
     if (this.#unsent.push(request) === 1) setImmediate(() => this.#flush());
     return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
   }
@@ -88,22 +90,24 @@ export class PipelinedConnection {
   }
 
   #flush(): void {
-    const sent = this.#pending.length - this.#unsent.length;
-    const requests = this.#unsent.splice(0, PIPELINE_DEPTH_MAX - sent);
+    const requests = this.#unsent.splice(0, PIPELINE_DEPTH_MAX - this.#sentAtMs.length);
+    const nowMs = performance.now();
+    this.#sentAtMs.push(...requests.map(() => nowMs));
     if (this.isOpen && requests.length > 0) this.#socket.write(Buffer.concat(requests));
   }
 
   #read(bytes: Buffer): void {
-    this.#silentSinceMs = performance.now();
+    this.#usedAtMs = performance.now();
     let unread = this.#unread.length === 0 ? bytes : Buffer.concat([this.#unread, bytes]);
     for (let at = unread.indexOf(HEAD_END); at >= 0; at = unread.indexOf(HEAD_END)) {
       const start = at + HEAD_END.length;
       const head = unread.toString('latin1', 0, start);
       const [, status, length] = HEAD.exec(head) ?? [];
-      if (length === undefined || this.#pending.length === this.#unsent.length) return this.close();
+      if (length === undefined || this.#sentAtMs.length === 0) return this.close();
       const end = start + Number(length);
       if (end > unread.length) break;
       const body = unread.subarray(start, end);
+      this.#sentAtMs.shift();
       this.#pending.shift()?.resolve({ status: Number(status), head, body });
       unread = unread.subarray(end);
     }
@@ -112,13 +116,13 @@ export class PipelinedConnection {
     this.#flush();
   }
 
-  #closeWhenSilent(limitMs: () => number): void {
+  #closeWhenLate(limitMs: () => number): void {
     clearTimeout(this.#timer);
     if (!this.isOpen) return;
-    const leftMs = this.#silentSinceMs + limitMs() - performance.now();
+    const leftMs = (this.#sentAtMs[0] ?? this.#usedAtMs) + limitMs() - performance.now();
     if (leftMs <= 0) return this.close();
     // The socket is read once more before the check, since the delay may have been this process's.
-    const check = (): void => void setImmediate(() => this.#closeWhenSilent(limitMs));
+    const check = (): void => void setImmediate(() => this.#closeWhenLate(limitMs));
     this.#timer = setTimeout(check, leftMs).unref();
   }
 }

@@ -3,8 +3,8 @@
  * neither on the round trip nor on a socket for each. A rejected renewal can be sent again.
  *
  * Responses come in order, and etcd holds the renewal of an expired lease until it is revoked. So a
- * connection that falls silent is closed early, and its renewals get connections of their own. An
- * etcd-ts leader holds no renewal: its silence means a stall, which more connections would prolong.
+ * connection with a late response is closed early, and its renewals get connections of their own. An
+ * etcd-ts leader holds no renewal: its delay means a stall, which more connections would prolong.
  */
 import type { PeerAgents } from '../../client/peer-agents.ts';
 import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
@@ -20,8 +20,8 @@ export const RENEW_PATH = '/leases';
 export const PIPELINING_HEADER = 'X-Etcd-Ts-Pipelining';
 /** etcd serves one request of a connection at a time, and each may wait for entries to be applied. */
 export const PIPELINES_MAX = 16;
-/** Any other leader may be silent for this part of the request timeout: 1 s by default. */
-const SILENCE_SHARE = 1 / 7;
+/** Any other leader must respond within this part of the request timeout: 1 s by default. */
+const RESPONSE_SHARE = 1 / 7;
 
 export interface LeaderTimeouts {
   readonly requestMs: number;
@@ -65,7 +65,7 @@ export class RenewalPipelines {
       throw error;
     });
     const holdsNothing = response.head.includes(PIPELINING_HEADER);
-    if (holdsNothing) leader.timeouts.silenceMs = this.#timeouts.requestMs;
+    if (holdsNothing) leader.timeouts.responseMs = this.#timeouts.requestMs;
     return response;
   }
 
@@ -85,7 +85,7 @@ export class RenewalPipelines {
       peerURL,
       url,
       requestHead: `POST ${RENEW_PATH} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/protobuf\r\n`,
-      timeouts: { connectMs: dialMs, silenceMs: requestMs * SILENCE_SHARE },
+      timeouts: { connectMs: dialMs, responseMs: requestMs * RESPONSE_SHARE },
     };
     return this.#leader;
   }

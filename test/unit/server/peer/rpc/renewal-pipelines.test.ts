@@ -87,6 +87,21 @@ describe('pipelined lease renewals', () => {
     });
   }
 
+  it('responses that trickle in do not keep a late renewal on its connection', async (t) => {
+    const { post, arrived, received } = await setUp(t, 7000);
+    const depth = 20;
+    const outcomes = Promise.allSettled(
+      Array.from({ length: depth * PIPELINES_MAX }, (_, id) => post(id)),
+    );
+    await arrived(depth * PIPELINES_MAX);
+    // As etcd responds while it revokes many expired leases.
+    const trickle = setInterval(() => {
+      for (const socket of received.keys()) socket.write(ok(''));
+    }, 200);
+    t.after(() => clearInterval(trickle));
+    assert.equal((await outcomes).at(-1)?.status, 'rejected');
+  });
+
   it('a silent connection closes early, unless the leader has said that it holds nothing', async (t) => {
     for (const fields of ['', `${PIPELINING_HEADER}: 1\r\n`]) {
       const { post, arrived } = await setUp(t, 3500);
