@@ -239,14 +239,14 @@ describe('packed backend', () => {
     t.after(() => backend.close());
     for (let number = 0; number < 10; number++) await write(backend, number, number + 1);
     await remove(backend, [0, 1]);
-    const { commit } = BucketDigests.prototype;
     const firstRows: (number | undefined)[] = [];
     // LevelDB shows a batch from its own thread, before the main thread learns of the commit.
-    t.mock.method(
+    const commit = t.mock.method(
       BucketDigests.prototype,
       'commit',
-      async function (this: BucketDigests, ...parameters: Parameters<typeof commit>) {
-        await commit.apply(this, parameters);
+      async function (this: BucketDigests, ...parameters: Parameters<BucketDigests['commit']>) {
+        commit.mock.restore();
+        await this.commit(...parameters);
         const cursor = backend.scan({ bucket: Bucket.key, from: keyOf(5) });
         const [row] = await cursor.next(1);
         firstRows.push(row && readU64Be(row.key, 0));

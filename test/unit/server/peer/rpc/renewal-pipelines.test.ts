@@ -20,7 +20,9 @@ async function setUp(t: TestContext, requestMs = 3_600_000) {
   const received = new Map<Socket, string>();
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on('error', () => undefined);
-    socket.on('data', (bytes) => received.set(socket, `${received.get(socket) ?? ''}${bytes}`));
+    socket.on('data', (bytes) =>
+      received.set(socket, `${received.get(socket) ?? ''}${bytes.toString()}`),
+    );
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
