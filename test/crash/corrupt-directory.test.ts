@@ -120,6 +120,13 @@ describe('a corrupt data directory on the real disk', () => {
     }
   });
 
+  it('CHECK-I2: an older snap/db that a start rejects -> fails the check', async () => {
+    const [older, newest] = [copies.stopped[0], copies.stopped.at(-1)] as [string, string];
+    prepare(newest, () => fs.cpSync(`${older}/member/snap/db`, `${scratch}/member/snap/db`));
+    assert.equal(await passesCheck(scratch), false);
+    await assert.rejects(served(scratch), /does not fit the WAL/);
+  });
+
   for (const [seed, [kind, [pattern, count]]] of Object.entries(KINDS).entries()) {
     it(`BACKEND-I1: ${kind} -> harmless or reported`, async (t) => {
       const random = new SeededRandom(seed + 1);

@@ -196,7 +196,13 @@ async function stateOf(member: Member): Promise<string> {
 
 /** Whether `etcdutl-ts check` finds no fault. */
 export async function passesCheck(dataDir: string): Promise<boolean> {
-  const ports = { ...START_PORTS, files, openBackend: openPacked, onProgress: () => undefined };
+  const ports = {
+    ...START_PORTS,
+    files,
+    logger: new RecordingLogger(),
+    openBackend: openPacked,
+    onProgress: () => undefined,
+  };
   try {
     return (await checkDataDir(dataDirPaths(dataDir), ports)).findings.count === 0;
   } catch (error) {

@@ -45,7 +45,7 @@ async function run({ flags, ports, logger, print }: CommandCall): Promise<void> 
     logger.info('checking the key history', { rows });
   };
   const paths = pathsOf(flags);
-  const report = await checkDataDir(paths, { ...ports, onProgress });
+  const report = await checkDataDir(paths, { ...ports, logger, onProgress });
   print(format(report));
   if (report.findings.count > 0)
     throw new CommandError(`${paths.dataDir} failed the integrity check`);

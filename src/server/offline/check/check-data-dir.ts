@@ -6,12 +6,17 @@
 
 import { CodedError } from '../../../base/coded-error.ts';
 import type { LogIndex } from '../../../base/ids.ts';
+import type { Backend } from '../../../base/ports/backend.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
 import { keptStates } from '../../backend/state-dir.ts';
 import { checkServerVersion, checkStorageVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
 import { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
+import { chooseDatabase } from '../../storage/database-choice.ts';
+import { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { checkTogether } from '../../storage/log-checks.ts';
+import { unfitDatabase } from '../../storage/start-advice.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';
 import type { StoppedPorts } from '../ports.ts';
@@ -22,6 +27,7 @@ import { checkSmallRows, type SmallFacts } from './check-small-rows.ts';
 import { Findings } from './findings.ts';
 
 export interface CheckPorts extends StoppedPorts {
+  readonly logger: Logger;
   readonly yieldTurn: () => Promise<void>;
   /** Called from time to time with the number of rows of the history that have been checked. */
   readonly onProgress: (rows: number) => void;
@@ -55,6 +61,9 @@ export async function checkDataDir(paths: DataDirPaths, ports: CheckPorts): Prom
     const state = opened === undefined ? undefined : await checkState(opened, ports, findings);
     if (log !== undefined && state !== undefined) {
       await checkFit(log, state, { paths, ports, findings });
+    }
+    if (log !== undefined && opened?.layout === 'etcd-ts' && findings.count === 0) {
+      await findings.of(paths.database, () => checkDatabaseFit(opened.backend, log, paths, ports));
     }
     return { paths, findings, state, log };
   } finally {
@@ -167,6 +176,20 @@ async function checkFit(
       'members',
       `${hexId(log.member)}, the member that this WAL belongs to, is not in the member list`,
     );
+}
+
+/** Rejects as a start does if `member/snap/db` is neither known to the backend nor fits the WAL. */
+async function checkDatabaseFit(
+  backend: Backend,
+  { snapshot, lastIndex }: LogFacts,
+  paths: DataDirPaths,
+  { files, logger }: CheckPorts,
+): Promise<void> {
+  const database = EtcdDbFiles.find(paths.snapshots, files, logger);
+  if (database === undefined) return;
+  const wal = { begins: snapshot.index, last: () => lastIndex };
+  const choice = chooseDatabase({ backend, meta: await loadMeta(backend) }, database, wal);
+  if (choice.kind === 'unfit') throw unfitDatabase(paths.database, choice.index);
 }
 
 /**

@@ -12,12 +12,18 @@ import {
 import { FINDINGS_MAX, Findings } from '../../../../../src/server/offline/check/findings.ts';
 import { reportJson, reportText } from '../../../../../src/server/offline/check/print-report.ts';
 import type { SimDisks } from '../../../../sim/sim-disks.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import { written } from '../../../../support/server/requests.ts';
 import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';
 
 function check(disks: SimDisks): Promise<CheckReport> {
   const noWait = (): Promise<void> => Promise.resolve();
-  const ports = { ...stoppedPorts(disks), yieldTurn: noWait, onProgress: () => undefined };
+  const ports = {
+    ...stoppedPorts(disks),
+    yieldTurn: noWait,
+    logger: new RecordingLogger(),
+    onProgress: () => undefined,
+  };
   return checkDataDir(PATHS, ports);
 }
 

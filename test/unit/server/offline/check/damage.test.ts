@@ -20,7 +20,12 @@ import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stop
 const noWait = (): Promise<void> => Promise.resolve();
 
 async function isSound(disks: SimDisks): Promise<boolean> {
-  const ports = { ...stoppedPorts(disks), yieldTurn: noWait, onProgress: () => undefined };
+  const ports = {
+    ...stoppedPorts(disks),
+    yieldTurn: noWait,
+    logger: new RecordingLogger(),
+    onProgress: () => undefined,
+  };
   try {
     return (await checkDataDir(PATHS, ports)).findings.count === 0;
   } catch (error) {

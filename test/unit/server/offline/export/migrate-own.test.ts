@@ -214,6 +214,7 @@ function check(disks: SimDisks): Promise<CheckReport> {
   return checkDataDir(PATHS, {
     ...stoppedPorts(disks),
     yieldTurn: noWait,
+    logger: new RecordingLogger(),
     onProgress: () => undefined,
   });
 }
