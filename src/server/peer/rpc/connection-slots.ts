@@ -10,8 +10,11 @@ import { type ProcessFacts, readProcessFacts } from '../../platform/process-fact
 
 /** So many requests start without waiting. */
 export const CONNECTIONS_MIN = 8;
-/** Enough for 20,000 renewals per second at a round trip of 200 ms. */
-export const CONNECTIONS_MAX = 4096;
+/**
+ * One for each of 15,000 clients: etcd holds the renewals of expired leases for seconds, and those of
+ * live leases must not wait for them.
+ */
+export const CONNECTIONS_MAX = 16_384;
 /** The number of requests in flight doubles when others have waited for this long. */
 const GROWTH_MS = 50;
 /** Counting the open files takes milliseconds, so a count is used for this long. */

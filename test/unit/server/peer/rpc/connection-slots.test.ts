@@ -36,9 +36,9 @@ describe('connections for lease requests', () => {
   });
 
   it('responses are slow -> all requests are in flight before the first completes', async () => {
-    const started = pendingRequests(1000, 100_000);
+    const started = pendingRequests(15_000, 100_000);
     assert.equal(started.length, CONNECTIONS_MIN);
-    await until('all have started', () => started.length === 1000);
+    await until('all have started', () => started.length === 15_000);
   });
 
   it('no spare file descriptors -> a request starts only when another completes', async () => {
