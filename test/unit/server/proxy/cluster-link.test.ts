@@ -20,7 +20,7 @@ function find(isInsecure: boolean): Promise<readonly string[]> {
 
 describe('proxy: endpoints from a domain', () => {
   it('those that prove nothing count with --insecure-discovery only', async () => {
-    assert.deepEqual(await find(true), ['http://a.example:2379']);
+    assert.deepEqual(await find(true), ['http://a.example.:2379']);
     assert.deepEqual(await find(false), endpoints);
   });
 });

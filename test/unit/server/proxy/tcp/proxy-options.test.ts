@@ -37,7 +37,7 @@ describe('tcpProxyOptions', () => {
 
   it('the records of a domain take the place of endpoints, with priority and weight', async () => {
     const known = {
-      hosts: { 'm.example': '10.0.0.1', 'n.example': '10.0.0.2' },
+      hosts: { 'm.example.': '10.0.0.1', 'n.example.': '10.0.0.2' },
       services: {
         'etcd-client-ssl.a.example': [{ target: 'm.example.', port: 1, priority: 10, weight: 5 }],
         'etcd-client.a.example': [{ target: 'n.example.', port: 2, priority: 20, weight: 0 }],
@@ -47,8 +47,8 @@ describe('tcpProxyOptions', () => {
     assert.deepEqual(
       targets.map(({ host, port, priority, weight }) => [host, port, priority, weight]),
       [
-        ['m.example', 1, 10, 5],
-        ['n.example', 2, 20, 0],
+        ['m.example.', 1, 10, 5],
+        ['n.example.', 2, 20, 0],
       ],
     );
   });
