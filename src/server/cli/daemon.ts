@@ -49,8 +49,8 @@ export interface DaemonOptions {
   readonly start: () => Promise<RunningServer>;
   /** How long after a signal the server may still be writing what it leaves to etcd. */
   readonly writingMsMax?: number;
-  /** Plain text for a person who has started the server; printed only to a terminal. */
-  readonly welcome?: (access: MemberAccess) => string;
+  /** Plain text for the person who has started the server, printed once clients are served. */
+  readonly welcome?: ((access: MemberAccess) => string) | undefined;
 }
 
 /** Serves until a signal or a failure, and resolves to how the process has to end. */
@@ -73,7 +73,7 @@ export async function runDaemon(
   const ending = serve(host, { ...daemon, server }, logger);
   server.announce?.();
   void tellReady(host, logger);
-  if (host.hasTerminal && daemon.welcome !== undefined && server.access !== undefined) {
+  if (daemon.welcome !== undefined && server.access !== undefined) {
     host.printError(daemon.welcome(server.access));
   }
   return ending;

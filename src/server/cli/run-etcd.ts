@@ -15,7 +15,7 @@ import { errorFields, hintLine } from './hints.ts';
 import { type StartServer, startMemberOrProxy } from './member-or-proxy.ts';
 import { closingFields, logStart } from './start-report.ts';
 import { runSubcommand, type Subcommand } from './subcommand.ts';
-import { type MemberAccess, welcomeText } from './welcome.ts';
+import { type MemberAccess, wantsWelcome, welcomeText } from './welcome.ts';
 
 /** Commands beside the member, called by the first argument: `etcd-ts gateway start`. */
 const SERVERS: readonly Subcommand[] = [gatewayCommand, grpcProxyCommand];
@@ -80,7 +80,9 @@ async function run(
   };
   const about = closingFields(config);
   const writingMsMax = config.writeDbAtStopTimeoutMs;
-  const welcome = (access: MemberAccess): string => welcomeText(invocation, access);
+  const welcome = wantsWelcome(host)
+    ? (access: MemberAccess): string => welcomeText(invocation, access)
+    : undefined;
   const daemon = { what: 'etcd server', about, start, writingMsMax, welcome };
   return runDaemon(host, logger, daemon).finally(() => reloader.stop());
 }

@@ -1,4 +1,4 @@
-/** The three plain lines that end a start on a terminal: address, etcdctl command, console. */
+/** The three plain lines that `npm start` prints on a terminal: address, etcdctl command, console. */
 import { resolve } from 'node:path';
 import { defined } from '../../base/assert.ts';
 import type { Config } from '../config/config.ts';
@@ -7,10 +7,20 @@ import type { ListenPoint } from '../config/listen-points.ts';
 import type { RunInvocation } from '../config/load-config.ts';
 import { hostAndPort } from '../config/same-urls.ts';
 import type { BoundPoints } from '../net/member-listeners.ts';
+import type { CommandHost } from './command-host.ts';
 import { shellQuote } from './shell-quote.ts';
 
 export interface MemberAccess extends BoundPoints {
   readonly isAuthEnabled: boolean;
+}
+
+/**
+ * Whether this package's own `npm start` runs on a terminal. A terminal alone is not enough: under
+ * `docker run -t`, or in a pod with `tty: true`, it feeds a collector that expects only JSON.
+ */
+export function wantsWelcome({ hasTerminal, environment }: CommandHost): boolean {
+  const { npm_package_name: name, npm_lifecycle_event: script } = environment;
+  return hasTerminal && name === 'etcd-ts' && script === 'start';
 }
 
 export function welcomeText(

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import type { CommandHost } from '../../../../src/server/cli/command-host.ts';
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
-import { welcomeText } from '../../../../src/server/cli/welcome.ts';
+import { wantsWelcome, welcomeText } from '../../../../src/server/cli/welcome.ts';
 import { listenPoints } from '../../../../src/server/config/listen-points.ts';
 import { Server } from '../../../../src/server/server.ts';
 import { load } from '../../../support/config-sources.ts';
@@ -67,7 +68,9 @@ describe('welcome: the text', () => {
 });
 
 describe('welcome: a member that starts', () => {
-  async function start(hasTerminal: boolean, flags: readonly string[]) {
+  const NPM_START = { npm_package_name: 'etcd-ts', npm_lifecycle_event: 'start' };
+
+  async function start(given: Partial<CommandHost>, flags: readonly string[] = []) {
     const folder = temporaryFolder();
     const { host, out, err } = recordingHost([
       ...on('http://127.0.0.1:0'),
@@ -78,25 +81,33 @@ describe('welcome: a member that starts', () => {
       ...flags,
     ]);
     try {
-      await runEtcd({ ...host, hasTerminal }, (config, logger) => Server.start(config, logger));
+      await runEtcd({ ...host, ...given }, (config, logger) => Server.start(config, logger));
       return { printed: out() + err(), log: readFileSync(`${folder}/log`, 'utf8') };
     } finally {
       rmSync(folder, { recursive: true });
     }
   }
 
-  it('on a terminal -> the ports that were bound; an open console is logged', async () => {
+  it('`npm start` on a terminal -> the ports that were bound; an open console is logged', async () => {
     const flags = ['--listen-console-urls=http://0.0.0.0:0', '--console-access=full'];
-    const { printed, log } = await start(true, flags);
+    const { printed, log } = await start({ hasTerminal: true, environment: NPM_START }, flags);
     const address = /serving client traffic.*"address":"(.*?)"/.exec(log)?.[1];
     assert.ok(printed.startsWith(`etcd-ts is ready at http://${address}\n`), printed);
     assert.match(printed, /\nConsole: http:\/\/localhost:[1-9]\d*\n$/);
     assert.match(log, /"level":"warn".*"msg":"the console is open/);
   });
 
-  it('without a terminal -> nothing but the log', async () => {
-    const { printed, log } = await start(false, []);
+  it('on a terminal, without `npm start` -> nothing but the log', async () => {
+    const { printed, log } = await start({ hasTerminal: true });
     assert.match(log, /ready to serve client requests/);
     assert.equal(printed, '');
+  });
+
+  it('no welcome without a terminal, or under any other npm script', () => {
+    const host = { ...recordingHost([]).host, hasTerminal: true };
+    assert.ok(!wantsWelcome({ ...host, hasTerminal: false, environment: NPM_START }));
+    for (const other of [{ npm_package_name: 'app' }, { npm_lifecycle_event: 'test' }]) {
+      assert.ok(!wantsWelcome({ ...host, environment: { ...NPM_START, ...other } }));
+    }
   });
 });
