@@ -99,9 +99,11 @@ export class SnapshotFiles {
       return decodeSnapshotFile(this.#files.readFile(path));
     } catch (error) {
       if (!(error instanceof WalError)) throw error;
-      this.#files.rename(path, `${path}.broken`);
+      const brokenPath = `${path}.broken`;
+      this.#files.rename(path, brokenPath);
       this.#files.syncDirectory(this.#directory);
-      this.#logger.warn('renamed a corrupt snap file to *.broken', { path, error: error.message });
+      const fields = { path, 'broken-path': brokenPath, error: error.message };
+      this.#logger.warn('renamed to a broken snap file', fields);
       return undefined;
     }
   }

@@ -55,7 +55,7 @@ test('snapshot files: damaged newest -> set aside as .broken, the next one is us
     '0000000000000001-000000000000000a.snap',
     '0000000000000001-0000000000000014.snap.broken',
   ]);
-  assert.equal(logger.lines[0]?.message, 'renamed a corrupt snap file to *.broken');
+  assert.equal(logger.lines[0]?.message, 'renamed to a broken snap file');
 });
 
 test('snapshot files: every bit flipped, cut at every byte -> an error or the same content', () => {
