@@ -16,7 +16,7 @@ export type DatabaseChoice =
   /** A stop of etcd-ts wrote the database, and both the WAL and `member/kv` were rolled back since. */
   | { readonly kind: 'newer'; readonly index: LogIndex }
   /** The database does not fit the WAL, and nothing shows why. */
-  | { readonly kind: 'unfit'; readonly index: LogIndex };
+  | { readonly kind: 'unfit'; readonly index: LogIndex; readonly isTooOld: boolean };
 
 export interface WalRange {
   /** Index of the snapshot that the WAL is read from. */
@@ -41,9 +41,9 @@ export function chooseDatabase(own: OpenState, former: EtcdDbFiles, wal: WalRang
   const last = wal.last();
   const isOwnUsable = ownIndex >= wal.begins && ownIndex <= last;
   if (!isOwnUsable) return { kind: 'take-over' };
-  if (index > last) return { kind: former.isUntouchedCopy ? 'newer' : 'unfit', index };
+  if (index > last && former.isUntouchedCopy) return { kind: 'newer', index };
   const isTooOld = index < wal.begins && former.snapshotAt(wal.begins) === undefined;
-  return isTooOld ? { kind: 'unfit', index } : { kind: 'take-over' };
+  return index > last || isTooOld ? { kind: 'unfit', index, isTooOld } : { kind: 'take-over' };
 }
 
 /** Whether opening a database has failed because of its content. */

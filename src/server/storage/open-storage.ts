@@ -246,7 +246,7 @@ async function settledState(
 ): Promise<OpenState> {
   if (former === undefined) return recoverState(current, options.snapshot, ports);
   if (choice?.kind === 'take-over') return takeOver(current, { ...options, former }, ports);
-  if (choice?.kind === 'unfit') throw unfitDatabase(former.database, choice.index);
+  if (choice?.kind === 'unfit') throw unfitDatabase(former.database, choice);
   if (choice?.kind === 'known') {
     const beside = { database: former.database, 'its-index': choice.index };
     const index = current.meta.consistentIndex;

@@ -4,6 +4,10 @@ import { WalError } from '../../wal/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { StateAheadError } from './log-checks.ts';
 
+/** etcd's error for a database that is older than the newest raft snapshot. */
+export const SNAPSHOT_FILE_MISSING =
+  "failed to find database snapshot file (snap: snapshot file doesn't exist)";
+
 /**
  * For a state that does not fit the WAL while a database of etcd is beside it. Mostly the WAL came
  * with that database, from a restored snapshot, and the state is what was there before.
@@ -18,9 +22,13 @@ export function advised(error: unknown, folders: { member: string; wal: string }
   return new ServerError(error.code, `${error.message}. ${advice}`, error);
 }
 
-/** The refusal of a database that ends with entry `index` and does not fit the WAL. */
-export function unfitDatabase(database: string, index: number): ServerError {
+/** The error for a database that ends with entry `index` and does not fit the WAL. */
+export function unfitDatabase(
+  database: string,
+  { index, isTooOld }: { readonly index: number; readonly isTooOld: boolean },
+): ServerError {
   const text =
+    (isTooOld ? `${SNAPSHOT_FILE_MISSING}: ` : '') +
     `${database} ends with entry ${index} and does not fit the WAL, but member/kv does. ` +
     'If an earlier copy was put back over the data directory, or etcd was started on it by mistake, ' +
     `move the file away and start again: ${moveCommand(database, 'unfit')}. ` +

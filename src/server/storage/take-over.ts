@@ -29,6 +29,7 @@ import { MembershipReplay } from './membership-replay.ts';
 import { savePendingV2Rows } from './pending-v2-import.ts';
 import { logPromotions } from './promotions.ts';
 import { type OpenState, replaced } from './recover-state.ts';
+import { SNAPSHOT_FILE_MISSING } from './start-advice.ts';
 
 export interface TakeOverOptions {
   readonly former: EtcdDbFiles;
@@ -104,8 +105,7 @@ function newestSnapshot(
   const path = former.snapshotAt(snapshotIndex);
   if (path !== undefined) return openedWithSnapshot(path, snapshotIndex, files);
   const text = `${database} ends with entry ${index}, but the WAL starts after entry ${snapshotIndex}`;
-  const missing = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
-  throw refused(`${text}: ${missing}`);
+  throw refused(`${text}: ${SNAPSHOT_FILE_MISSING}`);
 }
 
 function openedWithSnapshot(

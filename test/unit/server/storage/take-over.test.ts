@@ -217,6 +217,21 @@ describe("take over: a real etcd's data directory", () => {
     await assertRefused(left, /failed to find database snapshot file/);
   });
 
+  it("an old database is copied over a member's own -> refused with etcd's text and the remedy", async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    const old = await snapshotOf(sim);
+    await sim.stop();
+    const left = await etcdLeft();
+    const later = await takenOver(left);
+    await later.stop();
+    writeFile(later.disks, DATABASE, old.bytes);
+    await assertRefused(
+      { ...left, disks: later.disks },
+      /^failed to find database snapshot file \(snap: snapshot file doesn't exist\): .* mv \S+ \S+\.unfit/,
+    );
+  });
+
   it('the .snap is newer than the database and than the state -> refused', async () => {
     const { left, state } = await behindSnapshot();
     writeFile(left.disks, state.path, left.disks.files.readFile(DATABASE));
