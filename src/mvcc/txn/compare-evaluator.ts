@@ -57,34 +57,50 @@ export class CompareEvaluator {
 
   /** Whether the compare holds for all keys of a span. An empty span counts as one missing key. */
   *#holdsInSpan(compare: Compare, { start, end }: KeySpan, slice: TxnSlice): Steps<boolean> {
+    const index = this.#index;
     const readsRows = readsRow(compare);
-    let slots = this.#index.liveSlots({ start, end }, COMPARE_SLICE_KEYS);
+    let slots = index.liveSlots({ start, end }, COMPARE_SLICE_KEYS);
     if (slots.length === 0) return this.#holdsFor(NO_SLOT, compare);
     for (;;) {
-      for (const slot of slots) {
+      for (let at = 0; at < slots.length; ) {
         if (slice.isFull) yield* slice.pause();
-        slice.add(1, readsRows ? this.#index.rowBytes(slot) : 0);
-        if (!this.#holdsFor(slot, compare)) return false;
+        // The size of any row may end the slice; keys alone are counted in bulk.
+        const batch = slots.slice(at, at + (readsRows ? 1 : slice.keysLeft));
+        at += batch.length;
+        slice.add(batch.length, readsRows ? index.rowBytes(batch[0] as Slot) : 0);
+        if (!this.holdsForEach(batch, compare)) return false;
       }
       const last = slots.at(-1);
       if (last === undefined) return true;
-      const next = keySuccessor(this.#index.key(last));
-      slots = this.#index.liveSlots({ start: next, end }, COMPARE_SLICE_KEYS);
+      const next = keySuccessor(index.key(last));
+      slots = index.liveSlots({ start: next, end }, COMPARE_SLICE_KEYS);
     }
+  }
+
+  /** Whether the compare holds for the newest revision of each live key in `slots`. */
+  holdsForEach(slots: readonly Slot[], compare: Compare): boolean {
+    return slots.every((slot) => this.#holdsFor(slot, compare));
   }
 
   /** Whether the compare holds for one key. NO_SLOT stands for a missing one. */
   #holdsFor(slot: Slot, compare: Compare): boolean {
     if (slot === NO_SLOT) return holdsForRow(compare, undefined);
     if (readsRow(compare)) return holdsForRow(compare, KeyValue.decode(this.#values.newest(slot)));
-    const index = this.#index;
-    return holdsForRow(compare, {
-      version: index.version(slot),
-      createRevision: index.createMain(slot),
-      modRevision: index.modMain(slot),
-      value: EMPTY_BYTES,
-      lease: 0n,
-    });
+    return isResult(compare.result, this.#differenceInIndex(slot, compare));
+  }
+
+  /** As `differenceOf`, without building a row for each key. */
+  #differenceInIndex(slot: Slot, compare: Compare): number {
+    switch (compare.target) {
+      case CompareTarget.VERSION:
+        return this.#index.version(slot) - (compare.version ?? 0);
+      case CompareTarget.CREATE:
+        return this.#index.createMain(slot) - (compare.createRevision ?? 0);
+      case CompareTarget.MOD:
+        return this.#index.modMain(slot) - (compare.modRevision ?? 0);
+      default:
+        return 0;
+    }
   }
 }
 

@@ -351,6 +351,39 @@ describe('a read-only txn that compares a range', () => {
     await harness.close();
   });
 
+  const ALL_NEW = Compare.create({ ...ALL, target: CompareTarget.VERSION, version: 1 });
+  const MEANWHILE: Record<string, (harness: StoreHarness) => unknown> = {
+    'a key is updated': (harness) => harness.put('k6', 'new'),
+    'a key is created': (harness) => [harness.put('k65', ''), harness.put('k65', '')],
+    'all keys are deleted': (harness) => harness.delete('k', 'l'),
+  };
+  for (const [what, write] of Object.entries(MEANWHILE)) {
+    it(`${what} between the slices -> the versions of its first turn`, async () => {
+      const harness = await filled();
+      harness.delete('k4');
+      const lastIsOlder = { ...ALL, target: CompareTarget.MOD, result: CompareResult.LESS };
+      const reads = [ALL_NEW, Compare.create({ ...lastIsOlder, modRevision: 10 })].map(
+        async (compare) => harness.store.readTxn(TxnRequest.create({ compare: [compare] })),
+      );
+      write(harness);
+      const results = (await Promise.all(reads)).map((read) => (read as TxnResponse).succeeded);
+      assert.deepEqual(results, [true, false]);
+      await harness.close();
+    });
+  }
+
+  it('compares versions without decoding rows, also while other keys are written', async (t) => {
+    const harness = await filled();
+    const decode = t.mock.method(KeyValue, 'decode');
+    const read = harness.store.readTxn(TxnRequest.create({ compare: [ALL_NEW] }));
+    const decodedAtFirst = decode.mock.callCount();
+    harness.put('other', 'new');
+    decode.mock.resetCalls();
+    assert.equal(((await read) as TxnResponse).succeeded, true);
+    assert.equal(decodedAtFirst + decode.mock.callCount(), 0);
+    await harness.close();
+  });
+
   it('only the last key fails the compare -> the other branch', async () => {
     const harness = await filled();
     const compare = [noValueIs('k8'.repeat(50))];
