@@ -1,6 +1,12 @@
-import type { Version } from '../../cluster/versions.ts';
+import { defined } from '../../../base/assert.ts';
+import { CLUSTER_VERSION } from '../../cluster/release.ts';
+import { compareVersions, parseVersion, type Version } from '../../cluster/versions.ts';
 import { migrateEtcd } from '../../offline/export/migrate-etcd.ts';
-import { migrateOwn } from '../../offline/export/migrate-own.ts';
+import {
+  type MigrateOptions,
+  type MigratePorts,
+  migrateOwn,
+} from '../../offline/export/migrate-own.ts';
 import { layoutOf } from '../../offline/open-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
@@ -34,13 +40,23 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const target = versionOf(flags.text('target-version'));
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
-  const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : migrateOwn;
+  const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : convertOwn;
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {
     await migrate(options, { ...ports, logger });
   } finally {
     unlock?.();
   }
+}
+
+/** A forced target above this release is set as on etcd's directories, after the conversion. */
+async function convertOwn(options: MigrateOptions, ports: MigratePorts): Promise<void> {
+  const newest = defined(parseVersion(CLUSTER_VERSION), 'the release has a version');
+  if (!options.force || compareVersions(options.target, newest) <= 0) {
+    return migrateOwn(options, ports);
+  }
+  await migrateOwn({ ...options, target: newest }, ports);
+  await migrateEtcd(options, ports);
 }
 
 /**

@@ -66,6 +66,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
   checkWay(VERSION_UNNAMED, target);
   const storage = await openOwn(options, ports);
   const { backend } = storage;
+  let previousVersion: string | undefined;
   try {
     removeLeftOvers(paths, files);
     setV2BackupGuard(paths.snapshots, false, ports);
@@ -73,6 +74,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
     removeIfThere(paths.database, paths.snapshots, files);
     const caughtUp = await catchUp(storage, ports);
     const found = await storedMembership(backend);
+    previousVersion = found.version;
     const { membership, edits } = adapted(found, caughtUp, target);
     if (!force) checkEntries(caughtUp.unsure, target, 'set');
     beginLogBehind(storage, { caughtUp, membership }, options, ports);
@@ -90,7 +92,9 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
     await backend.close();
   }
   removeLeftOvers(paths, files);
-  logger.info('updated storage version', { 'new-storage-version': versionText(target) });
+  if (previousVersion === versionText(target)) {
+    logger.info('storage version up-to-date', { 'storage-version': shortText(target) });
+  } else logger.info('updated storage version', { 'new-storage-version': versionText(target) });
 }
 
 /** Opens one of our directories as a start does: locks it, repairs the log, opens the state. */

@@ -42,7 +42,8 @@ describe('etcdutl-ts migrate', () => {
     };
     const [code, log] = await migrate('3.7');
     assert.equal(code, 0);
-    assert.match(log, /info updated storage version\t\{"new-storage-version": "3\.7\.0"\}\n$/);
+    assert.match(log, /info writing the database file/);
+    assert.ok(log.endsWith(upToDate('3.7')), log);
     assert.deepEqual(await migrate('3.7'), [0, upToDate('3.7')]);
     // The cluster goes down with its only member: more than etcdutl does.
     for (const version of ['3.6', '3.5']) {
@@ -70,6 +71,16 @@ describe('etcdutl-ts migrate', () => {
     assert.match(forcedLog, /warn forcefully set storage version\t\{"storage-version": "3\.8"\}/);
     const [, tooNew] = await migrate('3.7');
     assert.match(tooNew, /version "3\.8\.0" is not supported/);
+  });
+
+  it('an etcd-ts directory, an unknown version -> converted only with --force', async () => {
+    const disks = await stopped();
+    const line = 'migrate --data-dir /data --target-version 3.8';
+    assert.equal((await run(line, portsOf(disks))).code, 1);
+    assert.notEqual(disks.files.stat(PATHS.kv), undefined);
+    const { code, err } = await run(`${line} --force`, portsOf(disks));
+    assert.equal(code, 0);
+    assert.match(err, /forcefully set storage version\t\{"storage-version": "3\.8"\}\n$/);
   });
 });
 
