@@ -65,10 +65,14 @@ export class CompareEvaluator {
       for (let at = 0; at < slots.length; ) {
         if (slice.isFull) yield* slice.pause();
         // The size of any row may end the slice; keys alone are counted in bulk.
-        const batch = slots.slice(at, at + (readsRows ? 1 : slice.keysLeft));
-        at += batch.length;
-        slice.add(batch.length, readsRows ? index.rowBytes(batch[0] as Slot) : 0);
-        if (!this.holdsForEach(batch, compare)) return false;
+        const slot = slots[at] as Slot;
+        const count = readsRows ? 1 : Math.min(slice.keysLeft, slots.length - at);
+        slice.add(count, readsRows ? index.rowBytes(slot) : 0);
+        const holds = readsRows
+          ? this.#holdsFor(slot, compare)
+          : this.holdsForEach(slots.slice(at, at + count), compare);
+        if (!holds) return false;
+        at += count;
       }
       const last = slots.at(-1);
       if (last === undefined) return true;
