@@ -189,7 +189,7 @@ async function checkDatabaseFit(
   if (database === undefined) return;
   const wal = { begins: snapshot.index, last: () => lastIndex };
   const choice = chooseDatabase({ backend, meta: await loadMeta(backend) }, database, wal);
-  if (choice.kind === 'unfit') throw unfitDatabase(paths.database, choice.index);
+  if (choice.kind === 'unfit') throw unfitDatabase(paths.database, choice);
 }
 
 /**
