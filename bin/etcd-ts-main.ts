@@ -3,7 +3,12 @@
 import { endProcess, processHost } from '../src/server/cli/command-host.ts';
 import { runEtcd } from '../src/server/cli/run-etcd.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
-import { giveBackStartMemory, letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import {
+  collectGarbageAfterPeaks,
+  requestIdleCollection,
+  trimMallocPeriodically,
+} from '../src/server/platform/memory-release.ts';
 import { nameProcess } from '../src/server/platform/process-name.ts';
 import { limitYoungGeneration } from '../src/server/platform/young-generation.ts';
 import { Server } from '../src/server/server.ts';
@@ -14,7 +19,10 @@ letHeapGrow();
 void runEtcd(processHost(), async (config, logger) => {
   if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
   limitYoungGeneration(config.memory.shares.youngGeneration);
+  collectGarbageAfterPeaks();
   const server = await Server.start(config, logger);
-  giveBackStartMemory();
+  // The start leaves about 15 MiB of garbage.
+  requestIdleCollection();
+  if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
 }).then(endProcess);

@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { build, type OutputChunk, type Plugin } from 'rolldown';
 import { packageNotice, packageNotices } from '../bundle/notices.ts';
 import { programBundles } from '../bundle/program.ts';
-import { ADDONS, type Addon } from './embedded/addons.ts';
+import { ADDONS, type Addon, KOFFI } from './embedded/addons.ts';
 
 const EMBEDDED = resolve('tools/release/embedded');
 const CONSOLE = 'dist/console';
@@ -64,7 +64,7 @@ export async function collectAssets(): Promise<Assets> {
     ]),
     notices: [
       ...packageNotices(chunks),
-      packageNotice(dirname(require.resolve('@node-rs/crc32'))),
+      ...['@node-rs/crc32', KOFFI].map((name) => packageNotice(dirname(require.resolve(name)))),
       ...Object.entries(LEVEL_LIBRARIES).map(
         ([name, path]) => `${name}\n\n${readFileSync(join(level, path), 'utf8')}`,
       ),

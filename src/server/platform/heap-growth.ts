@@ -1,6 +1,5 @@
 /**
- * Tells V8 how much garbage may pile up before it collects all of the heap, and when to give memory
- * back.
+ * Tells V8 how much garbage may pile up before it collects all of the heap.
  *
  * Keys and values lie outside of V8's heap, which stays at some 20 MB. But V8 also counts the bytes
  * of requests and answers as garbage to come, and collects whenever that has grown by a fixed part
@@ -8,7 +7,6 @@
  * for up to 25 ms each time.
  */
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 
 /** How much larger than its live part the heap may become; V8 would allow less. */
 export const HEAP_GROWTH_PERCENT = 200;
@@ -16,13 +14,4 @@ export const HEAP_GROWTH_PERCENT = 200;
 /** Sets the growth for all threads. To be called before there is much in the heap. */
 export function letHeapGrow(): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
-}
-
-/**
- * Has V8 give back the 15 MiB that a start no longer needs, some seconds from now, as soon as the
- * process has little to do. V8 does that reliably after a context has come and gone (Node 20), so
- * one is made; without it, only after every other start.
- */
-export function giveBackStartMemory(): void {
-  runInNewContext('');
 }

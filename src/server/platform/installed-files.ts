@@ -7,11 +7,14 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
-export type OnDemandPackage = '@node-rs/crc32' | 'fs-native-extensions' | 'ws';
+export type OnDemandPackage = '@node-rs/crc32' | 'fs-native-extensions' | 'koffi' | 'ws';
+
+/** Only Koffi's binary is installed: its main package has a script that may compile it. */
+const KOFFI_BINARY = `@koromix/koffi-${process.platform}-${process.arch}`;
 
 /** Unlike `import()`, this does not start the ES module loader, which costs an idle member 6 MB. */
 export function requirePackage(name: OnDemandPackage): unknown {
-  return createRequire(import.meta.url)(name);
+  return createRequire(import.meta.url)(name === 'koffi' ? KOFFI_BINARY : name);
 }
 
 /** The files that change when an upgrade replaces the LevelDB addon. */

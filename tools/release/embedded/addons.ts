@@ -10,8 +10,14 @@ import { getAsset } from 'node:sea';
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 import { addonDirectories } from './addon-directories.ts';
 
-export const ADDONS = ['classic-level', 'fs-native-extensions', '@node-rs/crc32'] as const;
-export type Addon = (typeof ADDONS)[number];
+export const KOFFI: `@koromix/${string}` = `@koromix/koffi-linux-${process.arch}`;
+export type Addon = 'classic-level' | 'fs-native-extensions' | '@node-rs/crc32' | typeof KOFFI;
+export const ADDONS: readonly Addon[] = [
+  'classic-level',
+  'fs-native-extensions',
+  '@node-rs/crc32',
+  KOFFI,
+];
 
 /** The path of each addon, in the order of `ADDONS`, or why they could not be written. */
 type Extraction = { readonly paths: readonly string[] } | { readonly failure: string };
@@ -72,6 +78,6 @@ function extract(): Extraction {
   return {
     failure:
       `failed to unpack the native addons into ${failures.join(', ')}; mount /proc, and set TMPDIR ` +
-      'to a directory with 2 MiB of space that is writable and not mounted with noexec',
+      'to a directory with 4 MiB of space that is writable and not mounted with noexec',
   };
 }
