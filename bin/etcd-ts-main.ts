@@ -5,8 +5,8 @@ import { runEtcd } from '../src/server/cli/run-etcd.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
 import {
-  collectGarbageAfterPeaks,
-  requestIdleCollection,
+  collectGarbagePeriodically,
+  releaseStartMemory,
   trimMallocPeriodically,
 } from '../src/server/platform/memory-release.ts';
 import { nameProcess } from '../src/server/platform/process-name.ts';
@@ -19,10 +19,9 @@ letHeapGrow();
 void runEtcd(processHost(), async (config, logger) => {
   if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
   limitYoungGeneration(config.memory.shares.youngGeneration);
-  collectGarbageAfterPeaks();
+  collectGarbagePeriodically();
   const server = await Server.start(config, logger);
-  // The start leaves about 15 MiB of garbage.
-  requestIdleCollection();
+  releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
 }).then(endProcess);

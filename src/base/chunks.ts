@@ -6,7 +6,13 @@ export type Chunks = readonly Uint8Array[];
 
 export type MaybeChunked = Uint8Array | Chunks;
 
-export function lengthOf(bytes: MaybeChunked): number {
+/** Bytes, wherever they are stored. */
+interface Sliceable<Slice> {
+  readonly length: number;
+  subarray(start: number, end: number): Slice;
+}
+
+export function lengthOf(bytes: Uint8Array | readonly { readonly length: number }[]): number {
   if (bytes instanceof Uint8Array) return bytes.length;
   return bytes.reduce((sum, chunk) => sum + chunk.length, 0);
 }
@@ -14,4 +20,44 @@ export function lengthOf(bytes: MaybeChunked): number {
 /** The bytes in one buffer. Only chunks are copied. */
 export function joined(bytes: MaybeChunked): Uint8Array {
   return bytes instanceof Uint8Array ? bytes : concatBytes(bytes);
+}
+
+/** Takes a byte string apart from its start, without copying. */
+export class ChunkCutter<Chunk extends Sliceable<Chunk>> {
+  readonly #chunks: readonly Chunk[];
+  #next = 0;
+  /** Bytes of the next chunk that are taken. */
+  #taken = 0;
+
+  constructor(chunks: readonly Chunk[]) {
+    this.#chunks = chunks;
+  }
+
+  get isDone(): boolean {
+    return this.#next === this.#chunks.length;
+  }
+
+  /** The next `length` bytes, or the rest. */
+  take(length: number): Chunk[] {
+    return this.#take(length, false);
+  }
+
+  /** As {@link take}, but goes on to the end of the last chunk. */
+  takeWhole(length: number): Chunk[] {
+    return this.#take(length, true);
+  }
+
+  #take(length: number, isWhole: boolean): Chunk[] {
+    const taken: Chunk[] = [];
+    for (let left = length; left > 0 && !this.isDone; ) {
+      const chunk = this.#chunks[this.#next] as Chunk;
+      const start = this.#taken;
+      const end = isWhole ? chunk.length : Math.min(chunk.length, start + left);
+      taken.push(end - start === chunk.length ? chunk : chunk.subarray(start, end));
+      left -= end - start;
+      this.#taken = end === chunk.length ? 0 : end;
+      if (end === chunk.length) this.#next++;
+    }
+    return taken;
+  }
 }

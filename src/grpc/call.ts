@@ -48,6 +48,13 @@ export interface Call {
   fail(failure: RpcFailure): void;
   /** Ends the call as `fail` does, but for others than its handler, who sees it as cancelled. */
   abort(failure: RpcFailure): void;
+  /**
+   * Sends the next bytes of a message that is not in memory at once (`SpooledSender`). Its first part
+   * begins with the gRPC prefix, and nothing else may be sent before its last. Resolves to true when
+   * there is room for more, or to false when the call has completed. Calls that the member makes to
+   * itself lack it.
+   */
+  sendPart?(part: Uint8Array): Promise<boolean>;
 }
 
 export interface UnaryCall extends Call {
@@ -56,6 +63,8 @@ export interface UnaryCall extends Call {
    * together. The bytes must not change afterwards.
    */
   reply(response: MaybeChunked): void;
+  /** Completes the call after the last `sendPart`. */
+  end?(): void;
 }
 
 /** A call that is answered by any number of messages. */

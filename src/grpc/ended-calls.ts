@@ -27,8 +27,10 @@ export interface EndedCall {
   readonly startMs: number;
   /** The request; undefined for a call that could send more than one. */
   readonly request: Uint8Array | undefined;
-  /** The answer of a unary call that went well, in the pieces that it was made of. */
+  /** The response of a unary call that succeeded, in chunks; only the first, if it was spooled. */
   readonly response: readonly Uint8Array[] | undefined;
+  /** The length of a response that was spooled. */
+  readonly spooledBytes?: number | undefined;
   /** The failure that ended the call; undefined when it went well. */
   readonly failure: RpcFailure | undefined;
   /** First value of a request header that is text, by lower-case name. */

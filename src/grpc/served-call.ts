@@ -1,6 +1,6 @@
 /** The common part of calls of all kinds: how they end, and how their answer goes out. */
 
-import { concatBytes } from '../base/bytes.ts';
+import { concatBytes, readU32Be } from '../base/bytes.ts';
 import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import { ErrorCode, type Http2Stream, type RequestField } from '../http2/index.ts';
 import { type AnswerFormat, failureTrailers, OK_TRAILERS } from './answer-format.ts';
@@ -56,6 +56,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   startMs = 0;
   request: Uint8Array | undefined = undefined;
   failure: RpcFailure | undefined = undefined;
+  spooledBytes: number | undefined = undefined;
   protected readonly scope: MethodScope;
   readonly #request: CallRequest;
   #answer: MaybeChunked | undefined = undefined;
@@ -67,6 +68,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   #isBlocked = false;
   #cancelListener: (() => void) | undefined = undefined;
   #endListener: (() => void) | undefined = undefined;
+  /** Bytes that `sendPart` has yet to send of its message. */
+  #partBytesLeft = 0;
+  #afterPart: ((isOpen: boolean) => void) | undefined = undefined;
 
   constructor(scope: MethodScope, request: CallRequest) {
     this.scope = scope;
@@ -142,6 +146,31 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     if (!this.#leaveOpen(failure)) return;
     this.#sendFailure(failure);
     this.#becomeCancelled();
+  }
+
+  sendPart(part: Uint8Array): Promise<boolean> {
+    if (!this.open) return Promise.resolve(false);
+    if (this.#partBytesLeft === 0) {
+      const bytes = readU32Be(part, 1);
+      this.#beginMessage(bytes);
+      this.#partBytesLeft = PREFIX_BYTES + bytes;
+      if (this.kind === 'unary')
+        [this.#answer, this.spooledBytes] = [part.subarray(PREFIX_BYTES), bytes];
+    }
+    this.#partBytesLeft -= part.length;
+    this.#isBlocked = !this.#request.stream.send(part);
+    const isLast = this.#partBytesLeft === 0 && this.kind === 'unary';
+    if (!this.#isBlocked || isLast) return Promise.resolve(true);
+    return new Promise((resolve) => (this.#afterPart = resolve));
+  }
+
+  end(): void {
+    this.finish();
+  }
+
+  /** To be called when the client has taken enough of what was sent. */
+  drained(): void {
+    this.unblock();
   }
 
   onDeadline(): void {
@@ -225,7 +254,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   /** Ends the call well, after `last` if there is one: a message, or its pieces. */
   protected finish(last?: MaybeChunked): void {
-    this.#answer = last;
+    if (last !== undefined) this.#answer = last;
     if (!this.#leaveOpen(undefined)) return;
     const { stream, format } = this.#request;
     if (last instanceof Uint8Array && !this.#areHeadersSent && !format.isGzip) {
@@ -243,6 +272,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   protected unblock(): boolean {
     const wasBlocked = this.#isBlocked;
     this.#isBlocked = false;
+    this.#afterPart?.(true);
     return wasBlocked;
   }
 
@@ -251,6 +281,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     if (this.#state !== 'open') return false;
     this.#state = 'ended';
     this.failure = failure;
+    this.#afterPart?.(false);
     const { counters, server } = this.scope;
     server.deadlines.remove(this);
     if (!this.#isStarted) return true;

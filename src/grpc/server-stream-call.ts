@@ -31,12 +31,7 @@ export class ServedStreamCall extends ServedCall implements ServerStreamCall {
     this.#drainListener = listener;
   }
 
-  end(): void {
-    this.finish();
-  }
-
-  /** To be called when the client has taken enough of what was sent. */
-  drained(): void {
+  override drained(): void {
     if (!this.unblock() || !this.open) return;
     const listener = this.#drainListener;
     if (listener !== undefined) this.tell(listener);

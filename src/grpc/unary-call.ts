@@ -59,7 +59,9 @@ export class UnaryIntake implements StreamUser {
     this.#call.lost();
   }
 
-  onDrain(): void {}
+  onDrain(): void {
+    this.#call.drained();
+  }
 
   #collect(reader: MessageReader, bytes: Uint8Array): void {
     reader.push(bytes);

@@ -23,7 +23,7 @@ export class HistoryReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
-  /** Reads that wait for the disk or for their next slice. */
+  /** Reads that wait for the disk. */
   readonly #open = new Set<Promise<unknown>>();
 
   constructor(ports: StorePorts, values: StoredValues, revisions: RevisionState) {
@@ -33,26 +33,24 @@ export class HistoryReader {
   }
 
   /** See `History.changes`. Values from memory are views of bytes that never change. */
-  changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]> {
-    const cut = new BytesCut(bytesMax);
-    const next = this.#addFromMemory({ main: from, sub: 0 }, to, cut);
-    return next === undefined ? cut.rows : this.#opened(this.#changesInTurns(next, to, cut));
+  changes(
+    from: RevisionPair,
+    to: Revision,
+    bytesMax: number,
+  ): HistoryRow[] | Promise<HistoryRow[]> {
+    const cut = new RowsCut(bytesMax);
+    if (from.main < this.#ports.buffer.memoryFrom)
+      return this.#opened(this.#fromDisk(from, to, cut));
+    return this.#fromMemory(from, to, cut);
   }
 
-  /**
-   * Adds rows from memory. Returns where to continue, if that is on disk or inside a long revision;
-   * undefined at the end.
-   */
-  #addFromMemory(from: RevisionPair, to: Revision, cut: BytesCut): RevisionPair | undefined {
-    const { buffer } = this.#ports;
-    if (from.main < buffer.memoryFrom) return from;
+  #fromMemory(from: RevisionPair, to: Revision, cut: RowsCut): HistoryRow[] {
     for (let next = from; ; ) {
       const part = { fromSub: next.sub, rowsMax: LONG_REVISION_ROWS };
-      const rows = buffer.rowsInMemory(next.main, to, part);
+      const rows = this.#ports.buffer.rowsInMemory(next.main, to, part);
       const last = rows[LONG_REVISION_ROWS - 1];
-      if (!cut.addAll(rows) || last === undefined) return undefined;
+      if (!cut.addAll(rows) || last === undefined) return cut.rows;
       next = { main: last.main, sub: last.sub + 1 };
-      if (last.sub >= LONG_REVISION_ROWS) return next;
     }
   }
 
@@ -60,21 +58,19 @@ export class HistoryReader {
    * Reads the disk up to where memory begins, then memory. Rows move from memory to the disk
    * meanwhile, never back: so where memory begins is looked up again after each wait.
    */
-  async #changesInTurns(from: RevisionPair, to: Revision, cut: BytesCut): Promise<HistoryRow[]> {
+  async #fromDisk(from: RevisionPair, to: Revision, cut: RowsCut): Promise<HistoryRow[]> {
     const { buffer } = this.#ports;
-    for (let next: RevisionPair | undefined = from; next !== undefined; ) {
-      if (next.main < buffer.memoryFrom) {
-        const end = Math.min(to + 1, buffer.memoryFrom);
-        if (!(await this.#scan(next, end, cut)) || end > to) break;
-        next = { main: end, sub: 0 };
-      } else await this.#ports.yieldTurn();
-      next = this.#addFromMemory(next, to, cut);
+    let next = from;
+    while (next.main < buffer.memoryFrom) {
+      const end = Math.min(to + 1, buffer.memoryFrom);
+      if (!(await this.#scan(next, end, cut)) || end > to) return cut.rows;
+      next = { main: end, sub: 0 };
     }
-    return cut.rows;
+    return this.#fromMemory(next, to, cut);
   }
 
   /** Adds the rows on disk from `from` on, with main below `end`; false when one was left out. */
-  async #scan(from: RevisionPair, end: Revision, cut: BytesCut): Promise<boolean> {
+  async #scan(from: RevisionPair, end: Revision, cut: RowsCut): Promise<boolean> {
     // The backend verifies only scans of a whole bucket, and a watcher must not skip lost rows.
     const before = from.sub === 0 ? from.main - 1 : from.main;
     const gaps = new RevisionGaps(Math.max(before, this.#revisions.compact));
@@ -157,9 +153,11 @@ export class HistoryReader {
   }
 }
 
-/** Takes rows in order, up to the end of the revision that brings a given number of bytes. */
-class BytesCut {
+/** Takes rows in order, up to where `History.changes` ends. */
+class RowsCut {
   readonly rows: HistoryRow[] = [];
+  /** Rows of the last revision. */
+  #revisionRows = 0;
   #bytesLeft: number;
 
   constructor(bytesMax: number) {
@@ -169,7 +167,10 @@ class BytesCut {
   /** False when a row was left out: there is no need to bring more. */
   addAll(rows: readonly HistoryRow[]): boolean {
     for (const row of rows) {
-      if (this.#bytesLeft <= 0 && row.main !== this.rows.at(-1)?.main) return false;
+      const isNextRevision = row.main !== this.rows.at(-1)?.main;
+      if (this.#revisionRows === LONG_REVISION_ROWS) return false;
+      if (this.#bytesLeft <= 0 && isNextRevision) return false;
+      this.#revisionRows = isNextRevision ? 1 : this.#revisionRows + 1;
       this.#bytesLeft -= row.kv.length;
       this.rows.push(row);
     }

@@ -1,5 +1,6 @@
 /** The ports between store, lessor and watch hub; the server plugs them together. */
 import type { LeaseId, Revision } from '../base/ids.ts';
+import type { Spool } from '../base/spool.ts';
 
 /** The lessor, as the store sees it. A key has at most one lease. */
 export interface LeaseAttacher {
@@ -16,6 +17,8 @@ export interface LeaseAttacher {
 /** The client of a read. Its read stops when it is cancelled, and waits for {@link ResponseRoom}. */
 export interface Caller {
   readonly cancelled: boolean;
+  /** Set by a caller that decodes the rows, so that they must not be spooled. */
+  readonly readsRows?: boolean;
 }
 
 /** The memory for responses that clients have not read yet. */
@@ -24,6 +27,8 @@ export interface ResponseRoom {
   hasRoomFor(bytes: number): boolean;
   /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
+  /** A new spool, for a response that may become long. Without it, responses stay in memory. */
+  readonly spool?: (() => Spool) | undefined;
 }
 
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */
@@ -75,10 +80,15 @@ export interface History {
   readonly compactRevision: Revision;
   /**
    * All changes with revision in [from, to], in order; when `bytesMax` of their values have come,
-   * it ends behind the revision that brought them. Answers at once (no promise) when all of them
-   * are still in memory, and no revision has more than {@link LONG_REVISION_ROWS}.
+   * it ends after the revision that brought them. It also ends after {@link LONG_REVISION_ROWS} rows of
+   * one revision; `fromSub` continues there. Returns no promise if all of them are still in memory.
    */
-  changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]>;
+  changes(
+    from: Revision,
+    to: Revision,
+    bytesMax: number,
+    fromSub?: number,
+  ): HistoryRow[] | Promise<HistoryRow[]>;
   /**
    * Encoded KeyValue of each key as of the revision beside it, undefined where it had none or
    * history was compacted away. Answers at once when all are in memory.

@@ -50,6 +50,7 @@ import {
   unreadable,
 } from './revision-state.ts';
 import type { SharedRowsWriter } from './shared-rows.ts';
+import { SliceRunner } from './slice-runner.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
@@ -58,7 +59,7 @@ import { NeededValues } from './txn/needed-values.ts';
 import { ReadTxns } from './txn/read-txn.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
-import { isReadTxn, txnKeysMax } from './txn/txn-request.ts';
+import { isReadTxn } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
@@ -88,7 +89,9 @@ export class Store implements History {
   #shared: SharedRowsWriter | undefined;
   #isClosed = false;
 
-  private constructor(options: StoreOptions, ports: StorePorts, restored: RestoredState) {
+  private constructor(options: StoreOptions, given: StorePorts, restored: RestoredState) {
+    const slices = new SliceRunner(() => given.yieldTurn());
+    const ports = { ...given, yieldTurn: slices.yieldTurn };
     const { rowBytes, ...revisions } = restored;
     this.#ports = ports;
     this.browser = new KeyBrowser(ports);
@@ -102,6 +105,7 @@ export class Store implements History {
     this.#values = new StoredValues(ports);
     this.#ranges = new RangeReader(ports, this.#values, {
       revisions,
+      slices,
       bytesMax: options.rangeBytesMax,
       sliceKeysMax: options.sliceKeysMax,
     });
@@ -178,12 +182,12 @@ export class Store implements History {
     if (this.#isClosed) return closed();
     this.counters.ranges++;
     const { current } = this.#revisions;
-    if (request.revision <= 0) {
-      return this.#ranges.read({ request, revision: current, current, part, caller });
-    }
-    const mistake = unreadable(request.revision, this.#revisions);
+    const mistake =
+      request.revision > 0 ? unreadable(request.revision, this.#revisions) : undefined;
     if (mistake !== undefined) return mistake;
-    return this.#ranges.read({ request, revision: request.revision, current, part, caller });
+    const revision = request.revision > 0 ? request.revision : current;
+    const spool = this.#ranges.spoolFor(caller);
+    return this.#ranges.read({ request, revision, current, part, caller, spool });
   }
 
   /**
@@ -266,26 +270,10 @@ export class Store implements History {
 
   /**
    * Applies a checked txn: compares first, then everything that can fail on the chosen path,
-   * then the writes. A txn that may cover many keys returns its steps; no other write may begin
-   * before the last.
+   * then the writes. No other write may begin before the last step.
    */
-  txn(
-    request: TxnRequest,
-    isAwaited = true,
-  ): OrMvccError<TxnResponse> | Steps<OrMvccError<TxnResponse>> {
-    if (txnKeysMax(request) > this.#walkOptions.sliceKeysMax) {
-      return this.#beginSliced(isAwaited).txn(request);
-    }
-    this.counters.begin();
-    const decided = this.#executor.decide(request);
-    // etcd decides in a transaction of its own, too.
-    this.counters.end();
-    const mistake = this.#executor.check(decided);
-    if (mistake !== undefined) return mistake;
-    const txn = this.#begin(isAwaited);
-    const response = this.#executor.execute(decided, txn);
-    response.header = ResponseHeader.create({ revision: this.#commit(txn) });
-    return response;
+  txn(request: TxnRequest, isAwaited = true): Steps<OrMvccError<TxnResponse>> {
+    return this.#beginSliced(isAwaited).txn(request);
   }
 
   /**
@@ -444,8 +432,13 @@ export class Store implements History {
     return this.#restoredBytes + this.#ports.buffer.rowBytesWritten - this.#compactor.removedBytes;
   }
 
-  changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]> {
-    return this.#history.changes(from, to, bytesMax);
+  changes(
+    from: Revision,
+    to: Revision,
+    bytesMax: number,
+    fromSub = 0,
+  ): HistoryRow[] | Promise<HistoryRow[]> {
+    return this.#history.changes({ main: from, sub: fromSub }, to, bytesMax);
   }
 
   valuesAt(

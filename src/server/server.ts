@@ -33,6 +33,7 @@ import { initialCheck } from './member/corruption/initial-check.ts';
 import { askPeersOver } from './member/corruption/peer-hashes.ts';
 import { Member } from './member/member.ts';
 import { memberOptions, type PeerEnds } from './member/member-options.ts';
+import type { Spooling } from './member/response-gate.ts';
 import type { MemberState } from './member/state/member-state.ts';
 import { askVersionsOf } from './member/tasks/version-monitor.ts';
 import { BackendMeters, WalMeters } from './meters/disk-meters.ts';
@@ -46,7 +47,7 @@ import { HttpRemoteCluster } from './peer/rpc/http-remote-cluster.ts';
 import { HttpRemoteHashes } from './peer/rpc/http-remote-hashes.ts';
 import { startingMemberHandler } from './peer/serve/starting-member.ts';
 import { DataVolumes } from './platform/data-volumes.ts';
-import { checkSpace } from './platform/disk-space.ts';
+import { checkSpace, freeBytesAsync } from './platform/disk-space.ts';
 import { dnsResolver } from './platform/dns-resolver.ts';
 import { growingFiles } from './platform/growing-file.ts';
 import { linuxFileLocks } from './platform/linux-file-locks.ts';
@@ -54,6 +55,7 @@ import type { NamedLogger } from './platform/logging/logger.ts';
 import { NodeFileSystem } from './platform/node-file-system.ts';
 import { MainThreadProfiler } from './platform/profiler.ts';
 import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
+import { SpoolFiles } from './platform/spool-files.ts';
 import { WalLock } from './platform/wal-lock.ts';
 import { WalThread } from './platform/wal-thread/wal-thread.ts';
 import { openLiveSettings } from './reload/live-settings.ts';
@@ -101,6 +103,7 @@ export class Server {
   #provenance: Provenance | undefined;
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
   #walLock: WalLock | undefined;
+  #spoolFiles: SpoolFiles | undefined;
   #removeV2BackupGuard: (() => void) | undefined;
   #writeDbAtStopTimeoutMs = 0;
 
@@ -168,6 +171,7 @@ export class Server {
     await this.#member?.stop({
       writeDbAtStopTimeoutMs: this.#writeDbAtStopTimeoutMs === 0 ? 0 : Math.max(leftMs, 1),
     });
+    this.#spoolFiles?.closeAll();
     this.#removeV2BackupGuard?.();
     // Last: an etcd that started earlier would open the database that the stop is replacing.
     this.#walLock?.release();
@@ -351,9 +355,21 @@ export class Server {
       askVersions: askVersionsOf(this.#remote, requestTimeoutMs(config)),
       remoteHashes: this.#remoteHashes,
       clientBuffers: this.#ports?.clientBuffers,
+      spooling: this.#openSpooling(config),
       inspect: (state) => this.#inspect(config, opened, state),
       fatal: this.#fail,
     });
+  }
+
+  #openSpooling({ dataDir, memory }: Config): Spooling {
+    const files = new SpoolFiles(resolve(dataDir, 'member'), {
+      scheduler: realScheduler,
+      logger: this.#logger.named('storage'),
+      freeBytes: freeBytesAsync,
+    });
+    this.#spoolFiles = files;
+    // Half, because the response is copied on its way to a connection thread.
+    return { memoryBytesMax: memory.shares.ranges / 2, files };
   }
 
   /** The file that a stopped member leaves to a real etcd. */

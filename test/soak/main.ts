@@ -4,6 +4,7 @@
  * settles too high.
  */
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -37,6 +38,7 @@ const ownFlags = ['--memory-budget=1GiB', '--connection-threads=2', `--backup-ur
 const flags = ['--auth-token-ttl=86400', ...(kind === 'etcd' ? [] : ownFlags)];
 const cluster = await LiveCluster.start(3, { kind, flags });
 const stop = new AbortController();
+setMaxListeners(Infinity, stop.signal);
 const counts = new Map<string, number>();
 try {
   await enableAuth();

@@ -7,7 +7,7 @@ const PREFIX_BYTES = 5;
 
 export interface FlowCall {
   readonly stream: ClientHttp2Stream;
-  /** Resolves to `ok`, `status <gRPC code>` or `reset <HTTP/2 code>`. */
+  /** Resolves to `ok`, `status <gRPC code>: <message>` or `reset <HTTP/2 code>`. */
   readonly outcome: Promise<string>;
 }
 
@@ -34,13 +34,17 @@ export class FlowClient {
     if (onMessage === undefined) stream.resume();
     else readMessages(stream, (bytes) => onMessage(decodeResponse(path, bytes)));
     let status: unknown;
-    const note = (fields: Fields): void => void (status ??= fields['grpc-status']);
+    let message: unknown;
+    const note = (fields: Fields): void => {
+      status ??= fields['grpc-status'];
+      message ??= fields['grpc-message'];
+    };
     stream.on('response', note).on('trailers', note);
     stream.on('error', () => undefined);
     const outcome = new Promise<string>((resolve) =>
       stream.on('close', () => {
         if (typeof status !== 'string') resolve(`reset ${stream.rstCode}`);
-        else resolve(status === '0' ? 'ok' : `status ${status}`);
+        else resolve(status === '0' ? 'ok' : `status ${status}: ${String(message)}`);
       }),
     );
     return { stream, outcome };

@@ -6,9 +6,9 @@
  * A record is four 32-bit words in native byte order (kind, call ID, argument, body length), then
  * the body, padded to a multiple of 4 bytes. The records of one call are:
  *
- * - to the main thread: [CALLER] [TIMEOUT] OPEN, then any of MESSAGE, HALF_CLOSE, CREDIT and
+ * - to the main thread: [CALLER] [TIMEOUT] OPEN, then any of MESSAGE, HALF_CLOSE, CREDIT, PART and
  *   CANCEL;
- * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN and CREDIT, then
+ * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN, PART and CREDIT, then
  *   exactly one of REPLY, FAIL and END.
  *
  * Streams have credit-based flow control in each direction, like HTTP/2. It is counted in *weight*:
@@ -52,12 +52,17 @@ export const Relayed = {
   SHARED: 10,
   /** From the main thread, for the request log: the call has changed keys. */
   CHANGED: 11,
+  /**
+   * From the main thread, the body is the argument of `sendPart`. Back to it, without a body: there
+   * is room for the next part.
+   */
+  PART: 12,
   /** From the main thread; completes the call. Body: the response. */
-  REPLY: 12,
+  REPLY: 13,
   /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
-  FAIL: 13,
-  /** From the main thread; completes a stream with status OK, or acknowledges CANCEL. */
-  END: 14,
+  FAIL: 14,
+  /** From the main thread; completes a stream or the PARTs of a response with status OK, or acknowledges CANCEL. */
+  END: 15,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 

@@ -194,6 +194,8 @@ export class CallForwarder {
         return this.#sendNew(forwarded, this.#shared.take(readU32Be(body, 0)), argument);
       case Relayed.AGAIN:
         return this.#send(forwarded);
+      case Relayed.PART:
+        return this.#sendPart(forwarded, body);
       case Relayed.CREDIT:
         forwarded.inFlight -= argument;
         return updateIntake(forwarded);
@@ -209,10 +211,17 @@ export class CallForwarder {
       case Relayed.FAIL:
         return call.fail(fromJsonBytes(body) as RpcFailure);
       default:
-        // END. For a unary call it only acknowledges CANCEL.
-        if ('end' in call) (call as StreamCall).end();
+        // END, which does nothing where it acknowledges CANCEL.
+        (call as UnaryCall).end?.();
     }
   };
+
+  #sendPart(forwarded: Forwarded, part: Uint8Array): void {
+    void forwarded.call.sendPart?.(part).then((isOpen) => {
+      if (isOpen && this.#calls[forwarded.id] === forwarded)
+        this.#out.write(Relayed.PART, forwarded.id);
+    });
+  }
 
   #sendNew(forwarded: Forwarded, message: Uint8Array, messageCount: number): void {
     this.#lastMessage = message;

@@ -84,6 +84,7 @@ export class RelayServer {
     // The call may have completed while this record was in flight.
     const call = this.#scope.calls[id];
     if (kind === Relayed.CANCEL) return call?.handleCancel();
+    if (kind === Relayed.PART) return call?.handlePart();
     if (!(call instanceof RelayedStream)) return;
     if (kind === Relayed.CREDIT) call.handleCredit(argument);
     else call.take(kind === Relayed.MESSAGE ? body : undefined);

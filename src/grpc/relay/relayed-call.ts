@@ -65,6 +65,7 @@ export class RelayedCall implements UnaryCall {
   #changedKeys = false;
   #cancelListener: (() => void) | undefined = undefined;
   #endListener: (() => void) | undefined = undefined;
+  #afterPart: ((isOpen: boolean) => void) | undefined = undefined;
 
   constructor(scope: RelayScope, id: number, caller: RelayedCaller, path: string) {
     this.scope = scope;
@@ -141,6 +142,17 @@ export class RelayedCall implements UnaryCall {
     this.#close();
   }
 
+  sendPart(part: Uint8Array): Promise<boolean> {
+    if (!this.isOpen) return Promise.resolve(false);
+    this.scope.out.write(Relayed.PART, this.id, 0, part);
+    return new Promise((resolve) => (this.#afterPart = resolve));
+  }
+
+  /** Handles PART: the client has room for the next one. */
+  handlePart(): void {
+    this.#afterPart?.(true);
+  }
+
   end(): void {
     if (!this.isOpen) return;
     this.scope.out.write(Relayed.END, this.id);
@@ -176,6 +188,7 @@ export class RelayedCall implements UnaryCall {
   #close(): void {
     this.isOpen = false;
     this.scope.calls[this.id] = undefined;
+    this.#afterPart?.(false);
     this.notify(this.#endListener);
     if (this.cancelled) this.notify(this.#cancelListener);
   }

@@ -1,7 +1,11 @@
 /** The answer to a range: a RangeResponse whose rows are in their encoding already. */
 import type { Revision } from '../../base/ids.ts';
+import { type SpoolableMessage, SpooledBytes } from '../../base/spool.ts';
 import { encodeBrief, RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
-import type { RowPages } from './row-pages.ts';
+import { type RowPages, SHORT_RESPONSE_BYTES } from './row-pages.ts';
+
+/** Up to this many rows, the generated codec is fast enough. */
+const SHORT_RESPONSE_ROWS = 256;
 
 const writer = new Writer();
 
@@ -25,8 +29,9 @@ export class RangeAnswer implements RangeResponse {
     this.#rows = rows;
   }
 
-  get rowCount(): number {
-    return this.#rows.length;
+  /** Whether decoding the rows, to encode them again, would take too long for one turn. */
+  get isLong(): boolean {
+    return this.#rows.length > SHORT_RESPONSE_ROWS || this.#rows.bytes > SHORT_RESPONSE_BYTES;
   }
 
   /** The encoded KeyValue of each row. */
@@ -39,14 +44,16 @@ export class RangeAnswer implements RangeResponse {
    * The encoded response; a long one comes in pieces, which belong one behind the other. They do
    * not change any more.
    */
-  encode(): Uint8Array | readonly Uint8Array[] {
-    const rows = this.#rows.pieces();
+  encode(): SpoolableMessage {
+    const rows = this.#rows.parts();
+    const [first] = rows;
     const head = { header: this.header, kvs: [], more: false, count: 0 };
     const tail = { header: undefined, kvs: [], more: this.more, count: this.count };
-    if (rows.length > 1) return [RangeResponse.encode(head), ...rows, RangeResponse.encode(tail)];
+    if (rows.length > 1 || first instanceof SpooledBytes)
+      return [RangeResponse.encode(head), ...rows, RangeResponse.encode(tail)];
     writer.reset();
     RangeResponse.write(tail, writer);
-    if (rows[0] !== undefined) writer.fields(rows[0]);
+    if (first !== undefined) writer.fields(first);
     RangeResponse.write(head, writer);
     return writer.finishBrief();
   }

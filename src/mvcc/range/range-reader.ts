@@ -1,8 +1,11 @@
 /** Runs ranges: at once when memory has everything, else in slices off the main thread. */
 import type { Revision } from '../../base/ids.ts';
+import type { Spool } from '../../base/spool.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
+import type { Caller } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
+import type { SliceRunner } from '../slice-runner.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
 import type { TxnSlice } from '../txn/txn-slice.ts';
@@ -10,7 +13,7 @@ import type { PinnedState } from '../write-buffer.ts';
 import type { RangeAnswer } from './range-answer.ts';
 import { RangeBudget, type RangeTicket } from './range-budget.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
-import { SliceQueue } from './slice-queue.ts';
+import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
 
 /** Rows of the first fetch of a range. Later ones grow as long as they stay small in bytes. */
 const FETCH_ROWS_FIRST = 16;
@@ -21,8 +24,6 @@ const POINT_READS_AHEAD = 32;
 export const PAGE_ROWS_MAX = 1024;
 /** The part of the budget that is for pages. */
 const PAGES_FRACTION = 1 / 4;
-/** A response of up to this length never waits for room in the client buffers. */
-export const SHORT_RESPONSE_BYTES = 60_000;
 
 interface OpenRead {
   readonly scan: RangeScan;
@@ -37,6 +38,7 @@ export interface RangeReaderParts {
   /** Bytes that unfinished ranges may hold together. */
   readonly bytesMax: number;
   readonly sliceKeysMax: number;
+  readonly slices: SliceRunner;
 }
 
 /** At once if memory has everything, and the response need not wait. */
@@ -49,7 +51,7 @@ export class RangeReader {
   readonly #revisions: RevisionState;
   readonly #pages: RangeBudget;
   readonly #lists: RangeBudget;
-  readonly #slices: SliceQueue;
+  readonly #slices: SliceRunner;
   /** Reads that have yielded their turn and are not complete yet. */
   readonly #open = new Set<Pick<RangeQuery, 'revision'>>();
   #pointReads = 0;
@@ -58,7 +60,7 @@ export class RangeReader {
   constructor(
     ports: StorePorts,
     values: StoredValues,
-    { revisions, bytesMax, sliceKeysMax }: RangeReaderParts,
+    { revisions, bytesMax, sliceKeysMax, slices }: RangeReaderParts,
   ) {
     this.#ports = ports;
     this.#values = values;
@@ -66,14 +68,22 @@ export class RangeReader {
     this.#revisions = revisions;
     this.#pages = new RangeBudget(PAGES_FRACTION * bytesMax);
     this.#lists = new RangeBudget((1 - PAGES_FRACTION) * bytesMax);
-    this.#slices = new SliceQueue(ports);
+    this.#slices = slices;
+  }
+
+  /** A spool for the response to `caller`, if it may have one. */
+  spoolFor(caller: Caller | undefined): Spool | undefined {
+    return caller === undefined || caller.readsRows === true
+      ? undefined
+      : this.#ports.responses?.spool?.();
   }
 
   /** Reads the state of this turn. Rejects with BackendError when the disk fails. */
   read(query: RangeQuery): RangeResult {
     const scan = new RangeScan(this.#sources, query);
     scan.collect(this.#ports.buffer, true);
-    if (scan.isDone && !this.#mustWait(scan, query)) return runSteps(scan.respond());
+    const isReady = scan.isDone && query.spool?.hasFile !== true && !this.#mustWait(scan, query);
+    if (isReady) return runSteps(scan.respond());
     const isPoint = query.request.rangeEnd.length === 0;
     const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#pages : this.#lists;
     const ticket = budget.enter();
@@ -91,14 +101,6 @@ export class RangeReader {
     if (budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, { budget, ticket });
     // A range must not hold memory during a long wait, so this one starts from scratch after it.
     return this.#readOn(new RangeScan(this.#sources, query), query, { budget, ticket });
-  }
-
-  /** Reads a single key within this turn, for apply: blocks if its value is not in memory. */
-  readNow(query: RangeQuery): RangeAnswer {
-    const scan = new RangeScan(this.#sources, query);
-    scan.collect(this.#ports.buffer, true);
-    scan.settle(scan.misses.map((at) => this.#values.fromDisk(at)));
-    return runSteps(scan.respond());
   }
 
   /**
@@ -120,10 +122,11 @@ export class RangeReader {
       }
       scan.settle(fetched);
       if (scan.isDone) break;
+      scan.offerRows();
       yield* slice.pause();
     }
     const answer = yield* slice.run(scan.respond());
-    slice.add(answer.count, scan.bytesHeld);
+    slice.add(answer.count, scan.bytes);
     return answer;
   }
 
@@ -173,6 +176,8 @@ export class RangeReader {
     try {
       if (scan.misses.length > 0) await this.#fetchMisses(read);
       while (!scan.isDone && !isCancelled(query)) {
+        scan.offerRows();
+        if (query.spool?.written !== undefined) await query.spool.written;
         await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
@@ -184,6 +189,7 @@ export class RangeReader {
       if (isCancelled(query)) return cancelled();
       const answer = await runInTurns(scan.respond(), nextSlice);
       // It keeps its ticket meanwhile, so that further ranges wait too.
+      if (query.spool?.written !== undefined) await query.spool.written;
       if (this.#mustWait(scan, query)) {
         const isAbandoned = (): boolean => isCancelled(query) || this.#isEnding;
         await this.#ports.responses?.wait(scan.bytesHeld, isAbandoned);

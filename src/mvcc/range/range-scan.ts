@@ -7,6 +7,7 @@ import { assert } from '../../base/assert.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { copyBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Spool } from '../../base/spool.ts';
 import { KeyValue, type RangeRequest, SortTarget } from '../../pb/index.ts';
 import {
   type KeyIndex,
@@ -60,6 +61,8 @@ export interface RangeQuery {
   readonly part: RangePart | undefined;
   /** Undefined for the member's own reads. */
   readonly caller?: Caller | undefined;
+  /** Takes the rows if they do not fit into memory. The ranges of a txn share one. */
+  readonly spool?: Spool | undefined;
 }
 
 export interface RangeSources {
@@ -158,8 +161,18 @@ export class RangeScan {
   }
 
   /** Bytes of all rows so far. */
-  get bytesHeld(): number {
+  get bytes(): number {
     return this.#rows.bytes + this.#unsortedBytes;
+  }
+
+  /** Those that stay in memory. */
+  get bytesHeld(): number {
+    return this.bytes - (this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0);
+  }
+
+  /** Gives the rows so far to the query's spool. The scan cannot be started from scratch after that. */
+  offerRows(): void {
+    this.#rows.offerTo(this.#query.spool);
   }
 
   /**
@@ -308,7 +321,7 @@ export class RangeScan {
 
   #endSlice(): void {
     this.#sliceBytes = 0;
-    if (this.bytesHeld >= this.#bytesMax) this.#rest = undefined;
+    if (this.bytes >= this.#bytesMax) this.#rest = undefined;
   }
 
   #settleRow(row: Uint8Array): void {
@@ -344,6 +357,7 @@ export class RangeScan {
   *respond(): Generator<undefined, RangeAnswer> {
     assert(this.isDone, 'everything is collected and settled');
     if (this.#unsorted !== undefined) yield* this.#answerSorted(this.#unsorted);
+    this.offerRows();
     const { current } = this.#query;
     return new RangeAnswer(this.#rows, { current, more: this.#isCut, count: this.#count });
   }
@@ -354,6 +368,7 @@ export class RangeScan {
     for (const [i, row] of sorted.entries()) {
       if (this.#isCut) return;
       if (this.#rows.bytes >= sliceEnd) {
+        this.offerRows();
         yield;
         sliceEnd = this.#rows.bytes + SLICE_BYTES_MAX;
       }

@@ -3,9 +3,11 @@
  * of a RangeResponse. So an answer of any length is no more than a few objects, and is never put
  * together. A long row that lasts as it is stays where it is, between two pieces of a page.
  */
+import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { isInMemory, type Part, type Spool, settleParts } from '../../base/spool.ts';
 import { RangeResponse } from '../../pb/index.ts';
 import { valueEnd, valueStart } from './value-field.ts';
 
@@ -21,11 +23,18 @@ const PREFIX_BYTES_MAX = 6;
 /** Up to so many bytes are copied one by one: that takes less time than making a view of them. */
 const SHORT_BYTES = 64;
 
+/** A response of up to this length is never spooled, and never waits for room in the client buffers. */
+export const SHORT_RESPONSE_BYTES = 60_000;
+
 export class RowPages {
   /** Rows added. */
   length = 0;
   /** Bytes of the rows, with what stands before each. */
   bytes = 0;
+  /** Bytes of the rows that were given to a spool. */
+  spooledBytes = 0;
+  /** Those rows, which precede `#pieces`. */
+  #spooled: Part[] | undefined;
   readonly #pieces: Uint8Array[] = [];
   #page: Uint8Array = EMPTY_BYTES;
   /** `[start, fill)` is the part of the page that is filled and not in `#pieces` yet. */
@@ -71,10 +80,28 @@ export class RowPages {
     this.#copy(row, 0, end);
   }
 
-  /** The encoded rows, in order. Nothing is added afterwards. */
-  pieces(): readonly Uint8Array[] {
+  /** Gives the rows so far to `spool`, unless all of them together are short. */
+  offerTo(spool: Spool | undefined): void {
+    if (spool === undefined || this.bytes <= SHORT_RESPONSE_BYTES) return;
     this.#endPiece();
-    return this.#pieces;
+    this.#spooled ??= [];
+    for (const part of spool.add(this.#pieces.splice(0))) this.#spooled.push(part);
+    this.spooledBytes = this.bytes;
+  }
+
+  /** The encoded rows, in order. Nothing is added afterwards. */
+  parts(): readonly Part[] {
+    this.#endPiece();
+    return this.#spooled === undefined
+      ? this.#pieces
+      : [...settleParts(this.#spooled), ...this.#pieces];
+  }
+
+  /** As {@link parts}, for rows that are not in a file. */
+  pieces(): readonly Uint8Array[] {
+    const parts = this.parts();
+    assert(isInMemory(parts), 'spooled rows are only sent');
+    return parts as readonly Uint8Array[];
   }
 
   /** The encoded KeyValue of each row. */

@@ -1,5 +1,4 @@
 /** Evaluates the compares of a txn against the newest state. */
-import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -24,32 +23,24 @@ export class CompareEvaluator {
     this.#counters = counters;
   }
 
-  /** Whether all compares of single keys hold. Blocks where it needs a value that is not in memory. */
-  holdAll(compares: readonly Compare[]): boolean {
-    return compares.every((compare) => {
-      assert(compare.rangeEnd.length === 0, 'compares of ranges run in slices');
-      this.#counters.ranges++;
-      return this.#holdsForKey(compare);
-    });
-  }
-
-  /** As {@link holdAll}, and for ranges too, in a write txn: the state must not change between the steps. */
-  *holdAllInSlices(compares: readonly Compare[], slice: TxnSlice): Steps<boolean> {
+  /** Whether all compares of a write txn hold. The state must not change between the steps. */
+  *holdAll(compares: readonly Compare[], slice: TxnSlice): Steps<boolean> {
     for (const compare of compares) {
       if (slice.isFull) yield* slice.pause();
       slice.add(1);
-      this.#counters.ranges++;
       const range = keyOrSpan(compare.key, compare.rangeEnd);
       const holds =
         range.kind === 'span'
           ? yield* this.#holdsInSpan(compare, range.span, slice)
-          : this.#holdsForKey(compare);
+          : this.holdsForKey(compare);
       if (!holds) return false;
     }
     return true;
   }
 
-  #holdsForKey(compare: Compare): boolean {
+  /** For a compare of a single key. Blocks if it needs a value that is not in memory. */
+  holdsForKey(compare: Compare): boolean {
+    this.#counters.ranges++;
     const slot = this.#index.find(compare.key);
     const isLive = slot !== NO_SLOT && this.#index.isLive(slot);
     return this.#holdsFor(isLive ? slot : NO_SLOT, compare);
@@ -57,6 +48,7 @@ export class CompareEvaluator {
 
   /** Whether the compare holds for all keys of a span. An empty span counts as one missing key. */
   *#holdsInSpan(compare: Compare, { start, end }: KeySpan, slice: TxnSlice): Steps<boolean> {
+    this.#counters.ranges++;
     const index = this.#index;
     const readsRows = readsRow(compare);
     let slots = index.liveSlots({ start, end }, COMPARE_SLICE_KEYS);

@@ -3,7 +3,8 @@
  * already; the generated codecs would handle each row again, all in one turn.
  */
 import { concatBytes } from '../../base/bytes.ts';
-import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
+import { lengthOf } from '../../base/chunks.ts';
+import { BLOCK_BYTES, type Part, type Spool, type SpoolableMessage } from '../../base/spool.ts';
 import {
   DeleteRangeResponse,
   encodeBrief,
@@ -23,19 +24,23 @@ const OP_RANGE_TAG = 0x0a;
 const OP_DELETE_TAG = 0x1a;
 const OP_TXN_TAG = 0x22;
 
-/** Up to this many rows, the generated codec is fast enough. */
-export const SHORT_RESPONSE_ROWS = 256;
-
 const writer = new Writer();
 
-/** The response to a delete of many keys with `prev_kv`, whose rows are encoded already. */
-export class LongDeleteResponse implements DeleteRangeResponse {
+/** The response to a delete of a range with `prev_kv`, whose rows are encoded already. */
+export class PrevKvsResponse implements DeleteRangeResponse {
   header: ResponseHeader | undefined;
   readonly #rows = new RowPages(PREV_KVS_TAG);
+  readonly #spool: Spool | undefined;
+
+  constructor(spool: Spool | undefined) {
+    this.#spool = spool;
+  }
 
   /** Adds the encoded KeyValue of a deleted key; about `follow` more come after it. */
   add(prevKv: Uint8Array, follow: number): void {
-    this.#rows.add(prevKv, follow);
+    const rows = this.#rows;
+    rows.add(prevKv, follow);
+    if (follow === 0 || rows.bytes - rows.spooledBytes >= BLOCK_BYTES) rows.offerTo(this.#spool);
   }
 
   get deleted(): number {
@@ -46,9 +51,9 @@ export class LongDeleteResponse implements DeleteRangeResponse {
     return DeleteRangeResponse.decode(concatBytes(this.#rows.pieces())).prevKvs;
   }
 
-  encode(): Chunks {
+  encode(): readonly Part[] {
     const head = { header: this.header, deleted: this.deleted, prevKvs: [] };
-    return [DeleteRangeResponse.encode(head), ...this.#rows.pieces()];
+    return [DeleteRangeResponse.encode(head), ...this.#rows.parts()];
   }
 }
 
@@ -56,7 +61,7 @@ export class LongDeleteResponse implements DeleteRangeResponse {
 export function encodeResponse<T extends object>(
   codec: MessageCodec<T>,
   response: T,
-): MaybeChunked {
+): SpoolableMessage {
   return isLong(response) ? chunksOf(response) : encodeBrief(codec, response);
 }
 
@@ -67,8 +72,8 @@ export function responseBytes<T extends object>(codec: MessageCodec<T>, response
 
 function isLong(response: object): boolean {
   if ('responses' in response) return (response as TxnResponse).responses.some(isLongOp);
-  if (response instanceof RangeAnswer) return response.rowCount > SHORT_RESPONSE_ROWS;
-  return response instanceof LongDeleteResponse;
+  if (response instanceof RangeAnswer) return response.isLong;
+  return response instanceof PrevKvsResponse;
 }
 
 function isLongOp({ responseRange, responseDeleteRange, responseTxn }: ResponseOp): boolean {
@@ -77,8 +82,8 @@ function isLongOp({ responseRange, responseDeleteRange, responseTxn }: ResponseO
 }
 
 /** The encoding of a response that {@link isLong}. */
-function chunksOf(response: object): Chunks {
-  if (response instanceof RangeAnswer || response instanceof LongDeleteResponse) {
+function chunksOf(response: object): readonly Part[] {
+  if (response instanceof RangeAnswer || response instanceof PrevKvsResponse) {
     return [response.encode()].flat();
   }
   const { header, succeeded, responses } = response as TxnResponse;
@@ -86,7 +91,7 @@ function chunksOf(response: object): Chunks {
   return [head, ...responses.flatMap((op) => delimited(RESPONSES_TAG, opChunks(op)))];
 }
 
-function opChunks(op: ResponseOp): Chunks {
+function opChunks(op: ResponseOp): readonly Part[] {
   if (!isLongOp(op)) return [ResponseOp.encode(op)];
   const { responseRange, responseDeleteRange, responseTxn } = op;
   if (responseRange !== undefined) return delimited(OP_RANGE_TAG, chunksOf(responseRange));
@@ -95,7 +100,10 @@ function opChunks(op: ResponseOp): Chunks {
 }
 
 /** A field with a length prefix, whose value is `chunks`. */
-export function delimited(tag: number, chunks: Chunks): Chunks {
+export function delimited<Chunk extends Part>(
+  tag: number,
+  chunks: readonly Chunk[],
+): (Uint8Array | Chunk)[] {
   writer.reset();
   writer.uint32(lengthOf(chunks));
   writer.tag(tag);

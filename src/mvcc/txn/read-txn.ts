@@ -2,6 +2,7 @@
 import { defined } from '../../base/assert.ts';
 import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Spool } from '../../base/spool.ts';
 import {
   type Compare,
   KeyValue,
@@ -41,6 +42,8 @@ interface ComparedPart {
 interface Reading {
   readonly revision: Revision;
   readonly caller: Caller | undefined;
+  /** For the response; compares decode their rows. */
+  readonly spool?: Spool | undefined;
 }
 
 export class ReadTxns {
@@ -58,9 +61,10 @@ export class ReadTxns {
   /** A compare of a single key blocks if it needs a value that is not in memory. */
   serve(request: TxnRequest, caller: Caller | undefined): Response | Promise<Response> {
     if (comparesRange(request)) return this.#serveInSlices(request, caller);
-    const { counters, revisions } = this.#parts;
+    const { compares, counters, revisions } = this.#parts;
     counters.begin();
-    const decided = this.#executor.decide(request);
+    const succeeded = request.compare.every((compare) => compares.holdsForKey(compare));
+    const decided = { succeeded, ops: succeeded ? request.success : request.failure, nested: [] };
     const mistake = this.#executor.check(decided);
     if (mistake === undefined) counters.ranges += decided.ops.length;
     counters.end();
@@ -170,9 +174,10 @@ export class ReadTxns {
     { succeeded, ops }: { succeeded: boolean; ops: readonly RequestOp[] },
     { revision, caller }: Reading,
   ): Response | Promise<Response> {
+    const spool = this.#parts.ranges.spoolFor(caller);
     const reads = ops
       .map(rangeOf)
-      .map((range) => this.#read(range, { revision: revisionOf(range, revision), caller }));
+      .map((range) => this.#read(range, { revision: revisionOf(range, revision), caller, spool }));
     const respond = (ranges: readonly OrMvccError<RangeResponse>[]): Response => {
       const responses: ResponseOp[] = [];
       for (const range of ranges) {
@@ -188,9 +193,13 @@ export class ReadTxns {
       : Promise.all(reads.map(async (read) => read)).then(respond);
   }
 
-  #read(request: RangeRequest, { revision, caller }: Reading, part?: RangePart): RangeResult {
+  #read(
+    request: RangeRequest,
+    { revision, caller, spool }: Reading,
+    part?: RangePart,
+  ): RangeResult {
     const { ranges, revisions } = this.#parts;
-    return ranges.read({ request, revision, current: revisions.current, part, caller });
+    return ranges.read({ request, revision, current: revisions.current, part, caller, spool });
   }
 }
 

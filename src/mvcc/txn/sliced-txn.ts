@@ -1,11 +1,12 @@
 /**
- * Applies an entry that reads or deletes any number of keys, in slices, so that the member keeps
+ * Applies a txn, or an entry that deletes any number of keys, in slices, so that the member keeps
  * sending heartbeats and serving reads meanwhile. An entry that fits into one slice takes no step.
  *
  * No other entry is applied between the slices, so live slots stay valid and compares stay true.
  */
 import { compareBytes } from '../../base/bytes.ts';
 import { sortInSlices } from '../../base/sliced-sort.ts';
+import type { Spool } from '../../base/spool.ts';
 import type { Steps } from '../../base/steps.ts';
 import {
   type DeleteRangeRequest,
@@ -21,10 +22,13 @@ import {
 import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
-import { LongDeleteResponse, SHORT_RESPONSE_ROWS } from './long-responses.ts';
+import { PrevKvsResponse } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
 import type { WriteTxn } from './write-txn.ts';
+
+/** An entry is applied to its end, even if its client gives up. */
+const WAITING_CLIENT = { cancelled: false };
 
 /** Applies one entry: one of the public methods is called, once, and commits the txn. */
 export class SlicedTxn {
@@ -32,6 +36,7 @@ export class SlicedTxn {
   readonly #parts: ExecutorParts;
   readonly #txn: WriteTxn;
   readonly #slice: TxnSlice;
+  #spool: Spool | undefined;
 
   constructor(executor: TxnExecutor, txn: WriteTxn, sliceKeysMax: number) {
     this.#executor = executor;
@@ -88,7 +93,7 @@ export class SlicedTxn {
   }
 
   *#decide({ compare, success, failure }: TxnRequest): Steps<DecidedTxn> {
-    const succeeded = yield* this.#parts.compares.holdAllInSlices(compare, this.#slice);
+    const succeeded = yield* this.#parts.compares.holdAll(compare, this.#slice);
     const ops = succeeded ? success : failure;
     const nested: (DecidedTxn | undefined)[] = [];
     for (const { requestTxn } of ops) {
@@ -99,58 +104,59 @@ export class SlicedTxn {
 
   *#execute({ succeeded, ops, nested }: DecidedTxn): Steps<TxnResponse> {
     const responses: ResponseOp[] = [];
-    for (const [i, op] of ops.entries()) {
+    for (let at = 0; at < ops.length; at++) {
       if (this.#slice.isFull) yield* this.#slice.pause();
-      responses.push(yield* this.#executeOp(op, nested[i]));
+      const { requestRange, requestPut, requestDeleteRange } = ops[at] as RequestOp;
+      const decided = nested[at];
+      const response = ResponseOp.create();
+      this.#slice.add(1);
+      if (decided !== undefined) response.responseTxn = yield* this.#execute(decided);
+      else if (requestRange !== undefined) {
+        if (this.#txn.isAwaited) response.responseRange = yield* this.#range(requestRange);
+      } else if (requestPut !== undefined) {
+        response.responsePut = this.#executor.put(requestPut, this.#txn);
+      } else if (requestDeleteRange !== undefined) {
+        response.responseDeleteRange = yield* this.#deleteRange(requestDeleteRange);
+      }
+      responses.push(response);
     }
+    // The outermost header is filled in at the end; those of nested txns stay empty.
     return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
   }
 
-  *#executeOp(op: RequestOp, nested: DecidedTxn | undefined): Steps<ResponseOp> {
-    if (nested !== undefined) {
-      return ResponseOp.create({ responseTxn: yield* this.#execute(nested) });
-    }
-    if (op.requestRange !== undefined && this.#txn.isAwaited) {
-      return ResponseOp.create({ responseRange: yield* this.#range(op.requestRange) });
-    }
-    if ((op.requestRange ?? op.requestPut) === undefined && op.requestDeleteRange !== undefined) {
-      const responseDeleteRange = yield* this.#deleteRange(op.requestDeleteRange);
-      return ResponseOp.create({ responseDeleteRange });
-    }
-    this.#slice.add(1);
-    return this.#executor.executeOp(op, undefined, this.#txn);
+  #range(request: RangeRequest): Steps<RangeResponse> {
+    const { counters, ranges } = this.#parts;
+    counters.ranges++;
+    const current = this.#txn.revision;
+    const revision = request.revision > 0 ? request.revision : current;
+    const query = { request, revision, current, part: undefined, spool: this.#spoolOfResponse() };
+    return ranges.readInSlices(query, this.#slice);
   }
 
-  *#range(request: RangeRequest): Steps<RangeResponse> {
-    const query = this.#executor.countedQuery(request, this.#txn);
-    return yield* this.#parts.ranges.readInSlices(query, this.#slice);
+  #spoolOfResponse(): Spool | undefined {
+    return (this.#spool ??= this.#parts.ranges.spoolFor(WAITING_CLIENT));
   }
 
   *#deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
     const [txn, slice] = [this.#txn, this.#slice];
     const range = keyOrSpan(request.key, request.rangeEnd);
-    if (range.kind === 'key') {
-      slice.add(1);
-      return this.#executor.deleteKey(request, txn);
-    }
+    if (range.kind === 'key') return this.#executor.deleteKey(request, txn);
     this.#executor.countDelete(request);
     const { index } = this.#parts;
     const deleted = index.countLive(range.span);
-    const wantsPrevKvs = request.prevKv && txn.isAwaited;
-    const long =
-      wantsPrevKvs && deleted > SHORT_RESPONSE_ROWS ? new LongDeleteResponse() : undefined;
-    const response = long ?? DeleteRangeResponse.create({ deleted });
+    const withPrevKvs =
+      request.prevKv && txn.isAwaited ? new PrevKvsResponse(this.#spoolOfResponse()) : undefined;
     for (let left = deleted; left > 0; ) {
       // Deleted keys are no longer live, so each search may begin at the start of the span.
       for (const slot of index.liveSlots(range.span, slice.keysMax)) {
         if (slice.isFull) yield* slice.pause();
         left--;
-        if (long !== undefined) long.add(txn.value(slot), left);
-        else if (wantsPrevKvs) response.prevKvs.push(txn.value(slot));
+        withPrevKvs?.add(txn.value(slot), left);
         txn.delete(slot);
         slice.add(1);
       }
     }
+    const response = withPrevKvs ?? DeleteRangeResponse.create({ deleted });
     response.header = ResponseHeader.create({ revision: txn.revision });
     return response;
   }

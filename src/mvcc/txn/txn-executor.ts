@@ -1,5 +1,5 @@
 /**
- * Runs the operations of one applied entry, alone or in a txn. Everything that can fail is
+ * Checks the operations of one applied entry, and runs those on single keys. Everything that can fail is
  * checked before the first write, so that a failing entry changes nothing on any member.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -12,15 +12,11 @@ import {
   type RangeRequest,
   type RequestOp,
   ResponseHeader,
-  ResponseOp,
-  type TxnRequest,
-  TxnResponse,
 } from '../../pb/index.ts';
 import { MvccError } from '../errors.ts';
 import { type KeyIndex, NO_SLOT, type Slot } from '../key-index.ts';
 import type { LeaseAttacher } from '../ports.ts';
 import type { RangeReader } from '../range/range-reader.ts';
-import type { RangeQuery } from '../range/range-scan.ts';
 import { type RevisionState, unreadable } from '../revision-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { CompareEvaluator } from './compare-evaluator.ts';
@@ -48,16 +44,6 @@ export class TxnExecutor {
 
   constructor(parts: ExecutorParts) {
     this.parts = parts;
-  }
-
-  /** Chooses branches, nested ones too, by the state before the txn. */
-  decide(request: TxnRequest): DecidedTxn {
-    const succeeded = this.parts.compares.holdAll(request.compare);
-    const ops = succeeded ? request.success : request.failure;
-    const nested = ops.map(({ requestTxn }) =>
-      requestTxn === undefined ? undefined : this.decide(requestTxn),
-    );
-    return { succeeded, ops, nested };
   }
 
   /** The mistake of the first operation on the chosen path that cannot run. */
@@ -99,44 +85,6 @@ export class TxnExecutor {
     if (!ignoreValue && !ignoreLease) return undefined;
     if (this.#liveSlot(key) !== NO_SLOT) return undefined;
     return new MvccError('MVCC_KEY_NOT_FOUND', 'ignore_value or ignore_lease on a missing key');
-  }
-
-  /** Runs a checked txn on single keys, in this turn. `SlicedTxn` runs all others. */
-  execute(decided: DecidedTxn, txn: WriteTxn): TxnResponse {
-    const responses = decided.ops.map((op, i) => this.executeOp(op, decided.nested[i], txn));
-    // The outermost header is filled in at the end; those of nested txns stay empty.
-    return TxnResponse.create({
-      header: ResponseHeader.create(),
-      succeeded: decided.succeeded,
-      responses,
-    });
-  }
-
-  executeOp(op: RequestOp, nested: DecidedTxn | undefined, txn: WriteTxn): ResponseOp {
-    if (nested !== undefined) {
-      return ResponseOp.create({ responseTxn: this.execute(nested, txn) });
-    }
-    if (op.requestRange !== undefined) {
-      if (!txn.isAwaited) return ResponseOp.create();
-      const query = this.countedQuery(op.requestRange, txn);
-      return ResponseOp.create({ responseRange: this.parts.ranges.readNow(query) });
-    }
-    if (op.requestPut !== undefined) {
-      return ResponseOp.create({ responsePut: this.put(op.requestPut, txn) });
-    }
-    if (op.requestDeleteRange !== undefined) {
-      const response = this.deleteKey(op.requestDeleteRange, txn);
-      return ResponseOp.create({ responseDeleteRange: response });
-    }
-    return ResponseOp.create();
-  }
-
-  /** Resolves the revision of a range in `txn`, and counts the range for the metrics. */
-  countedQuery(request: RangeRequest, txn: WriteTxn): RangeQuery {
-    this.parts.counters.ranges++;
-    const current = txn.revision;
-    const revision = request.revision > 0 ? request.revision : current;
-    return { request, revision, current, part: undefined };
   }
 
   /** Runs a checked put. */

@@ -1,11 +1,12 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Spool } from '../../base/spool.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { storedKey } from '../backend/stored-key.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import { PASS_REVISIONS_MAX } from './catch-up-queue.ts';
-import { EventBatches } from './event-batches.ts';
+import { EventBatches, STEP_EVENTS_MAX } from './event-batches.ts';
 import { WatchEvent } from './watch-event.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
@@ -24,8 +25,6 @@ export const RESPONSE_REVISIONS_MAX = 1000;
  * Bytes of values that one read asks history for; a pass over small values needs no second read.
  */
 const READ_BYTES_MAX = 2 * 1024 * 1024;
-/** Events of a long revision whose `prev_kv` is read, or that are encoded, in one turn. */
-const SLICE_EVENTS_MAX = 1024;
 
 /** Values for `prev_kv` that a pass looks up at first. */
 const LOOKUPS_FIRST = 8;
@@ -63,15 +62,21 @@ export class CatchUpPass {
   readonly #index: WatcherIndex = new WatcherIndex();
   readonly #batches: EventBatches = new EventBatches(this.#index);
   readonly #bytesMax: number;
+  readonly #spool: Spool | undefined;
   #lookupsMax = LOOKUPS_FIRST;
   /** The stretch collected so far is [start, end). */
   #start: Revision = Number.MAX_SAFE_INTEGER;
   #end: Revision = 0;
+  /** Above 0 if the revision `#end` is collected up to this sub-revision. */
+  #endSub = 0;
   #bytes = 0;
-  /** Whether the pass has met a revision of more than `LONG_REVISION_ROWS` changes. */
+  /** Bytes of the events, each counted once. */
+  #heldBytes = 0;
+  /** Whether the pass has met a revision with too many changes or bytes for one turn. It is the last. */
   #isLong = false;
 
-  constructor(groups: WatcherGroups, history: () => History, bytesMax: number) {
+  constructor(groups: WatcherGroups, history: () => History, bytesMax: number, spool?: Spool) {
+    this.#spool = spool;
     this.#bytesMax = bytesMax;
     this.#groups = groups;
     this.#history = history;
@@ -83,11 +88,11 @@ export class CatchUpPass {
     try {
       while (this.#wantsMore()) {
         const to = this.#readEnd();
-        const rows = this.#history().changes(this.#end, to, this.#readBytesMax);
+        const rows = this.#history().changes(this.#end, to, this.#readBytesMax, this.#endSub);
         for (const wait of this.#collect(rows instanceof Promise ? await rows : rows, to))
           await wait;
       }
-      if (this.#isLong) await this.#encodeInSlices();
+      if (this.#isLong) for (const wait of this.#encode()) await wait;
     } catch (error) {
       for (const reader of this.#readers.keys())
         if (reader.state === 'reading') this.#groups.place(reader);
@@ -119,6 +124,8 @@ export class CatchUpPass {
   }
 
   #wantsMore(): boolean {
+    if (this.#endSub > 0 && this.#end >= this.#history().compactRevision) return true;
+    this.#endSub = 0;
     // Revisions that were compacted meanwhile are not read: watchers that needed them will be told.
     this.#end = Math.max(this.#end, this.#history().compactRevision);
     return (
@@ -130,7 +137,8 @@ export class CatchUpPass {
   }
 
   get #isFull(): boolean {
-    return this.#bytes >= this.#bytesMax || this.#batches.revisionsMost >= RESPONSE_REVISIONS_MAX;
+    const hasMostRevisions = this.#batches.revisionsMost >= RESPONSE_REVISIONS_MAX;
+    return this.#isLong || this.#bytes >= this.#bytesMax || hasMostRevisions;
   }
 
   /**
@@ -138,6 +146,7 @@ export class CatchUpPass {
    * watcher of every key takes no more than that.
    */
   #readEnd(): Revision {
+    if (this.#endSub > 0) return this.#end;
     const isFirst = this.#end === this.#start;
     const revisions = isFirst ? RESPONSE_REVISIONS_MAX : PASS_REVISIONS_MAX;
     return Math.min(this.#groups.revision, this.#start + revisions - 1);
@@ -147,7 +156,7 @@ export class CatchUpPass {
     return Math.min(READ_BYTES_MAX, this.#bytesMax);
   }
 
-  /** Takes whole revisions of what was read up to `to`, until the pass is full. */
+  /** Takes what was read up to `to`. A long revision is taken by itself, part by part. */
   *#collect(rows: readonly HistoryRow[], to: Revision): Waits {
     let last = this.#end;
     let bytes = 0;
@@ -155,8 +164,23 @@ export class CatchUpPass {
       assert(row.main >= last, 'watch: history is out of order');
       last = row.main;
       bytes += row.kv.length;
-      this.#isLong ||= row.sub >= LONG_REVISION_ROWS;
     }
+    if (rows.at(-LONG_REVISION_ROWS)?.main !== last) {
+      this.#endSub = 0;
+      // History was cut after the last row if it brought so much.
+      yield* this.#take(rows, bytes < this.#readBytesMax ? to + 1 : last + 1);
+    } else if (rows.length > LONG_REVISION_ROWS) {
+      yield* this.#take(rows.slice(0, -LONG_REVISION_ROWS), last);
+    } else {
+      this.#isLong = true;
+      this.#end = last;
+      this.#endSub = (rows.at(-1) as HistoryRow).sub + 1;
+      yield* this.#take(rows, last);
+    }
+  }
+
+  /** Takes the revisions of `rows` until the pass is full. If it takes all, it continues at `end`. */
+  *#take(rows: readonly HistoryRow[], end: Revision): Waits {
     let added = this.#end;
     for (let at = 0; at < rows.length; ) {
       if (this.#isLong) yield this.#history().yieldTurn();
@@ -169,16 +193,18 @@ export class CatchUpPass {
           return;
         }
         added = event.revision;
+        this.#heldBytes += event.bytes;
         this.#bytes += event.bytes * this.#batches.add(text, event);
       }
+      this.#isLong ||= this.#heldBytes > 2 * this.#bytesMax;
+      if (this.#isLong) yield* this.#encode();
     }
-    // History was cut behind the last row if it brought so much.
-    this.#end = bytes < this.#readBytesMax ? to + 1 : last + 1;
+    this.#end = end;
   }
 
   #groupAt(rows: readonly HistoryRow[], start: number): Group {
     const group: Group = { events: [], lookups: [], end: start };
-    const end = Math.min(rows.length, start + SLICE_EVENTS_MAX);
+    const end = Math.min(rows.length, start + STEP_EVENTS_MAX);
     while (group.end < end && group.lookups.length < this.#lookupsMax) {
       const row = rows[group.end++] as HistoryRow;
       const key = storedKey(row.kv);
@@ -210,18 +236,11 @@ export class CatchUpPass {
     else supply(values);
   }
 
-  /** Encodes the events of each reader, so that the delivery takes little time. */
-  async #encodeInSlices(): Promise<void> {
-    let eventsLeft = SLICE_EVENTS_MAX;
-    for (const [watcher, watcherSet] of this.#readers) {
-      const due = this.#batches.of(watcherSet)?.dueTo(watcher);
-      while (due !== undefined && watcher.state === 'reading') {
-        eventsLeft -= due.encodeAhead(watcher.options.withPrevKv, eventsLeft);
-        if (eventsLeft > 0) break;
-        await this.#history().yieldTurn();
-        eventsLeft = SLICE_EVENTS_MAX;
-      }
-    }
+  /** Encodes the events of a long pass so far, so that neither they nor the delivery take much. */
+  *#encode(): Waits {
+    for (const _ of this.#batches.encode(this.#spool)) yield this.#history().yieldTurn();
+    const written = this.#spool?.written;
+    if (written !== undefined) yield written;
   }
 
   /**
@@ -241,8 +260,10 @@ export class CatchUpPass {
   }
 
   #deliverTo(watcher: Watcher, watcherSet: WatcherSet): void {
-    const due = this.#batches.of(watcherSet)?.dueTo(watcher);
-    if (due !== undefined) watcher.outlet.deliver(watcher, this.#groups.revision, due);
+    const { encoded, byWatcherSet } = this.#batches;
+    const due = encoded?.get(watcher) ?? byWatcherSet.get(watcherSet)?.dueTo(watcher);
+    if (due !== undefined && due.count > 0)
+      watcher.outlet.deliver(watcher, this.#groups.revision, due);
     watcher.next = Math.max(watcher.next, this.#end);
   }
 }

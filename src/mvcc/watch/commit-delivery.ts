@@ -1,4 +1,5 @@
 import { CoalescedEvents } from './coalesced-events.ts';
+import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
@@ -39,6 +40,16 @@ export class CommitDelivery {
     });
   }
 
+  /** Takes the events of a commit that was suspended. Some of the watchers may have left since. */
+  addEncoded(encoded: ReadonlyMap<Watcher, EncodedEvents>): void {
+    this.release();
+    this.#groups.round(() => {
+      for (const [watcher, events] of encoded) {
+        if (watcher.state === 'synced' && events.count > 0) this.#deliverDue(watcher, events);
+      }
+    });
+  }
+
   /** Delivers the run, if there is one. To be called before a stream tells its client anything else. */
   release(): void {
     const run = this.#run;
@@ -62,7 +73,10 @@ export class CommitDelivery {
   /** Returns whether the watcher is still synced. */
   #deliver(watcher: Watcher, batch: EventBatch): boolean {
     const due = batch.dueTo(watcher);
-    if (due === undefined) return true;
+    return due === undefined || this.#deliverDue(watcher, due);
+  }
+
+  #deliverDue(watcher: Watcher, due: EventBatch | EncodedEvents): boolean {
     const { isFull } = watcher.outlet;
     if (isFull) this.#groups.fallBehind(watcher, due.firstRevision);
     else watcher.outlet.deliver(watcher, due.firstRevision, due);

@@ -1,19 +1,8 @@
 import { briefBytes } from '../../base/byte-arena.ts';
-import { concatBytes } from '../../base/bytes.ts';
-import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
 import type { Watcher, WatchId } from './watcher.ts';
-
-/** Events that were encoded ahead stay in chunks if they have more bytes than this. */
-export const JOINED_BYTES_MAX: number = 1024 * 1024;
-
-/** The first events of a batch, as they follow each other in a response. */
-interface EncodedEvents {
-  readonly parts: Uint8Array[];
-  events: number;
-}
 
 /** Events, in order, for any number of watchers: what these get alike is encoded once. */
 export class EventBatch {
@@ -23,11 +12,13 @@ export class EventBatch {
   #parts: Map<Revision, EventBatch>[] | undefined;
   #plain: EventResponses | undefined;
   #withPrevKv: EventResponses | undefined;
-  /** By `Number(withPrevKv)`. */
-  #ahead: (EncodedEvents | undefined)[] | undefined;
 
   get events(): readonly WatchEvent[] {
     return this.#events;
+  }
+
+  get count(): number {
+    return this.#events.length;
   }
 
   /** Distinct revisions of the events. */
@@ -43,26 +34,6 @@ export class EventBatch {
   add(event: WatchEvent): void {
     if (this.#events.at(-1)?.revision !== event.revision) this.#revisions++;
     this.#events.push(event);
-  }
-
-  /**
-   * Encodes up to `eventsMax` events that are not encoded yet, so that `response` need not.
-   * Returns how many.
-   */
-  encodeAhead(withPrevKv: boolean, eventsMax: number = Infinity): number {
-    const encoded = this.#encoded(withPrevKv);
-    const events = this.#events.slice(encoded.events, encoded.events + eventsMax);
-    if (events.length === 0) return 0;
-    writer.reset();
-    writeEvents(writer, events, withPrevKv);
-    encoded.parts.push(writer.finishBrief());
-    encoded.events += events.length;
-    return events.length;
-  }
-
-  #encoded(withPrevKv: boolean): EncodedEvents {
-    this.#ahead ??= [];
-    return (this.#ahead[Number(withPrevKv)] ??= { parts: [], events: 0 });
   }
 
   /** The events that are due to `watcher`, which watches their keys; undefined for none. */
@@ -85,17 +56,12 @@ export class EventBatch {
     return part;
   }
 
-  /**
-   * The response with all events that the watcher gets. Others may share it: nobody may change it.
-   * If it is in chunks, the first has the fields before the events, and the others whole events.
-   */
-  response(header: ResponseHeader, { id, options }: Watcher): MaybeChunked {
+  /** The response with all events. Others may share it: nobody may change it. */
+  response(header: ResponseHeader, { id, options }: Watcher): Uint8Array {
     const { withPrevKv } = options;
     const former = withPrevKv ? this.#withPrevKv : this.#plain;
     if (former?.header === header) return former.of(id);
-    if (this.#ahead !== undefined) this.encodeAhead(withPrevKv);
-    const events = this.#ahead === undefined ? this.#events : this.#encoded(withPrevKv);
-    const responses = new EventResponses(header, id, events, withPrevKv);
+    const responses = new EventResponses(header, id, this.#events, withPrevKv);
     if (withPrevKv) this.#withPrevKv = responses;
     else this.#plain = responses;
     return responses.of(id);
@@ -115,6 +81,19 @@ export function writeEvents(to: Writer, events: readonly WatchEvent[], withPrevK
   }
 }
 
+/** The length of each event that {@link writeEvents} has written, with its tag and its varint length. */
+export function* eventLengths(events: Uint8Array): Iterable<number> {
+  for (let start = 0; start < events.length; ) {
+    let [at, length] = [start + 1, 0];
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      byte = events[at++] as number;
+      length |= (byte & 0x7f) << shift;
+    }
+    yield at + length - start;
+    start = at + length;
+  }
+}
+
 const writer = new Writer();
 /** The head of the response being written; one object for all of them. */
 const head = WatchResponse.create();
@@ -126,33 +105,27 @@ const head = WatchResponse.create();
 class EventResponses {
   readonly header: ResponseHeader;
   readonly #firstId: WatchId;
-  readonly #first: MaybeChunked;
+  readonly #first: Uint8Array;
   /** Length of the events, with which every response ends. */
   readonly #endingBytes: number;
-  #others: Map<WatchId, MaybeChunked> | undefined;
+  #others: Map<WatchId, Uint8Array> | undefined;
 
   constructor(
     header: ResponseHeader,
     id: WatchId,
-    events: readonly WatchEvent[] | EncodedEvents,
+    events: readonly WatchEvent[],
     withPrevKv: boolean,
   ) {
     this.header = header;
     this.#firstId = id;
     writer.reset();
-    if ('parts' in events) {
-      this.#endingBytes = lengthOf(events.parts);
-      const chunks = this.#chunked(id, events.parts);
-      this.#first = this.#endingBytes > JOINED_BYTES_MAX ? chunks : concatBytes(chunks);
-      return;
-    }
     writeEvents(writer, events, withPrevKv);
     this.#endingBytes = writer.length;
     this.#writeHead(id);
     this.#first = writer.finishBrief();
   }
 
-  of(id: WatchId): MaybeChunked {
+  of(id: WatchId): Uint8Array {
     if (id === this.#firstId) return this.#first;
     this.#others ??= new Map();
     let response = this.#others.get(id);
@@ -160,20 +133,14 @@ class EventResponses {
     return response;
   }
 
-  #another(id: WatchId): MaybeChunked {
+  #another(id: WatchId): Uint8Array {
     const first = this.#first;
     writer.reset();
-    if (!(first instanceof Uint8Array)) return this.#chunked(id, first.slice(1));
     this.#writeHead(id);
     const response = briefBytes.take(writer.length + this.#endingBytes);
     response.set(writer.view());
     response.set(first.subarray(first.length - this.#endingBytes), writer.length);
     return response;
-  }
-
-  #chunked(id: WatchId, events: Chunks): Chunks {
-    this.#writeHead(id);
-    return [writer.finishBrief(), ...events];
   }
 
   #writeHead(id: WatchId): void {

@@ -1,13 +1,28 @@
+import type { Spool } from '../../base/spool.ts';
+import type { Steps } from '../../base/steps.ts';
+import { EncodedEvents } from './encoded-events.ts';
 import { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
+import type { Watcher } from './watcher.ts';
 import type { WatcherIndex, WatcherSet } from './watcher-index.ts';
 
-/** Sorts events out to the audiences of an index, whatever the number of their watchers. */
+/** Events of a long revision whose `prev_kv` is read, or that are encoded, in one step. */
+export const STEP_EVENTS_MAX = 1024;
+
+/** Watchers of the same keys that get the same bytes; `watcher` is any of them. */
+interface Form {
+  readonly watcher: Watcher;
+  readonly events: EncodedEvents;
+}
+
+/** Sorts events out to the watcher sets of an index, whatever the number of their watchers. */
 export class EventBatches {
   readonly #index: WatcherIndex;
   readonly #batches = new Map<WatcherSet, EventBatch>();
   /** Distinct revisions in the batch that has most of them. */
   revisionsMost = 0;
+  #forms: Map<WatcherSet, Form[]> | undefined;
+  #encoded: Map<Watcher, EncodedEvents> | undefined;
 
   constructor(index: WatcherIndex) {
     this.#index = index;
@@ -26,21 +41,52 @@ export class EventBatches {
     return watchers;
   }
 
-  /** Encodes the events so far in the forms that their watchers want; see `EventBatch.encodeAhead`. */
-  encodeAhead(): void {
-    for (const [{ prevKvWanted, watchers }, batch] of this.#batches) {
-      if (prevKvWanted > 0) batch.encodeAhead(true);
-      if (prevKvWanted < watchers.size) batch.encodeAhead(false);
+  /**
+   * Moves the events added so far to {@link encoded}. A watcher that joins a
+   * set after its first events were encoded gets none.
+   */
+  *encode(spool: Spool | undefined): Steps {
+    let encodedEvents = 0;
+    for (const [watcherSet, batch] of this.#batches) {
+      for (const { watcher, events } of this.#formsOf(watcherSet, batch)) {
+        const due = batch.dueTo(watcher);
+        if (due === undefined) continue;
+        events.add(due.events, watcher.outlet.readsEvents ? undefined : spool);
+        encodedEvents += due.count;
+        if (encodedEvents < STEP_EVENTS_MAX) continue;
+        encodedEvents = 0;
+        yield;
+      }
     }
+    this.#batches.clear();
   }
 
-  /** The events on keys of the audience, in the order they were added; undefined for none. */
-  of(watcherSet: WatcherSet): EventBatch | undefined {
-    return this.#batches.get(watcherSet);
+  /** The results of {@link encode}; undefined before it had any events. */
+  get encoded(): ReadonlyMap<Watcher, EncodedEvents> | undefined {
+    return this.#encoded;
   }
 
-  /** The audiences that have events, each with its events. */
+  /** The sets that have events which are not encoded, each with those events. */
   get byWatcherSet(): ReadonlyMap<WatcherSet, EventBatch> {
     return this.#batches;
+  }
+
+  #formsOf(watcherSet: WatcherSet, { firstRevision }: EventBatch): readonly Form[] {
+    this.#forms ??= new Map();
+    this.#encoded ??= new Map();
+    const known = this.#forms.get(watcherSet);
+    if (known !== undefined) return known;
+    const forms = new Map<string, Form>();
+    for (const watcher of watcherSet.watchers) {
+      const { dropsPuts, dropsDeletes, withPrevKv } = watcher.options;
+      const flags = [dropsPuts, dropsDeletes, withPrevKv, watcher.outlet.readsEvents];
+      const key = [Math.max(watcher.next, firstRevision), ...flags].join();
+      let form = forms.get(key);
+      if (form === undefined)
+        forms.set(key, (form = { watcher, events: new EncodedEvents(withPrevKv) }));
+      this.#encoded.set(watcher, form.events);
+    }
+    this.#forms.set(watcherSet, [...forms.values()]);
+    return [...forms.values()];
   }
 }

@@ -1,7 +1,9 @@
-import { type Chunks, joined, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
+import { ChunkCutter, lengthOf } from '../../base/chunks.ts';
 import type { ClusterId, MemberId, Revision, Term } from '../../base/ids.ts';
+import { joinUnspooled, type Part, type SpoolableMessage } from '../../base/spool.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
-import { type EventBatch, writeEvents } from './event-batch.ts';
+import { EncodedEvents } from './encoded-events.ts';
+import { type EventBatch, eventLengths, writeEvents } from './event-batch.ts';
 import type { Watcher } from './watcher.ts';
 
 /** The part of a response's header that tells of the member: all but the revision. */
@@ -42,16 +44,23 @@ export class ResponseEncoder {
   }
 
   /** The events for the watcher: in one message, or in several fragments if it asked for them. */
-  events(revision: Revision, watcher: Watcher, batch: EventBatch): MaybeChunked[] {
+  events(
+    revision: Revision,
+    watcher: Watcher,
+    batch: EventBatch | EncodedEvents,
+  ): SpoolableMessage[] {
     const header = this.#header(revision);
     const whole = batch.response(header, watcher);
     const { id: watchId, options } = watcher;
     const { fragmentBytesMin } = this.#options;
-    if (!options.isFragmented || batch.events.length < 2 || lengthOf(whole) < fragmentBytesMin) {
+    if (!options.isFragmented || batch.count < 2 || lengthOf(whole) < fragmentBytesMin) {
       return [whole];
     }
-    const parts = fragments(whole, WatchResponse.create({ header, watchId }), fragmentBytesMin);
-    return whole instanceof Uint8Array ? parts.map(joined) : parts;
+    const head = WatchResponse.create({ header, watchId });
+    if (batch instanceof EncodedEvents) return fragments(batch, head, fragmentBytesMin);
+    const encoded = joinUnspooled(whole).subarray(WatchResponse.encode(head).length);
+    const events = { parts: [encoded], lengths: () => eventLengths(encoded) };
+    return fragments(events, head, fragmentBytesMin).map(joinUnspooled);
   }
 
   /** A whole response for each batch, stamped with the revision of its events. */
@@ -82,36 +91,24 @@ export class ResponseEncoder {
 }
 
 /**
- * Splits `whole`, which is `head` and encoded events, into parts, all but the last marked: as many
- * events in each as keep it below `bytesMin`, but at least one.
+ * Splits events into responses, all but the last marked: as many events in each as keep it below
+ * `bytesMin`, but at least one.
  */
-function fragments(whole: MaybeChunked, head: WatchResponse, bytesMin: number): Chunks[] {
-  const lastHead = WatchResponse.encode(head);
+function fragments(
+  events: { readonly parts: readonly Part[]; lengths(): Iterable<number> },
+  head: WatchResponse,
+  bytesMin: number,
+): Part[][] {
   const markedHead = WatchResponse.encode({ ...head, fragment: true });
-  const chunks = whole instanceof Uint8Array ? [whole.subarray(lastHead.length)] : whole.slice(1);
-  const parts: Chunks[] = [];
-  let events: Uint8Array[] = [];
+  const cutter = new ChunkCutter(events.parts);
+  const responses: Part[][] = [];
   let bytes = 0;
-  for (const chunk of chunks) {
-    let from = 0;
-    for (let at = 0, end = 0; at < chunk.length; bytes += end - at, at = end) {
-      end = eventEnd(chunk, at);
-      if (bytes === 0 || markedHead.length + bytes + end - at < bytesMin) continue;
-      if (at > from) events.push(chunk.subarray(from, at));
-      parts.push([markedHead, ...events]);
-      [events, bytes, from] = [[], 0, at];
+  for (const length of events.lengths()) {
+    if (bytes > 0 && markedHead.length + bytes + length >= bytesMin) {
+      responses.push([markedHead, ...cutter.take(bytes)]);
+      bytes = 0;
     }
-    events.push(chunk.subarray(from));
+    bytes += length;
   }
-  return [...parts, [lastHead, ...events]];
-}
-
-/** The offset after the event at `start`: a tag of one byte, the length as a varint, the event. */
-function eventEnd(response: Uint8Array, start: number): number {
-  let length = 0;
-  for (let at = start + 1, shift = 0; ; at++, shift += 7) {
-    const byte = response[at] as number;
-    length |= (byte & 0x7f) << shift;
-    if (byte < 0x80) return at + 1 + length;
-  }
+  return [...responses, [WatchResponse.encode(head), ...cutter.take(bytes)]];
 }

@@ -8,6 +8,8 @@
 import { assert, defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Spool } from '../../base/spool.ts';
+import { runSteps } from '../../base/steps.ts';
 import type { Change, ChangeSink, History, Interest, ResponseRoom } from '../ports.ts';
 import { CatchUpPass, PASS_BYTES_MAX, SMALL_PASS_BYTES_MAX } from './catch-up.ts';
 import { CommitDelivery } from './commit-delivery.ts';
@@ -21,7 +23,7 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
   /** Passes are smaller while it has no room for a response of any length. */
-  readonly responses?: Pick<ResponseRoom, 'hasRoomFor'> | undefined;
+  readonly responses?: Pick<ResponseRoom, 'hasRoomFor' | 'spool'> | undefined;
 }
 
 export interface WatchCounts {
@@ -42,7 +44,7 @@ export class WatchHub implements ChangeSink {
   #history: History | undefined;
   #isReading = false;
   /** The events of the next revision, while its write is suspended. */
-  #staged: EventBatches | undefined;
+  #staged: { readonly batches: EventBatches; readonly spool: Spool | undefined } | undefined;
   /** The key of the last {@link interest}, and its text: most commits have no other. */
   #askedKey: Uint8Array | undefined;
   #askedText = '';
@@ -80,21 +82,32 @@ export class WatchHub implements ChangeSink {
   stage(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
     this.#groups.trackJoins();
-    this.#staged ??= new EventBatches(this.#groups.synced);
-    this.#addEvents(this.#staged, revision, changes);
-    this.#staged.encodeAhead();
+    this.#staged ??= {
+      batches: new EventBatches(this.#groups.synced),
+      spool: this.#responses?.spool?.(),
+    };
+    const { batches, spool } = this.#staged;
+    this.#addEvents(batches, revision, changes);
+    runSteps(batches.encode(spool));
   }
 
   committed(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
-    const staged = this.#staged;
-    this.#staged = undefined;
+    if (this.#staged !== undefined)
+      return this.#commitStaged(this.#staged.batches, revision, changes);
     this.#groups.revision = revision;
-    if (staged !== undefined) this.#groups.requeueJoined();
-    else if (changes.length === 0) return;
-    const batches = staged ?? new EventBatches(this.#groups.synced);
+    if (changes.length === 0) return;
+    const batches = new EventBatches(this.#groups.synced);
     this.#addEvents(batches, revision, changes);
     this.#commits.add(batches.byWatcherSet);
+  }
+
+  #commitStaged(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
+    this.stage(revision, changes);
+    this.#staged = undefined;
+    this.#groups.revision = revision;
+    this.#groups.requeueJoined();
+    if (batches.encoded !== undefined) this.#commits.addEncoded(batches.encoded);
   }
 
   #addEvents(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
@@ -168,11 +181,21 @@ export class WatchHub implements ChangeSink {
     try {
       const bytesMax =
         this.#responses?.hasRoomFor(Infinity) === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
-      const pass = new CatchUpPass(this.#groups, () => this.#store(), bytesMax);
+      const pass = new CatchUpPass(
+        this.#groups,
+        () => this.#store(),
+        bytesMax,
+        this.#responses?.spool?.(),
+      );
       await pass.run();
     } finally {
       this.#isReading = false;
     }
+  }
+
+  /** Resolves in a later turn, when the store's budget allows the next pass. */
+  yieldTurn(): Promise<void> {
+    return this.#store().yieldTurn();
   }
 
   #store(): History {

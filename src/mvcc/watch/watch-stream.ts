@@ -1,10 +1,11 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
-import type { MaybeChunked } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { SpoolableMessage } from '../../base/spool.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
+import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
 import { type Outlet, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
@@ -16,12 +17,14 @@ export interface ResponseSink {
    * Takes one encoded WatchResponse, whose bytes others may share; false when it wants no more
    * until {@link WatchStream.drained}. It must not call the stream or the hub from inside.
    */
-  readonly send: (response: MaybeChunked) => boolean;
+  readonly send: (response: SpoolableMessage) => boolean;
   /**
    * As `send` for each; sinks that get the same responses get the same run. A sink without it gets
    * each event while that is committed.
    */
   readonly sendMany?: ((run: ResponseRun) => boolean) | undefined;
+  /** Set by a sink that decodes the responses, so that they must not be spooled. */
+  readonly readsEvents?: boolean;
 }
 
 /** Watch id of a response that is about no watcher, or about all. */
@@ -81,6 +84,10 @@ export class WatchStream implements Outlet {
     return this.#pendingEvents;
   }
 
+  get readsEvents(): boolean {
+    return this.#sink.readsEvents === true;
+  }
+
   get takesRuns(): boolean {
     return this.#sink.sendMany !== undefined;
   }
@@ -136,10 +143,10 @@ export class WatchStream implements Outlet {
     this.#onClose(this);
   }
 
-  deliver(watcher: Watcher, revision: Revision, batch: EventBatch): void {
+  deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void {
     // The fragments of one response stay together, whatever the sink says in between.
     for (const response of this.#encoder.events(revision, watcher, batch)) this.#send(response);
-    this.#countDelivery(watcher, batch.events.length, 1);
+    this.#countDelivery(watcher, batch.count, 1);
   }
 
   deliverRun(watcher: Watcher, run: CoalescedEvents): void {
@@ -220,7 +227,7 @@ export class WatchStream implements Outlet {
     this.#send(this.#encoder.control(this.#groups.revision, fields));
   }
 
-  #send(response: MaybeChunked): void {
+  #send(response: SpoolableMessage): void {
     if (!this.#sink.send(response)) this.#isFull = true;
   }
 }

@@ -1,5 +1,6 @@
 import type { Revision } from '../../base/ids.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
+import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
 
@@ -43,8 +44,10 @@ export interface Outlet {
   /** Its watchers in state `lagging`. */
   readonly lagging: Set<Watcher>;
   /** Sends the events, at least one, in a response stamped `revision`. */
-  deliver(watcher: Watcher, revision: Revision, batch: EventBatch): void;
+  deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void;
   readonly takesRuns: boolean;
+  /** Whether its responses must not be spooled. */
+  readonly readsEvents: boolean;
   /** Sends the responses of a run that suits the watcher. */
   deliverRun(watcher: Watcher, run: CoalescedEvents): void;
   /** Tells that revisions below `compactRevision` are gone; the stream is not full. */

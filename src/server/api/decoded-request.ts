@@ -1,6 +1,6 @@
 /** Helps to write methods: decodes their requests, and answers with the outcomes of proposals. */
-import type { MaybeChunked } from '../../base/chunks.ts';
-import { RpcError, type ServiceMethod, type UnaryCall } from '../../grpc/index.ts';
+import { isInMemory, type SpoolableMessage } from '../../base/spool.ts';
+import { RpcError, type ServiceMethod, SpooledSender, type UnaryCall } from '../../grpc/index.ts';
 import { type MessageCodec, WireError, type WireErrorCode } from '../../pb/index.ts';
 import type { KeyRequest } from '../apply/key-permissions.ts';
 import type { Outcome, RequestKind, ResponseOf } from '../apply/requests.ts';
@@ -67,10 +67,17 @@ export function operationOf(method: Method, bytes: Uint8Array): KeyRequest | und
  */
 export function answer<K extends RequestKind>(
   call: UnaryCall,
-  encode: (response: ResponseOf[K]) => MaybeChunked,
+  encode: (response: ResponseOf[K]) => SpoolableMessage,
 ): (outcome: Outcome<K>) => void {
   return (outcome) => {
     if (outcome.error !== undefined) call.fail(rpcFailure(outcome.error));
-    else call.reply(encode(outcome.response));
+    else reply(call, encode(outcome.response));
   };
+}
+
+/** Completes a call with its response. A spooled one is sent as the client reads it. */
+export function reply(call: UnaryCall, response: SpoolableMessage): void {
+  if (isInMemory(response)) return call.reply(response);
+  const events = { whole: (message: Uint8Array) => call.reply(message), idle: () => call.end?.() };
+  new SpooledSender(call, events).add(response);
 }

@@ -4,7 +4,8 @@
 
 import type { AuthError, Identity } from '../../auth/index.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
-import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
+import { lengthOf } from '../../base/chunks.ts';
+import type { SpoolableMessage } from '../../base/spool.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
   type Caller,
@@ -38,7 +39,7 @@ import {
 import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
-import { answer, type ServiceEntry, unary } from './decoded-request.ts';
+import { answer, reply, type ServiceEntry, unary } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
@@ -134,19 +135,19 @@ class KvService {
 
   compact(call: UnaryCall, request: CompactionRequest): void {
     this.#member.propose('compaction', request, (outcome) => {
-      const reply = answer<'compaction'>(call, (response) =>
+      const respond = answer<'compaction'>(call, (response) =>
         this.#encoded(CompactionResponse, response),
       );
       const isCompacted = outcome.error === undefined || outcome.error.code === 'MVCC_COMPACTED';
       if (!request.physical || !isCompacted) {
-        reply(outcome);
+        respond(outcome);
         return;
       }
       // With `physical`, the answer waits until the old revisions are off the disk, even if another
       // client has asked for this compaction before.
       this.#member.store
         .compactionsSettled()
-        .then(() => reply(outcome))
+        .then(() => respond(outcome))
         .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
     });
   }
@@ -187,14 +188,14 @@ class KvService {
     if (row === undefined || isLasting(row)) return false;
     store.counters.ranges++;
     meters.ranges.ended(true, clock.monotonicMs() - startMs);
-    reply(call, encodeGetResponse(fullHeader(this.#member), row));
+    replyToRead(call, encodeGetResponse(fullHeader(this.#member), row));
     return true;
   }
 
   #respond<Response extends WithHeader>(
     call: UnaryCall,
     result: ReadResult<Response>,
-    how: { isDenied: () => boolean; encode: (response: Response) => MaybeChunked },
+    how: { isDenied: () => boolean; encode: (response: Response) => SpoolableMessage },
   ): void {
     if (result instanceof Promise) {
       result
@@ -204,14 +205,14 @@ class KvService {
         })
         .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
     } else if (result instanceof MvccError) call.fail(rpcFailure(result));
-    else reply(call, how.encode(this.#complete(result)));
+    else replyToRead(call, how.encode(this.#complete(result)));
   }
 
   /** Completes the header of a response, and encodes it. */
   #encoded<Response extends WithHeader>(
     codec: MessageCodec<Response>,
     response: Response,
-  ): MaybeChunked {
+  ): SpoolableMessage {
     return encodeResponse(codec, this.#complete(response));
   }
 
@@ -222,9 +223,9 @@ class KvService {
 }
 
 /** Sends the response to a read, and charges its bytes to the caller's rate limit. */
-function reply(call: UnaryCall, response: MaybeChunked): void {
+function replyToRead(call: UnaryCall, response: SpoolableMessage): void {
   call.charge?.(lengthOf(response));
-  call.reply(response);
+  reply(call, response);
 }
 
 function hasWritten({ responses }: TxnResponse): boolean {

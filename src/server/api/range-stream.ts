@@ -46,7 +46,13 @@ export function rangeStreamMethod(
     const mistake = checkRangeStreamRequest(request);
     if (mistake !== undefined) return call.fail(rpcFailure(mistake));
     const serve = (identity: Identity): void => {
-      const source = { member, call, identity, chunkBytes: maxRequestBytes };
+      const caller = {
+        readsRows: true,
+        get cancelled() {
+          return call.cancelled;
+        },
+      };
+      const source = { member, call: caller, identity, chunkBytes: maxRequestBytes };
       send(call, new RangeChunks(request, source)).catch((error: unknown) =>
         call.fail(unexpectedFailure(error, member)),
       );

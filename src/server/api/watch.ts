@@ -3,7 +3,8 @@ import type { AuthStore, Identity } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { type BidiCall, RpcError } from '../../grpc/index.ts';
+import { isInMemory, type SpoolableMessage } from '../../base/spool.ts';
+import { type BidiCall, RpcError, SpooledSender } from '../../grpc/index.ts';
 import type { WatchHub, WatchStream } from '../../mvcc/index.ts';
 import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
@@ -50,6 +51,8 @@ class WatchCall {
   /** A request whose answer has no room. It waits, and no further request is read. */
   #refused: WatchRequest | undefined;
   #isClosed = false;
+  /** Created for the first spooled response. */
+  #sender: SpooledSender | undefined;
   /** Set while the client has no room: tells the meters when it has. */
   #hasRoom: (() => void) | undefined;
 
@@ -63,7 +66,7 @@ class WatchCall {
     this.#ports = ports;
     const sendMany = call.sendMany?.bind(call);
     this.#stream = hub.openStream({
-      send: (response) => this.#sent(call.send(response)),
+      send: (response) => this.#sent(this.#send(response)),
       sendMany: sendMany && ((run) => this.#sent(sendMany(run))),
     });
     // Up to a tenth longer, so that streams which were opened together do not all report together.
@@ -78,6 +81,16 @@ class WatchCall {
     this.#call.onMessage((bytes) => this.#accept(bytes));
     this.#call.onDrain(() => this.#drained());
     this.#call.onCancel(() => this.#close());
+  }
+
+  #send(response: SpoolableMessage): boolean {
+    if (this.#sender?.isBusy !== true && isInMemory(response)) return this.#call.send(response);
+    this.#sender ??= new SpooledSender(this.#call, {
+      whole: (message) => this.#call.send(message),
+      idle: () => this.#drained(),
+    });
+    this.#sender.add(response);
+    return false;
   }
 
   #sent(hasRoom: boolean): boolean {
@@ -138,6 +151,7 @@ class WatchCall {
   }
 
   #drained(): void {
+    if (this.#isClosed || this.#sender?.isBusy === true) return;
     this.#hasRoom?.();
     this.#hasRoom = undefined;
     this.#stream.drained();

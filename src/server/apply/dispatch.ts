@@ -52,7 +52,7 @@ export function applyRequest(
     case 'put':
       return outcomeOf(store.put(logged.request, isAwaited));
     case 'txn':
-      return txnOutcome(store.txn(logged.request, isAwaited));
+      return slicedOutcome(store.txn(logged.request, isAwaited));
     case 'deleteRange':
       return slicedOutcome(store.deleteRange(logged.request, isAwaited));
     case 'compaction':
@@ -141,10 +141,6 @@ function* revoke(
   yield* state.store.deleteKeys(keys);
   state.lessor.revoke(request.ID);
   return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
-}
-
-function txnOutcome(result: StoreResult | Steps<StoreResult>): Outcome | Steps<Outcome> {
-  return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
 }
 
 function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {

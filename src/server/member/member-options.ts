@@ -28,7 +28,7 @@ import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
-import type { ClientBuffers } from './response-gate.ts';
+import type { ClientBuffers, Spooling } from './response-gate.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState } from './state/member-state.ts';
 import type { RestoreState } from './state/state-restorer.ts';
@@ -129,6 +129,8 @@ export interface MemberPorts {
   readonly remoteHashes?: RemoteHashes;
   /** What client connections hold; without it no response waits for room. */
   readonly clientBuffers?: ClientBuffers | undefined;
+  /** Without it, all responses stay in memory. */
+  readonly spooling?: Spooling;
   /** Checks the state before the member takes part with it; the start fails if this rejects. */
   readonly inspect?: (state: MemberState) => Promise<void>;
   /** Hears that the member cannot go on, and why. Called once. */

@@ -61,6 +61,7 @@ export class Member implements MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly memory: MemoryPlan;
+  readonly spooling: MemberPorts['spooling'];
   readonly raft: MemberNode;
   readonly requests: MemberRequests;
   readonly leadership: Leadership;
@@ -98,7 +99,8 @@ export class Member implements MemberView {
     const slowApplies = new BoundedLog(ports.logger, ports);
     const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
     const meters = new MemberMeters({ ...options, ...ports, onSlowApply });
-    const responses = ports.clientBuffers && new ResponseGate(ports.clientBuffers, ports);
+    const responses =
+      ports.clientBuffers && new ResponseGate(ports.clientBuffers, ports, ports.spooling);
     const hub = watchHubOf(options, storage, {
       responses,
       term: () => started?.raft.term ?? 0,
@@ -129,6 +131,7 @@ export class Member implements MemberView {
     this.clock = ports.clock;
     this.meters = beginning.meters;
     this.memory = options.memory;
+    this.spooling = ports.spooling;
     this.#fatal = ports.fatal;
     this.#logger = ports.logger;
     this.#slowApplies = beginning.slowApplies;

@@ -1,5 +1,6 @@
 /**
- * Makes long responses wait while the client buffers are full, instead of resetting a stream.
+ * Decides whether a long response fits into memory. One that does not is spooled; if that fails, it
+ * waits here while the client buffers are full, instead of a stream being reset.
  *
  * Responses of a moderate length have a headroom of their own, so that they do not wait for a long one
  * that is being read. The transport resets stalled streams within seconds. What is still held after that belongs to clients
@@ -7,6 +8,8 @@
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { SpoolFile } from '../../base/ports/spool-file.ts';
+import { Spool } from '../../base/spool.ts';
 import type { ResponseRoom } from '../../mvcc/index.ts';
 
 /** Connection threads free memory without telling the main thread, so the gate polls. */
@@ -22,6 +25,13 @@ export interface ClientBuffers {
   readonly bytesMax: number;
 }
 
+/** Where responses go that do not fit into memory. */
+export interface Spooling {
+  /** A longer response is spooled even if the client buffers have room. */
+  readonly memoryBytesMax: number;
+  readonly files: { readonly bytes: number; create(): SpoolFile };
+}
+
 interface Waiting {
   readonly bytes: number;
   readonly isAbandoned: () => boolean;
@@ -34,6 +44,7 @@ interface GatePorts {
 }
 
 export class ResponseGate implements ResponseRoom {
+  readonly spool: (() => Spool) | undefined;
   readonly #buffers: ClientBuffers;
   readonly #ports: GatePorts;
   /** In order of arrival. While there are any, a poll is scheduled. */
@@ -43,7 +54,12 @@ export class ResponseGate implements ResponseRoom {
   #headroomEndBytes = Infinity;
   #closedSinceMs = 0;
 
-  constructor(buffers: ClientBuffers, ports: GatePorts) {
+  constructor(buffers: ClientBuffers, ports: GatePorts, spooling?: Spooling) {
+    const spoolPorts = spooling && {
+      fitsInMemory: (bytes: number) => bytes <= spooling.memoryBytesMax && this.hasRoomFor(bytes),
+      createFile: () => spooling.files.create(),
+    };
+    this.spool = spoolPorts && (() => new Spool(spoolPorts));
     this.#buffers = buffers;
     this.#ports = ports;
     this.#limitBytes = buffers.bytesMax;

@@ -5,7 +5,7 @@ import { gauge, type NumberSeries, type SeriesGroup } from './series.ts';
 
 export function memorySeries(
   plan: MemoryPlan,
-  member: Pick<Member, 'store' | 'raft'>,
+  member: Pick<Member, 'store' | 'raft' | 'spooling'>,
 ): SeriesGroup {
   return {
     series: [
@@ -32,6 +32,11 @@ export function memorySeries(
             ['ranges', ranges],
           ];
         },
+      ),
+      gauge(
+        'etcd_ts_memory_spooled_bytes',
+        'Bytes of responses that did not fit into memory, and are held in temporary files.',
+        () => member.spooling?.files.bytes ?? 0,
       ),
     ],
   };

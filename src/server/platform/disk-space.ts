@@ -26,7 +26,12 @@ export function checkSpace(path: string, bytes: number): void {
 
 /** {@link checkSpace} in the thread pool, for a network file system, which may hang. */
 export async function checkSpaceAsync(path: string, bytes: number): Promise<void> {
-  checkMargin(path, bytes, await statfs(path).then(freeBytesOf, () => Infinity));
+  checkMargin(path, bytes, await freeBytesAsync(path));
+}
+
+/** {@link freeBytes} in the thread pool. */
+export function freeBytesAsync(path: string): Promise<number> {
+  return statfs(path).then(freeBytesOf, () => Infinity);
 }
 
 /** The cause of an error for lack of space, in the words that operators search for. */

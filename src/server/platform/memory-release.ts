@@ -1,14 +1,14 @@
 /**
  * Returns memory to the operating system after a peak. Neither V8 nor glibc does that by itself. V8
- * collects garbage only while a thread allocates, so an idle member would keep its dead buffers.
+ * collects dead buffers only when a thread has allocated about 64 MB more, so never in an idle member.
  * malloc keeps every freed page that lies below one in use.
  */
 import { getHeapStatistics } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import vm from 'node:vm';
 import { requirePackage } from './installed-files.ts';
 
-/** V8 starts a requested collection within about 15 s, so that a peak is gone within a minute. */
-const COLLECT_INTERVAL_MS = 20_000;
+/** With V8's own delay, a thread collects every 20 to 30 s, so that a peak is gone within a minute. */
+const COLLECT_PAUSE_MS = 10_000;
 /** A thread that is this close to its lowest use has too little garbage to collect. */
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
 const TRIM_INTERVAL_MS = 5000;
@@ -24,22 +24,43 @@ interface ForeignFunction {
 }
 
 /**
- * Asks V8 to collect this thread's garbage, incrementally and once the thread allocates little. No
- * API does that, but V8 plans such a collection whenever a context has come and gone.
+ * Has V8 give back the 15 MiB that a start no longer needs, some seconds from now, as soon as the
+ * process has little to do. V8 does that reliably after a context has come and gone (Node 20), so
+ * one is made; without it, only after every other start.
  */
-export function requestIdleCollection(): void {
-  runInNewContext('');
+export function releaseStartMemory(): void {
+  vm.runInNewContext('');
 }
 
 /** To be called once in each thread that serves requests. */
-export function collectGarbageAfterPeaks(): void {
+export function collectGarbagePeriodically(): void {
   let lowestBytes = allocatedBytes();
+  const plan = (): void => void setTimeout(check, COLLECT_PAUSE_MS).unref();
   const check = (): void => {
     const bytes = allocatedBytes();
     lowestBytes = Math.min(lowestBytes, bytes);
-    if (bytes - lowestBytes >= GARBAGE_BYTES_MIN) requestIdleCollection();
+    if (bytes - lowestBytes < GARBAGE_BYTES_MIN) plan();
+    // A Node.js without this API is left to its own collections.
+    else nextCollection().then(plan, () => undefined);
   };
-  setInterval(check, COLLECT_INTERVAL_MS).unref();
+  plan();
+}
+
+/**
+ * Resolves after the next full collection. If there is none within 10 to 20 s, V8 starts one for the
+ * measurement. Unlike `gc()`, that one is incremental, and does not stop the thread for the whole heap.
+ */
+async function nextCollection(): Promise<void> {
+  // Node's warning about an experimental API would be a plain line in the JSON log.
+  const emitWarning = Reflect.get(process, 'emitWarning');
+  process.emitWarning = () => undefined;
+  let measured: Promise<unknown>;
+  try {
+    measured = vm.measureMemory();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+  await measured;
 }
 
 /** To be called once in the process. Returns false where glibc or the addon is missing. */

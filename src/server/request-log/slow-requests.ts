@@ -3,8 +3,10 @@
  * `--warning-apply-duration`, which holds for applied entries, too, and unary calls beyond
  * `--warning-unary-request-duration`.
  */
+
 import { BoundedLog, type BoundedLogPorts } from '../../base/bounded-log.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { lengthOf } from '../../base/chunks.ts';
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
@@ -105,13 +107,13 @@ function countsText({ responses }: TxnResponse): string {
     .join(' ');
 }
 
-function sizeText({ response }: EndedCall): string {
-  return response === undefined ? '' : `size:${sizeOf(response)}`;
+function sizeText(call: EndedCall): string {
+  return call.response === undefined ? '' : `size:${sizeOf(call)}`;
 }
 
 /** The length of an answer. Its pieces are not joined: at 32 MiB that would take 170 ms. */
-function sizeOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((bytes, piece) => bytes + piece.length, 0);
+function sizeOf({ response = [], spooledBytes }: EndedCall): number {
+  return spooledBytes ?? lengthOf(response);
 }
 
 /**
@@ -120,7 +122,7 @@ function sizeOf(pieces: readonly Uint8Array[]): number {
 function statsOf(call: EndedCall, tookMs: number): Record<string, unknown> {
   const counted = countsOf(call);
   const { counts, content } = counted ?? { counts: [-1, -1], content: '' };
-  const { request = EMPTY_BYTES, response = [] } = call;
+  const { request = EMPTY_BYTES } = call;
   return {
     'time spent': goDurationText(tookMs),
     remote: call.peer,
@@ -128,7 +130,7 @@ function statsOf(call: EndedCall, tookMs: number): Record<string, unknown> {
     'request count': counts[0],
     'request size': counted === undefined ? -1 : request.length,
     'response count': counts[1],
-    'response size': counted === undefined ? -1 : sizeOf(response),
+    'response size': counted === undefined ? -1 : sizeOf(call),
     'request content': content,
   };
 }
@@ -179,11 +181,14 @@ function counted<Request extends object, Response>(
 
 /** The request, undefined if it cannot be decoded, and the answer, undefined if it is too long. */
 function messagesOf<Request, Response>(
-  { request, response }: EndedCall,
+  { request, response, spooledBytes }: EndedCall,
   codecs: Codecs<Request, Response>,
 ): { readonly request: Request | undefined; readonly response: Response | undefined } {
   const asked = request === undefined ? undefined : decoded(codecs.request, request, 'unary');
-  const isCounted = response !== undefined && sizeOf(response) <= COUNTED_ANSWER_BYTES_MAX;
+  const isCounted =
+    response !== undefined &&
+    spooledBytes === undefined &&
+    lengthOf(response) <= COUNTED_ANSWER_BYTES_MAX;
   return {
     request: asked instanceof RpcError ? undefined : asked,
     response: isCounted ? codecs.response.decode(concatBytes(response)) : undefined,

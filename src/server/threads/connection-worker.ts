@@ -24,7 +24,7 @@ import { FileReserve } from '../net/file-reserve.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
 import { writeLastLines } from '../platform/logging/last-lines.ts';
-import { collectGarbageAfterPeaks } from '../platform/memory-release.ts';
+import { collectGarbagePeriodically } from '../platform/memory-release.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
@@ -79,7 +79,7 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
 const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, data.number);
 const ports = new ListeningPorts(config, logger, held);
 
-collectGarbageAfterPeaks();
+collectGarbagePeriodically();
 void serve();
 
 async function serve(): Promise<void> {

@@ -5,9 +5,9 @@
 
 import { assert, defined } from '../../base/assert.ts';
 import { fromLatin1, keySuccessor, latin1 } from '../../base/bytes.ts';
-import { joined } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import { joinUnspooled } from '../../base/spool.ts';
 import { MvccError, type WatchHub, type WatchStream } from '../../mvcc/index.ts';
 import {
   Event,
@@ -142,8 +142,9 @@ export class TreeFollower {
 
   #follow(startRevision: Revision): WatchStream {
     const stream = this.#ports.hub.openStream({
+      readsEvents: true,
       send: (response) => {
-        if (this.#stream === stream) this.#take(WatchResponse.decode(joined(response)));
+        if (this.#stream === stream) this.#take(WatchResponse.decode(joinUnspooled(response)));
         return true;
       },
     });

@@ -2,20 +2,24 @@
  * The store against a list of all changes ever made, with a cache that holds a few rows, disk
  * commits that hang, compactions that advance slice by slice, and crashes.
  */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { compareBytes, concatBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
+import { joinUnspooled } from '../../../src/base/spool.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { MvccError } from '../../../src/mvcc/errors.ts';
 import { RangeAnswer } from '../../../src/mvcc/range/range-answer.ts';
+import { PrevKvsResponse } from '../../../src/mvcc/txn/long-responses.ts';
 import { isReadTxn } from '../../../src/mvcc/txn/txn-request.ts';
 import {
   CompactionRequest,
   Compare,
   DeleteRangeRequest,
+  DeleteRangeResponse,
   KeyValue,
   PutRequest,
   RangeRequest,
@@ -177,8 +181,9 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 
 /** The outcome as a client gets it: answers of ranges hold their rows in another form. */
 function asSent(outcome: unknown): unknown {
-  if (outcome instanceof RangeAnswer)
-    return RangeResponse.decode(concatBytes([outcome.encode()].flat()));
+  if (outcome instanceof RangeAnswer) return RangeResponse.decode(joinUnspooled(outcome.encode()));
+  if (outcome instanceof PrevKvsResponse)
+    return DeleteRangeResponse.decode(joinUnspooled(outcome.encode()));
   const isTxn = typeof outcome === 'object' && outcome !== null && 'responses' in outcome;
   return isTxn ? TxnResponse.decode(TxnResponse.encode(outcome as TxnResponse)) : outcome;
 }

@@ -289,8 +289,7 @@ function run(store: Store, entry: Entry): EntryOutcome {
   if ('put' in entry) return store.put(entry.put);
   if ('deleteRange' in entry) return runSteps(store.deleteRange(entry.deleteRange));
   if ('txn' in entry) {
-    const result = store.txn(entry.txn);
-    return 'next' in result ? runSteps(result) : result;
+    return runSteps(store.txn(entry.txn));
   }
   if ('compact' in entry) return store.compact(entry.compact);
   return runSteps(store.deleteKeys(entry.deleteKeys));

@@ -1,5 +1,10 @@
 import { latin1 } from '../../../src/base/bytes.ts';
-import { type Chunks, joined, type MaybeChunked } from '../../../src/base/chunks.ts';
+import {
+  isInMemory,
+  joinUnspooled,
+  type Part,
+  type SpoolableMessage,
+} from '../../../src/base/spool.ts';
 import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
 import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
@@ -22,9 +27,12 @@ export interface ResponseText {
 /** Holds up to `room` responses, then says that it is full, until they are taken. */
 export class FakeSink implements ResponseSink {
   room: number;
+  readsEvents = false;
   readonly responses: Uint8Array[] = [];
   /** Those of `responses` that came in chunks. */
-  readonly chunked: Chunks[] = [];
+  readonly chunked: (readonly Part[])[] = [];
+  /** Responses that are in a spool, and not among `responses`. */
+  readonly spooled: (readonly Part[])[] = [];
   readonly runs: MessageBatch[] = [];
   #held = 0;
 
@@ -32,9 +40,10 @@ export class FakeSink implements ResponseSink {
     this.room = room;
   }
 
-  send(response: MaybeChunked): boolean {
-    if (!(response instanceof Uint8Array)) this.chunked.push(response);
-    this.responses.push(joined(response));
+  send(response: SpoolableMessage): boolean {
+    if (!(response instanceof Uint8Array))
+      (isInMemory(response) ? this.chunked : this.spooled).push(response);
+    if (isInMemory(response)) this.responses.push(joinUnspooled(response));
     return ++this.#held < this.room;
   }
 

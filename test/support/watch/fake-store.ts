@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import type { Revision } from '../../../src/base/ids.ts';
-import type { Change, ChangeSink, History, HistoryRow } from '../../../src/mvcc/ports.ts';
+import {
+  type Change,
+  type ChangeSink,
+  type History,
+  type HistoryRow,
+  LONG_REVISION_ROWS,
+} from '../../../src/mvcc/ports.ts';
 import { KeyValue } from '../../../src/pb/index.ts';
 
 /** One write of a transaction; a put has a value. */
@@ -81,13 +87,21 @@ export class FakeStore implements History {
     sink?.compacted(revision);
   }
 
-  changes(from: Revision, to: Revision, bytesMax: number): HistoryRow[] | Promise<HistoryRow[]> {
+  changes(
+    from: Revision,
+    to: Revision,
+    bytesMax: number,
+    fromSub = 0,
+  ): HistoryRow[] | Promise<HistoryRow[]> {
     assert.ok(from >= this.compactRevision && from <= to && bytesMax > 0);
     return this.#answer(from, () => {
       let bytes = 0;
       let last = to;
-      const isWanted = ({ main, kv }: Row): boolean => {
-        if (main < from || main > last) return false;
+      const isWanted = ({ main, sub, kv }: Row): boolean => {
+        const firstSub = main === from ? fromSub : 0;
+        if (main < from || main > last || sub < firstSub) return false;
+        if (sub >= firstSub + LONG_REVISION_ROWS) return false;
+        if (sub === firstSub + LONG_REVISION_ROWS - 1) last = main;
         bytes += kv.length;
         if (bytes >= bytesMax) last = main;
         return true;

@@ -1,4 +1,6 @@
 import { fromLatin1 } from '../../../src/base/bytes.ts';
+import type { Spool } from '../../../src/base/spool.ts';
+import type { ResponseRoom } from '../../../src/mvcc/ports.ts';
 import { WatchHub, type WatchStream } from '../../../src/mvcc/watch/index.ts';
 import { WatchCreateRequest, WatchRequest } from '../../../src/pb/index.ts';
 import { FakeSink, type ResponseText } from './fake-sink.ts';
@@ -63,7 +65,9 @@ export class WatchBench {
   readonly hub: WatchHub;
   raftTerm = 3;
 
-  readonly responses = { hasRoomFor: (): boolean => true };
+  readonly responses: Pick<ResponseRoom, 'hasRoomFor'> & { spool?: () => Spool } = {
+    hasRoomFor: () => true,
+  };
 
   constructor(fragmentBytesMin: number = Number.POSITIVE_INFINITY, revisions = 1) {
     this.hub = new WatchHub({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 as b, latin1 } from '../../../src/base/bytes.ts';
-import { joined } from '../../../src/base/chunks.ts';
+import { joinUnspooled } from '../../../src/base/spool.ts';
 import { runSteps, type Steps } from '../../../src/base/steps.ts';
 import { encodeResponse, MvccError, responseBytes, type Store } from '../../../src/mvcc/index.ts';
 import { SharedRowsReader, SharedRowsWriter } from '../../../src/mvcc/shared-rows.ts';
@@ -45,7 +45,6 @@ const noValueIs = (value: string): Compare =>
 
 function txnSteps(store: Store, fields: Partial<TxnRequest>): Steps<TxnResponse | MvccError> {
   const steps = store.txn(TxnRequest.create(fields));
-  assert.ok('next' in steps, 'the txn runs in slices');
   return steps;
 }
 
@@ -213,7 +212,7 @@ describe('a txn in slices', () => {
     }
   });
 
-  it('compares, ranges and many single keys each yield; a small txn takes no steps', async () => {
+  it('compares, ranges and many single keys each yield; a small txn does not', async () => {
     const harness = await filled();
     const { store } = harness;
     for (const fields of [
@@ -223,7 +222,7 @@ describe('a txn in slices', () => {
     ]) {
       assert.equal([...txnSteps(store, fields)].length, 4);
     }
-    assert.ok(!('next' in store.txn(TxnRequest.create({ success: [put('a'), put('b')] }))));
+    assert.ok(store.txn(TxnRequest.create({ success: [put('a'), put('b')] })).next().done);
     await harness.close();
   });
 
@@ -258,7 +257,7 @@ describe('a response with many rows', () => {
     const decodes = [RangeResponse, DeleteRangeResponse].map(
       (c) => t.mock.method(c, 'decode').mock,
     );
-    const encoded = joined(encodeResponse(TxnResponse, response));
+    const encoded = joinUnspooled(encodeResponse(TxnResponse, response));
     assert.equal(responseBytes(TxnResponse, response), encoded.length);
     // Only the short range takes the usual way.
     assert.deepEqual(
@@ -274,7 +273,9 @@ describe('a response with many rows', () => {
 
   it('of a delete -> its revision, count and previous values', async () => {
     const harness = await withMany();
-    const encoded = joined(encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true)));
+    const encoded = joinUnspooled(
+      encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true)),
+    );
     const { header, deleted, prevKvs } = DeleteRangeResponse.decode(encoded);
     assert.deepEqual([header?.revision, deleted, keysOf(prevKvs)], [602, 600, MANY]);
     await harness.close();

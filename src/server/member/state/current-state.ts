@@ -77,7 +77,7 @@ export class CurrentState {
     this.#options = options;
     this.#ports = ports;
     this.#meters = meters;
-    this.catchUp = new WatchCatchUp(hub, ports.scheduler, ports.fatal);
+    this.catchUp = new WatchCatchUp(hub, ports.fatal);
     this.#machine = this.#newMachine(state, storage.snapshot.index);
     this.#copies = new DatabaseCopies({ ...ports, state: () => this.#machine.state });
     this.snapshots = stateTransfer(ports.snapshotStorage, {

@@ -2,19 +2,16 @@
  * Lets watchers that have fallen behind catch up. The hub reads history for them in passes; this
  * runs one pass after the other, each in a turn of its own.
  */
-import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 
 export class WatchCatchUp {
   readonly #hub: WatchHub;
-  readonly #scheduler: Scheduler;
   readonly #fatal: (error: unknown) => void;
   #isPlanned = false;
   #isStopped = false;
 
-  constructor(hub: WatchHub, scheduler: Scheduler, fatal: (error: unknown) => void) {
+  constructor(hub: WatchHub, fatal: (error: unknown) => void) {
     this.#hub = hub;
-    this.#scheduler = scheduler;
     this.#fatal = fatal;
   }
 
@@ -25,16 +22,17 @@ export class WatchCatchUp {
   kick(): void {
     if (this.#isPlanned || this.#isStopped || !this.#hub.needsCatchUp) return;
     this.#isPlanned = true;
-    this.#scheduler.defer(() => {
-      this.#isPlanned = false;
-      if (this.#isStopped) return;
-      this.#hub.catchUp().then(
-        () => this.kick(),
-        (error: unknown) => {
-          if (!this.#isStopped) this.#fatal(error);
-        },
-      );
+    this.#runPass().catch((error: unknown) => {
+      if (!this.#isStopped) this.#fatal(error);
     });
+  }
+
+  async #runPass(): Promise<void> {
+    await this.#hub.yieldTurn();
+    this.#isPlanned = false;
+    if (this.#isStopped) return;
+    await this.#hub.catchUp();
+    this.kick();
   }
 
   stop(): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { concatBytes, EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import { joinUnspooled } from '../../../../src/base/spool.ts';
 import { RangeAnswer } from '../../../../src/mvcc/range/range-answer.ts';
 import { RowPages } from '../../../../src/mvcc/range/row-pages.ts';
 import { KeyValue, RangeResponse, ResponseHeader } from '../../../../src/pb/index.ts';
@@ -31,7 +32,7 @@ describe('RangeAnswer', () => {
       answer.header = ResponseHeader.create({ revision: 7, clusterId: 1n, raftTerm: 3 });
       const { header } = answer;
       const expected = RangeResponse.encode({ header, kvs, more: true, count: 1234 });
-      assert.deepEqual(concatBytes([answer.encode()].flat()), expected);
+      assert.deepEqual(joinUnspooled(answer.encode()), expected);
       assert.deepEqual(answer.kvs, kvs);
       assert.equal(pages.length, kvs.length);
     });

@@ -1,7 +1,8 @@
 /** What a range does for the sake of its client and of other clients. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PAGE_ROWS_MAX, SHORT_RESPONSE_BYTES } from '../../../../src/mvcc/range/range-reader.ts';
+import { PAGE_ROWS_MAX } from '../../../../src/mvcc/range/range-reader.ts';
+import { SHORT_RESPONSE_BYTES } from '../../../../src/mvcc/range/row-pages.ts';
 import { CompareTarget } from '../../../../src/pb/index.ts';
 import {
   b,

@@ -10,7 +10,7 @@ import {
   LONG_QUEUE_RANGES,
   QUANTUM_SLICES,
   TURN_SLICES_MAX,
-} from '../../../../src/mvcc/range/slice-queue.ts';
+} from '../../../../src/mvcc/slice-runner.ts';
 import { SLICE_KEYS_MAX } from '../../../../src/mvcc/store-ports.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
 import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/mvcc/requests.ts';

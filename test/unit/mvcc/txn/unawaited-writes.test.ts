@@ -20,8 +20,7 @@ const LONG = 'v'.repeat(500);
 async function applied(request: TxnRequest, isAwaited: boolean) {
   const harness = await StoreHarness.open();
   for (const key of ['a', 'b', 'c', 'd']) harness.put(key, LONG);
-  const result = harness.store.txn(request, isAwaited);
-  const outcome = 'next' in result ? runSteps(result) : result;
+  const outcome = runSteps(harness.store.txn(request, isAwaited));
   const rows = rowsOf(await harness.store.range(rangeOf('a', 'z')));
   return { outcome, effects: { rows, events: harness.now.sink.commits } };
 }

@@ -15,6 +15,7 @@ function newOutlet(): Outlet {
     lagging: new Set(),
     deliver: () => {},
     takesRuns: false,
+    readsEvents: false,
     deliverRun: () => {},
     deliverCompacted: () => {},
   };

@@ -32,6 +32,7 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
     lagging: new Set<Watcher>(),
     deliver() {},
     takesRuns: false,
+    readsEvents: false,
     deliverRun() {},
     deliverCompacted() {},
   };

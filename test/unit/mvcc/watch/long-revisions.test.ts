@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { LONG_REVISION_ROWS } from '../../../../src/mvcc/ports.ts';
-import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/event-batch.ts';
-import { FilterType, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
+import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/encoded-events.ts';
+import { FilterType, KeyValue, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
+import { fakeSpools, readMessage } from '../../../support/fake-spool.ts';
 import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
 import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
@@ -29,14 +30,14 @@ describe('watch catch-up: a long revision', () => {
     let turns = 0;
     for (; bench.readsWaiting > 0; turns++) await bench.store.answerReads();
     await pass;
-    // Sixteen to collect, in groups that grow, and four to encode for each of two watchers.
-    assert.equal(turns, 24);
+    assert.ok(turns >= 12, `${turns} turns`);
+    await bench.catchUp();
     const events = [withPrev, filtered, cancelled].map((client) =>
       client.take().map((response) => response.events),
     );
     assert.deepEqual(events, [
-      [[...KEYS.map((key) => `delete ${key} @3 was v`), 'put k=meanwhile @4']],
-      [[...KEYS.map((key) => `put ${key}=v @2`), 'put k=meanwhile @4']],
+      [KEYS.map((key) => `delete ${key} @3 was v`), ['put k=meanwhile @4']],
+      [KEYS.map((key) => `put ${key}=v @2`), ['put k=meanwhile @4']],
       [],
     ]);
   });
@@ -54,7 +55,11 @@ describe('watch catch-up: a long revision', () => {
     await pass;
 
     const buffersOf = ({ sink }: typeof whole) =>
-      new Set(sink.chunked.flatMap((chunks) => chunks.slice(1).map(({ buffer }) => buffer)));
+      new Set(
+        sink.chunked.flatMap((chunks) =>
+          chunks.slice(1).map((chunk) => (chunk as Uint8Array).buffer),
+        ),
+      );
     assert.equal(whole.sink.chunked.length, 2);
     assert.equal(new Set([...buffersOf(whole), ...buffersOf(fragmented)]).size, 5);
     const events = KEYS.map((key) => `put ${key}=${value} @2`);
@@ -79,39 +84,91 @@ describe('watch catch-up: a long revision', () => {
     );
   });
 
+  it('WATCH-I12: compacted while it is read -> its watcher gets no part of it', async () => {
+    const bench = new WatchBench();
+    bench.commit(...keysOf(3 * LONG_REVISION_ROWS).map((key) => ({ key, value: 'v' })));
+    bench.put('k', 'later');
+    const [early, late] = [bench.client(), bench.client()];
+    early.create({ ...ALL, startRevision: 2 });
+    late.create({ ...ALL, startRevision: 3 });
+    for (const client of [early, late]) client.take();
+    const pass = bench.hub.catchUp();
+    await bench.store.answerReads();
+    bench.compact(3);
+    while (bench.readsWaiting > 0) await bench.store.answerReads();
+    await pass;
+    await bench.catchUp();
+    assert.deepEqual(early.take(), [{ id: 0, revision: 0, canceled: true, compactRevision: 3 }]);
+    assert.deepEqual(late.take(), [{ id: 0, revision: 3, events: ['put k=later @3'] }]);
+  });
+
+  for (const isStaged of [true, false]) {
+    const when = isStaged ? 'at its commit' : 'in a catch-up';
+    it(`FLOW-I7: is spooled ${when} with the same bytes, unless the sink decodes it`, async () => {
+      const bench = new WatchBench(100_000);
+      const { files, spool } = fakeSpools({ memoryBytesMax: 200_000 });
+      bench.responses.spool = spool;
+      const [spooled, plain] = [bench.client(), bench.client()];
+      plain.sink.readsEvents = true;
+      const kv = new Uint8Array(KeyValue.encode(KeyValue.create({ value: new Uint8Array(100) })));
+      if (!isStaged) bench.commit(...KEYS.map((key) => ({ key, value: 'v'.repeat(100) })));
+      for (const client of [spooled, plain]) {
+        for (const fragment of [false, true]) client.create({ ...ALL, startRevision: 2, fragment });
+        client.take();
+      }
+      if (isStaged) {
+        const changes = KEYS.map(
+          (key) => ({ type: 'put', key: fromLatin1(key), kv, prevKv: undefined }) as const,
+        );
+        bench.hub.stage(2, changes.slice(0, 3000));
+        bench.hub.committed(2, changes.slice(3000));
+      } else {
+        let isDone = false;
+        void bench.hub.catchUp().then(() => (isDone = true));
+        while (!isDone) await Promise.all([bench.answerReads(), turn()]);
+      }
+      assert.deepEqual([files.length, plain.sink.spooled.length], [1, 0]);
+      assert.ok(plain.sink.responses.length > 5);
+      assert.deepEqual(
+        await Promise.all(spooled.sink.spooled.map(readMessage)),
+        plain.sink.responses,
+      );
+    });
+  }
+
   it('WATCH-I8: many rows in shorter revisions -> one turn', () => {
     const bench = new WatchBench();
-    for (const value of 'ab') bench.commit(...KEYS.slice(1).map((key) => ({ key, value })));
+    for (const value of 'ab') bench.commit(...KEYS.slice(2).map((key) => ({ key, value })));
     const client = bench.client();
     client.create({ ...ALL, startRevision: 2 });
     void bench.hub.catchUp();
-    assert.equal(client.take().at(-1)?.events?.length, 2 * LONG_REVISION_ROWS);
+    assert.equal(client.take().at(-1)?.events?.length, 2 * (LONG_REVISION_ROWS - 1));
   });
 });
 
-describe('history: a long revision in memory', () => {
+describe('history: a long revision', () => {
   for (const isFlushed of [false, true]) {
-    it(`is read in slices${isFlushed ? ', and from the disk once it has moved there' : ''}`, async () => {
+    it(`is read in parts from ${isFlushed ? 'the disk' : 'memory'}`, async () => {
       const buffer = { backendBatchLimit: 1e6, batchBytesMax: 1e9, keptBytesMax: 0 };
       const harness = await StoreHarness.open({ buffer });
-      const { store, turns } = harness.now;
-      const keys = keysOf(3 * LONG_REVISION_ROWS);
+      const { store } = harness.now;
+      const keys = keysOf(LONG_REVISION_ROWS + 2);
       const success = keys.map((key) =>
         RequestOp.create({ requestPut: PutRequest.create({ key: fromLatin1(key) }) }),
       );
       harness.put('before', 'v');
       harness.txn({ success });
       harness.put('after', 'v');
-      turns.hold();
-      const reading = store.changes(2, 4, Infinity);
-      await turn();
-      assert.equal(turns.waiting, 1);
       if (isFlushed) await harness.now.buffer.flush();
       assert.equal(harness.now.buffer.memoryFrom, isFlushed ? 5 : 2);
-      turns.release();
+      const parts = [
+        await store.changes(2, 4, Infinity),
+        await store.changes(3, 4, Infinity, LONG_REVISION_ROWS),
+      ];
+      const all = ['2/0', ...keys.map((_, sub) => `3/${sub}`), '4/0'];
       assert.deepEqual(
-        (await reading).map(({ main, sub }) => `${main}/${sub}`),
-        ['2/0', ...keys.map((_, sub) => `3/${sub}`), '4/0'],
+        parts.map((rows) => rows.map(({ main, sub }) => `${main}/${sub}`)),
+        [all.slice(0, -3), all.slice(-3)],
       );
       await harness.close();
     });

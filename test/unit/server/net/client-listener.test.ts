@@ -185,7 +185,11 @@ describe('ClientListener: header timeout', () => {
       await withListener({ readHeaderTimeoutMs: 30 }, async (ports) => {
         const socket = ports.dial();
         socket.write(opening);
-        assert.equal(await received(socket), '');
+        // Node's limit for HTTP/1 headers is due at the same time, and may come first.
+        assert.match(
+          await received(socket),
+          opening.startsWith('GET') ? /^$|^HTTP\/1.1 408/ : /^$/,
+        );
       });
     });
   }

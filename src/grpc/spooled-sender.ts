@@ -1,0 +1,84 @@
+/**
+ * Sends messages that are in a spool. Each is read back a part at a time, as the client takes it, so
+ * that a stream holds only one part in memory.
+ */
+import { concatBytes } from '../base/bytes.ts';
+import { ChunkCutter, lengthOf } from '../base/chunks.ts';
+import { messageOf } from '../base/error-text.ts';
+import { BLOCK_BYTES, type Part, type SpoolableMessage, SpooledBytes } from '../base/spool.ts';
+import type { Call } from './call.ts';
+import { messagePrefix } from './message-prefix.ts';
+
+/** Parts double up to this size, so that a stalled client holds no more than it has read. */
+const PART_BYTES_MAX = 8 * BLOCK_BYTES;
+
+export interface SenderEvents {
+  /** Takes a whole message instead of a call that takes no parts. */
+  whole(message: Uint8Array): void;
+  /** All messages so far have been sent, and the client has room for more. */
+  idle(): void;
+}
+
+export class SpooledSender {
+  readonly #call: Pick<Call, 'sendPart' | 'abort'>;
+  readonly #events: SenderEvents;
+  readonly #queue: (readonly Part[])[] = [];
+  /** For the spools of the messages in the queue. */
+  readonly #releases: (() => void)[] = [];
+  #partBytes = BLOCK_BYTES;
+
+  constructor(call: Pick<Call, 'sendPart' | 'abort'>, events: SenderEvents) {
+    this.#call = call;
+    this.#events = events;
+  }
+
+  /** While it is, any further message of the call must be added here, to keep the order. */
+  get isBusy(): boolean {
+    return this.#queue.length > 0;
+  }
+
+  add(message: SpoolableMessage): void {
+    const parts = message instanceof Uint8Array ? [message] : message;
+    const spooled = parts.find((part) => part instanceof SpooledBytes);
+    if (spooled !== undefined) this.#releases.push(spooled.spool.retain());
+    if (this.#queue.push(parts) > 1) return;
+    this.#sendAll().catch((error: unknown) => {
+      this.#release();
+      const message = `failed to read a spooled response: ${messageOf(error)}`;
+      this.#call.abort({ code: 'Unavailable', message });
+    });
+  }
+
+  async #sendAll(): Promise<void> {
+    let isOpen = true;
+    for (const parts of this.#queue) isOpen &&= await this.#send(parts);
+    this.#queue.length = 0;
+    this.#release();
+    if (isOpen) this.#events.idle();
+  }
+
+  /** Resolves to false if the call has completed meanwhile. */
+  async #send(parts: readonly Part[]): Promise<boolean> {
+    const call = this.#call;
+    if (call.sendPart === undefined) {
+      this.#events.whole(await readParts(parts));
+      return true;
+    }
+    const framed = [messagePrefix(0, lengthOf(parts)), ...parts];
+    const cutter = new ChunkCutter(framed);
+    while (!cutter.isDone) {
+      if (!(await call.sendPart(await readParts(cutter.takeWhole(this.#partBytes))))) return false;
+      this.#partBytes = Math.min(2 * this.#partBytes, PART_BYTES_MAX);
+    }
+    return true;
+  }
+
+  #release(): void {
+    for (const release of this.#releases.splice(0)) release();
+  }
+}
+
+async function readParts(parts: readonly Part[]): Promise<Uint8Array> {
+  const reads = parts.map(async (part) => (part instanceof Uint8Array ? part : part.read()));
+  return concatBytes(await Promise.all(reads));
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import { ChunkCutter } from '../../../src/base/chunks.ts';
+import { BLOCK_BYTES, isInMemory, settleParts } from '../../../src/base/spool.ts';
+import { fakeSpools, readMessage } from '../../support/fake-spool.ts';
+
+const CHUNKS = [3, BLOCK_BYTES, 0, 70_000, 2 * BLOCK_BYTES + 1].map(
+  (length) => new Uint8Array(randomBytes(length)),
+);
+const WHOLE = concatBytes(CHUNKS);
+
+async function filled(limits: Parameters<typeof fakeSpools>[0]) {
+  const { files, spool: newSpool } = fakeSpools(limits);
+  const spool = newSpool();
+  const added = [];
+  for (const chunk of CHUNKS) {
+    added.push(...spool.add([chunk]));
+    await spool.written;
+  }
+  return { files, spool, parts: settleParts(added) };
+}
+
+describe('spool', () => {
+  it('a response that fits into memory -> no file, and no copy', async () => {
+    const { files, parts } = await filled({ memoryBytesMax: WHOLE.length });
+    assert.equal(files.length, 0);
+    assert.ok(isInMemory(parts));
+    assert.equal(parts[0], CHUNKS[0]);
+    assert.deepEqual(await readMessage(parts), WHOLE);
+  });
+
+  it('one byte more -> all of it is in the file, and none in memory', async () => {
+    const { files, spool, parts } = await filled({ memoryBytesMax: WHOLE.length - 1 });
+    assert.ok(spool.freesMemory);
+    assert.deepEqual(await readMessage(parts), WHOLE);
+    assert.equal(files[0]?.bytesRead, WHOLE.length);
+  });
+
+  it('is read correctly before it is written, and when it is cut anywhere', async () => {
+    const parts = fakeSpools().spool().add(CHUNKS);
+    assert.deepEqual(await readMessage(parts), WHOLE);
+    const cutter = new ChunkCutter(parts);
+    for (let at = 0; !cutter.isDone; at += 50_001)
+      assert.deepEqual(await readMessage(cutter.take(50_001)), WHOLE.subarray(at, at + 50_001));
+  });
+
+  it('the disk fills up -> the rest stays in memory, and nothing is lost', async () => {
+    const { files, spool, parts } = await filled({ diskBytesMax: BLOCK_BYTES + 3 });
+    assert.ok(!spool.freesMemory);
+    assert.deepEqual(await readMessage(parts), WHOLE);
+    assert.equal(files[0]?.bytesRead, BLOCK_BYTES + 3);
+  });
+
+  it('a flipped bit or a short file -> SPOOL_CORRUPT', async () => {
+    const damages = [
+      (bytes: Uint8Array) => bytes.with(9, ~(bytes[9] ?? 0)),
+      (bytes: Uint8Array) => bytes.slice(0, -1),
+    ];
+    for (const damage of damages) {
+      const { files, parts } = await filled({});
+      for (const file of files) file.bytes = damage(file.bytes);
+      await assert.rejects(readMessage(parts), { code: 'SPOOL_CORRUPT' });
+    }
+  });
+
+  it('the file is closed after its last sender', async () => {
+    const { files, spool } = await filled({});
+    const closed = [spool.retain(), spool.retain()].map((release) => {
+      release();
+      return files[0]?.isClosed;
+    });
+    assert.deepEqual(closed, [false, true]);
+  });
+});

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import { BLOCK_BYTES } from '../../../src/base/spool.ts';
+import {
+  framedMessage,
+  type ServiceTable,
+  SharedMessages,
+  SpooledSender,
+  type UnaryCall,
+} from '../../../src/grpc/index.ts';
+import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
+import { fakeSpools } from '../../support/fake-spool.ts';
+import { FakeServer } from '../../support/grpc/fake-server.ts';
+import { joinedRelay } from '../../support/joined-relay.ts';
+
+const LONG = new Uint8Array(randomBytes(20 * BLOCK_BYTES + 1));
+const SHORT = Uint8Array.of(7);
+
+async function settle(): Promise<void> {
+  for (let turns = 0; turns < 50; turns++) await nextTurn();
+}
+
+/** A call of a client that does not read yet. A stream gets a short message after the long one. */
+async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean) {
+  const { files, spool: newSpool } = fakeSpools();
+  const spool = newSpool();
+  const parts = spool.add([LONG]);
+  await spool.written;
+  const handler = (call: Pick<UnaryCall, 'abort' | 'sendPart' | 'end'>): void => {
+    const sender = new SpooledSender(call, {
+      whole: () => assert.fail(),
+      idle: () => call.end?.(),
+    });
+    sender.add(parts);
+    if (kind !== 'unary') sender.add(SHORT);
+  };
+  const table: ServiceTable = new Map([['/t.T/M', { kind, handler }]]);
+  const relay = joinedRelay(table, {
+    time: { ...realClock, ...realScheduler },
+    shared: new SharedMessages(1024),
+    delay: setImmediate,
+    onHandlerError: assert.ifError,
+  });
+  const server = new FakeServer(isRelayed ? relay.table : table);
+  const { stream, user } = server.begin();
+  stream.hasRoom = false;
+  user.onData(framedMessage(0, SHORT));
+  user.onEnd();
+  await settle();
+  const read = async (): Promise<void> => {
+    stream.hasRoom = true;
+    user.onDrain();
+    await settle();
+  };
+  return { server, stream, user, read, file: files[0] ?? assert.fail() };
+}
+
+for (const isRelayed of [false, true]) {
+  describe(`GRPC-I9: a spooled message${isRelayed ? ' through a relay' : ''}`, () => {
+    for (const kind of ['unary', 'server-stream'] as const) {
+      it(`of a ${kind} call is read only as the client takes it`, async () => {
+        const { server, stream, read, file } = await stalledCall(kind, isRelayed);
+        assert.equal(file.bytesRead, BLOCK_BYTES);
+        await read();
+        const messages = kind === 'unary' ? [LONG] : [LONG, SHORT];
+        assert.deepEqual(
+          stream.body,
+          concatBytes(messages.map((bytes) => framedMessage(0, bytes))),
+        );
+        assert.deepEqual([stream.status, file.isClosed], ['0 ', true]);
+        server.time.endTurn();
+        const spooledBytes = kind === 'unary' ? LONG.length : undefined;
+        assert.equal(server.records[0]?.calls[0]?.spooledBytes, spooledBytes);
+      });
+    }
+
+    it('is dropped when the client goes away', async () => {
+      const { user, file } = await stalledCall('server-stream', isRelayed);
+      user.onCancel();
+      await settle();
+      assert.deepEqual([file.isClosed, file.bytesRead], [true, BLOCK_BYTES]);
+    });
+
+    it('fails its call if it is corrupt, and sends no wrong byte', async () => {
+      const { stream, read, file } = await stalledCall('unary', isRelayed);
+      file.bytes.fill(0, 5 * BLOCK_BYTES, 6 * BLOCK_BYTES);
+      await read();
+      assert.match(stream.status, /^14 failed to read a spooled response: checksum mismatch/);
+      assert.deepEqual(stream.body, framedMessage(0, LONG).subarray(0, stream.body.length));
+    });
+  });
+}

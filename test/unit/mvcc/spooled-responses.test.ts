@@ -1,0 +1,70 @@
+/** A response that goes through a spool has the same bytes as one that stays in memory. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isInMemory, type SpoolableMessage } from '../../../src/base/spool.ts';
+import { runSteps } from '../../../src/base/steps.ts';
+import { encodeResponse, type Store } from '../../../src/mvcc/index.ts';
+import { SortOrder, SortTarget, TxnResponse } from '../../../src/pb/index.ts';
+import { fakeSpools, readMessage } from '../../support/fake-spool.ts';
+import {
+  deleteOp,
+  ok,
+  putOp,
+  rangeOf,
+  rangeOp,
+  txnOf,
+  txnOp,
+} from '../../support/mvcc/requests.ts';
+import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+
+const caller = { cancelled: false };
+const ALL = rangeOf('k', 'l');
+const BY_VALUE = { ...ALL, sortTarget: SortTarget.VALUE, sortOrder: SortOrder.DESCEND };
+const THIRDS = ['k0', 'k1', 'k2'].map((key) => rangeOp(key, `${key}z`));
+
+const RESPONSES: Record<string, (store: Store) => Promise<SpoolableMessage> | SpoolableMessage> = {
+  'a list': async (store) => ok(await store.range(ALL, undefined, caller)).encode(),
+  'a sorted list': async (store) => ok(await store.range(BY_VALUE, undefined, caller)).encode(),
+  'a read txn whose ranges fit one by one': async (store) =>
+    encodeResponse(TxnResponse, ok(await store.readTxn(txnOf(THIRDS), caller))),
+  'a write txn that lists, and deletes with prev_kv': (store) => {
+    const ops = [putOp('k5', 'new'), rangeOp('k', 'l'), txnOp([deleteOp('k', 'l', true)])];
+    return encodeResponse(TxnResponse, ok(runSteps(store.txn(txnOf(ops)))));
+  },
+};
+
+/** Three megabytes in 300 keys. */
+async function loaded(spool?: ReturnType<typeof fakeSpools>['spool']): Promise<Store> {
+  const responses = { hasRoomFor: () => true, wait: () => Promise.resolve(), spool };
+  const harness = await StoreHarness.open({ valueBytesMax: 1 << 20, responses });
+  for (let at = 1000; at < 1300; at++) harness.put(`k${String(at).slice(1)}`, `${at}`.repeat(2500));
+  return harness.store;
+}
+
+describe('FLOW-I7: a response that does not fit into memory', () => {
+  for (const [name, respond] of Object.entries(RESPONSES)) {
+    for (const diskBytesMax of [Infinity, 0]) {
+      it(`${name} -> the same bytes${diskBytesMax === 0 ? ', also with a full disk' : ''}`, async () => {
+        const { files, spool } = fakeSpools({ memoryBytesMax: 1_500_000, diskBytesMax });
+        const store = await loaded(spool);
+        const spooled = await respond(store);
+        assert.ok(!isInMemory(spooled));
+        assert.equal(files.length, 1);
+        await store.close();
+        assert.deepEqual(
+          await readMessage(spooled),
+          await readMessage(await respond(await loaded())),
+        );
+      });
+    }
+  }
+
+  it('is not spooled for a caller that decodes it, or for the member itself', async () => {
+    const store = await loaded(fakeSpools().spool);
+    assert.equal(
+      ok(await store.range(ALL, undefined, { ...caller, readsRows: true })).kvs.length,
+      300,
+    );
+    assert.equal(ok(await store.range(ALL)).kvs.length, 300);
+  });
+});
