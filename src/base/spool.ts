@@ -69,7 +69,7 @@ export class Spool {
   readonly #ports: SpoolPorts;
   #file: SpoolFile | undefined;
   #bytes = 0;
-  #unwritten: Block[] = [];
+  readonly #unwritten: Block[] = [];
   #writing: Promise<void> | undefined;
   #hasFailed = false;
   #senders = 0;

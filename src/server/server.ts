@@ -103,7 +103,6 @@ export class Server {
   #provenance: Provenance | undefined;
   #bootstrapPlan: Promise<BootstrapPlan> | undefined;
   #walLock: WalLock | undefined;
-  #spoolFiles: SpoolFiles | undefined;
   #removeV2BackupGuard: (() => void) | undefined;
   #writeDbAtStopTimeoutMs = 0;
 
@@ -171,7 +170,6 @@ export class Server {
     await this.#member?.stop({
       writeDbAtStopTimeoutMs: this.#writeDbAtStopTimeoutMs === 0 ? 0 : Math.max(leftMs, 1),
     });
-    this.#spoolFiles?.closeAll();
     this.#removeV2BackupGuard?.();
     // Last: an etcd that started earlier would open the database that the stop is replacing.
     this.#walLock?.release();
@@ -367,7 +365,6 @@ export class Server {
       logger: this.#logger.named('storage'),
       freeBytes: freeBytesAsync,
     });
-    this.#spoolFiles = files;
     // Half, because the response is copied on its way to a connection thread.
     return { memoryBytesMax: memory.shares.ranges / 2, files };
   }

@@ -11,10 +11,12 @@ import { memoryMib } from '../support/bystander.ts';
 import { type FlowCall, FlowClient, prefix } from '../support/flow-client.ts';
 import type { Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { MemberProcess } from '../support/processes.ts';
+import { CONNECTION_THREADS, MemberProcess } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
 const SEED = Number(process.env['LIVE_SEED'] ?? 1);
+/** A member starts one connection thread for each 256 MiB of its budget. */
+const BUDGET_MIB = CONNECTION_THREADS > 0 ? 512 : 128;
 const OVER_BUDGET_MIB_MAX = 100;
 const VALUE = randomBytes(10_000);
 /** 60 MB. */
@@ -74,96 +76,94 @@ const BEHAVIOURS: Record<
   },
 };
 
-for (const budgetMib of [128, 512]) {
-  describe(`mixed clients at a budget of ${budgetMib} MiB`, () => {
-    let cluster: LiveCluster;
-    let member: MemberProcess;
-    let sampling: NodeJS.Timeout;
-    let peakMib = 0;
-    const clients: FlowClient[] = [];
-    const connect = (): FlowClient =>
-      clients[clients.push(new FlowClient(member.endpoint)) - 1] as FlowClient;
-    const assertWithinBudget = (): void =>
-      assert.ok(peakMib <= budgetMib + OVER_BUDGET_MIB_MAX, `a member took ${peakMib} MiB`);
+describe(`mixed clients at a budget of ${BUDGET_MIB} MiB`, () => {
+  let cluster: LiveCluster;
+  let member: MemberProcess;
+  let sampling: NodeJS.Timeout;
+  let peakMib = 0;
+  const clients: FlowClient[] = [];
+  const connect = (): FlowClient =>
+    clients[clients.push(new FlowClient(member.endpoint)) - 1] as FlowClient;
+  const assertWithinBudget = (): void =>
+    assert.ok(peakMib <= BUDGET_MIB + OVER_BUDGET_MIB_MAX, `a member took ${peakMib} MiB`);
 
-    before(async () => {
-      cluster = await LiveCluster.start(2, {
-        flags: [`--memory-budget=${budgetMib}MiB`, PATIENT],
-      });
-      member = await cluster.leader();
-      sampling = setInterval(
-        () => (peakMib = Math.max(peakMib, ...cluster.members.map(memoryMib))),
-        20,
+  before(async () => {
+    cluster = await LiveCluster.start(2, {
+      flags: [`--memory-budget=${BUDGET_MIB}MiB`, PATIENT],
+    });
+    member = await cluster.leader();
+    sampling = setInterval(
+      () => (peakMib = Math.max(peakMib, ...cluster.members.map(memoryMib))),
+      20,
+    );
+    await load(connect());
+  });
+  after(async () => {
+    clearInterval(sampling);
+    for (const client of clients) client.close();
+    await cluster.dispose();
+  });
+
+  it(`FLOW-I1, I2, I7: seed ${SEED}`, async (t) => {
+    const random = new SeededRandom(SEED + BUDGET_MIB);
+    const names = Object.keys(BEHAVIOURS);
+    while (names.length < CLIENTS) names.push(random.pick(names));
+    const outcomes = Promise.all(
+      names.map(async (name) => {
+        await sleep(random.below(3000));
+        const outcome = await BEHAVIOURS[name]?.(connect(), random);
+        assert.equal(outcome ?? 'ok', 'ok', `the client that ${name}`);
+      }),
+    );
+    let isOver = false;
+    const ended = outcomes.finally(() => (isOver = true));
+    ended.catch(() => undefined);
+    for (const writer = connect(); !isOver; await sleep(20))
+      assert.equal(
+        await writer.call('KV/Put', { key: keyOf(random.below(KEYS)), value: VALUE }),
+        'ok',
       );
-      await load(connect());
-    });
-    after(async () => {
-      clearInterval(sampling);
-      for (const client of clients) client.close();
-      await cluster.dispose();
-    });
+    await ended;
+    t.diagnostic(`peak: ${peakMib} MiB`);
+    assertWithinBudget();
+  });
 
-    it(`FLOW-I1, I2, I7: seed ${SEED}`, async (t) => {
-      const random = new SeededRandom(SEED + budgetMib);
-      const names = Object.keys(BEHAVIOURS);
-      while (names.length < CLIENTS) names.push(random.pick(names));
-      const outcomes = Promise.all(
-        names.map(async (name) => {
-          await sleep(random.below(3000));
-          const outcome = await BEHAVIOURS[name]?.(connect(), random);
-          assert.equal(outcome ?? 'ok', 'ok', `the client that ${name}`);
-        }),
-      );
-      let isOver = false;
-      const ended = outcomes.finally(() => (isOver = true));
-      ended.catch(() => undefined);
-      for (const writer = connect(); !isOver; await sleep(20))
-        assert.equal(
-          await writer.call('KV/Put', { key: keyOf(random.below(KEYS)), value: VALUE }),
-          'ok',
-        );
-      await ended;
-      t.diagnostic(`peak: ${peakMib} MiB`);
-      assertWithinBudget();
-    });
-
-    it('FLOW-I7: one delete of everything, with prev_kv for its client and for watchers', async (t) => {
-      const counts = { whole: 0, fragmented: 0, late: 0, deleted: 0 };
-      const watch = (name: keyof typeof counts, options: Fields) =>
-        new Promise((created) => {
-          const createRequest = { ...LIST, prevKv: true, ...options };
-          connect().open('Watch/Watch', { createRequest }, (response) => {
-            created(undefined);
-            for (const { prevKv } of response['events'] as Fields[]) count(name, prevKv as Fields);
-          });
+  it('FLOW-I7: one delete of everything, with prev_kv for its client and for watchers', async (t) => {
+    const counts = { whole: 0, fragmented: 0, late: 0, deleted: 0 };
+    const watch = (name: keyof typeof counts, options: Fields) =>
+      new Promise((created) => {
+        const createRequest = { ...LIST, prevKv: true, ...options };
+        connect().open('Watch/Watch', { createRequest }, (response) => {
+          created(undefined);
+          for (const { prevKv } of response['events'] as Fields[]) count(name, prevKv as Fields);
         });
-      const count = (name: keyof typeof counts, { value }: Fields): void => {
-        if (VALUE.equals(value as Buffer)) counts[name]++;
-      };
-      await Promise.all([watch('whole', {}), watch('fragmented', { fragment: true })]);
-      let startRevision: unknown;
-      await connect().call('KV/DeleteRange', { ...LIST, prevKv: true }, ({ header, prevKvs }) => {
-        startRevision = (header as Fields)['revision'];
-        for (const prevKv of prevKvs as Fields[]) count('deleted', prevKv);
       });
-      await watch('late', { startRevision });
-      await until(
-        () => `all values, not ${JSON.stringify(counts)}`,
-        () => Object.values(counts).every((values) => values === KEYS),
-      );
-      t.diagnostic(`peak: ${peakMib} MiB`);
-      assertWithinBudget();
+    const count = (name: keyof typeof counts, { value }: Fields): void => {
+      if (VALUE.equals(value as Buffer)) counts[name]++;
+    };
+    await Promise.all([watch('whole', {}), watch('fragmented', { fragment: true })]);
+    let startRevision: unknown;
+    await connect().call('KV/DeleteRange', { ...LIST, prevKv: true }, ({ header, prevKvs }) => {
+      startRevision = (header as Fields)['revision'];
+      for (const prevKv of prevKvs as Fields[]) count('deleted', prevKv);
     });
+    await watch('late', { startRevision });
+    await until(
+      () => `all values, not ${JSON.stringify(counts)}`,
+      () => Object.values(counts).every((values) => values === KEYS),
+    );
+    t.diagnostic(`peak: ${peakMib} MiB`);
+    assertWithinBudget();
+  });
 
-    it('leaves no spool file behind', async () => {
-      for (const client of clients) client.close();
-      await until('the files are closed', async () => {
-        const metrics = await (await fetch(`http://${member.endpoint}/metrics`)).text();
-        return metrics.includes('\netcd_ts_memory_spooled_bytes 0\n');
-      });
+  it('leaves no spool file behind', async () => {
+    for (const client of clients) client.close();
+    await until('the files are closed', async () => {
+      const metrics = await (await fetch(`http://${member.endpoint}/metrics`)).text();
+      return metrics.includes('\netcd_ts_memory_spooled_bytes 0\n');
     });
   });
-}
+});
 
 describe('FLOW-I8: after a peak', () => {
   it('the memory of an idle member is back within a minute', async (t) => {

@@ -15,7 +15,7 @@ const DATA = prefix('/data/');
 export interface Activity {
   readonly name: string;
   readonly pauseMs: number;
-  run(): Promise<unknown>;
+  readonly run: () => Promise<unknown>;
 }
 
 const keyOf = (number: number): string => `/data/${String(number).padStart(5, '0')}`;

@@ -65,7 +65,7 @@ async function soak(): Promise<void> {
   await load.verify(sessions);
   for (const session of sessions) session.close();
 
-  console.table(Object.fromEntries([...counts].sort()));
+  console.table(Object.fromEntries([...counts].sort(([a], [b]) => a.localeCompare(b))));
   const plateauMib = Math.max(...samples.map((own) => median(own.slice(-own.length / 3))));
   console.log(`RssAnon of ${kind}: plateau ${plateauMib} MiB, peak ${Math.max(...samples.flat())}`);
   assert.ok(kind === 'etcd' || plateauMib <= PLATEAU_MIB_MAX, `above ${PLATEAU_MIB_MAX} MiB`);

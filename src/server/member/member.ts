@@ -310,6 +310,7 @@ export class Member implements MemberView {
       this.raft.writeCommit();
       this.#halt();
     }
+    this.spooling?.files.closeAll();
     this.#stopping ??= this.#state.close({ flushes: !this.#hasFailed, writeDbAtStopTimeoutMs });
     return this.#stopping;
   }

@@ -29,7 +29,7 @@ export interface ClientBuffers {
 export interface Spooling {
   /** A longer response is spooled even if the client buffers have room. */
   readonly memoryBytesMax: number;
-  readonly files: { readonly bytes: number; create(): SpoolFile };
+  readonly files: { readonly bytes: number; create(): SpoolFile; closeAll(): void };
 }
 
 interface Waiting {

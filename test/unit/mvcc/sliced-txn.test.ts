@@ -222,7 +222,7 @@ describe('a txn in slices', () => {
     ]) {
       assert.equal([...txnSteps(store, fields)].length, 4);
     }
-    assert.ok(store.txn(TxnRequest.create({ success: [put('a'), put('b')] })).next().done);
+    assert.equal(store.txn(TxnRequest.create({ success: [put('a'), put('b')] })).next().done, true);
     await harness.close();
   });
 

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { LONG_REVISION_ROWS } from '../../../../src/mvcc/ports.ts';
 import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/encoded-events.ts';
+import { STEP_EVENTS_MAX } from '../../../../src/mvcc/watch/event-batches.ts';
 import { FilterType, KeyValue, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
 import { fakeSpools, readMessage } from '../../../support/fake-spool.ts';
 import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
@@ -30,7 +31,7 @@ describe('watch catch-up: a long revision', () => {
     let turns = 0;
     for (; bench.readsWaiting > 0; turns++) await bench.store.answerReads();
     await pass;
-    assert.ok(turns >= 12, `${turns} turns`);
+    assert.ok(turns > (2 * KEYS.length) / STEP_EVENTS_MAX, `${turns} turns`);
     await bench.catchUp();
     const events = [withPrev, filtered, cancelled].map((client) =>
       client.take().map((response) => response.events),
