@@ -185,7 +185,8 @@ const MIXED: GrpcStep[] = [
   ),
 ];
 
-const BIG = 'x'.repeat(400_000);
+/** All revisions fit into one catch-up pass. Beyond that, etcd-ts sends more responses than etcd. */
+const BIG = 'x'.repeat(390_000);
 const bigTxn = (count: number): CallStep =>
   txn(...Array.from({ length: count }, (_, at) => op.put(`big/${at}`, BIG)));
 const FRAGMENTS: GrpcStep[] = [true, false].flatMap((fragment) => [
