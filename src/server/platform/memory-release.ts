@@ -7,11 +7,11 @@ import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
 import { requirePackage } from './installed-files.ts';
 
-/** With V8's own delay, a thread collects every 20 to 30 s, so that a peak is gone within a minute. */
-const COLLECT_PAUSE_MS = 10_000;
-/** A thread that is this close to its lowest use has too little garbage to collect. */
+const INTERVAL_MS = 5000;
+/** Less growth than this, or than half of the heap, is not worth a collection. */
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
-const TRIM_INTERVAL_MS = 5000;
+/** Memory also becomes garbage without any growth, as when a stalled client leaves. */
+const QUIET_CHECKS_MAX = 6;
 
 /** The part of Koffi's addon that is used here. */
 interface ForeignFunctions {
@@ -34,29 +34,34 @@ export function releaseStartMemory(): void {
 
 /** To be called once in each thread that serves requests. */
 export function collectGarbagePeriodically(): void {
-  let lowestBytes = allocatedBytes();
-  const plan = (): void => void setTimeout(check, COLLECT_PAUSE_MS).unref();
+  let [lowestBytes, recentLowestBytes] = [Infinity, Infinity];
+  let quietChecks = 0;
+  const plan = (): void => void setTimeout(check, INTERVAL_MS).unref();
   const check = (): void => {
-    const bytes = allocatedBytes();
+    const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+    const bytes = heapBytes + bufferBytes;
     lowestBytes = Math.min(lowestBytes, bytes);
-    if (bytes - lowestBytes < GARBAGE_BYTES_MIN) plan();
+    recentLowestBytes = Math.min(recentLowestBytes, bytes);
+    const grownBytes = bytes - (++quietChecks < QUIET_CHECKS_MAX ? recentLowestBytes : lowestBytes);
+    if (grownBytes < Math.max(GARBAGE_BYTES_MIN, heapBytes / 2)) return plan();
+    [recentLowestBytes, quietChecks] = [Infinity, 0];
     // A Node.js without this API is left to its own collections.
-    else nextCollection().then(plan, () => undefined);
+    collect().then(plan, () => undefined);
   };
-  plan();
+  check();
 }
 
 /**
- * Resolves after the next full collection. If there is none within 10 to 20 s, V8 starts one for the
- * measurement. Unlike `gc()`, that one is incremental, and does not stop the thread for the whole heap.
+ * V8 runs a full collection to measure its memory. Unlike that of `gc()`, it is incremental, and does
+ * not stop the thread for the whole heap.
  */
-async function nextCollection(): Promise<void> {
+async function collect(): Promise<void> {
   // Node's warning about an experimental API would be a plain line in the JSON log.
   const emitWarning = Reflect.get(process, 'emitWarning');
   process.emitWarning = () => undefined;
   let measured: Promise<unknown>;
   try {
-    measured = vm.measureMemory();
+    measured = vm.measureMemory({ execution: 'eager' });
   } finally {
     process.emitWarning = emitWarning;
   }
@@ -74,12 +79,7 @@ export function trimMallocPeriodically(): boolean {
     return false;
   }
   // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
-  const plan = (): void => void setTimeout(() => trim.async(0, plan), TRIM_INTERVAL_MS).unref();
+  const plan = (): void => void setTimeout(() => trim.async(0, plan), INTERVAL_MS).unref();
   plan();
   return true;
-}
-
-function allocatedBytes(): number {
-  const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
-  return heap + buffers;
 }

@@ -154,6 +154,7 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
 export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_memory_budget_bytes: ['gauge'],
   etcd_ts_memory_share_bytes: ['gauge', 'consumer'],
+  etcd_ts_memory_spooled_bytes: ['gauge'],
   etcd_ts_memory_used_bytes: ['gauge', 'consumer'],
   etcd_ts_scrub_passes_total: ['counter', 'result'],
   nodejs_eventloop_lag_max_seconds: ['gauge'],
