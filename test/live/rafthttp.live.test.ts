@@ -50,7 +50,7 @@ function ask(base: string, { path, method, headers, body }: Asked): Promise<unkn
         lines.push(`${answer.rawHeaders[at]}: ${answer.rawHeaders[at + 1]}`);
       }
       const told = lines
-        .filter((line) => !/^(date|connection|keep-alive):/i.test(line))
+        .filter((line) => !/^(date|connection|keep-alive|x-etcd-ts-pipelining):/i.test(line))
         .map((line) => line.replace(/^(X-Server-Version): .*/, '$1'))
         .sort();
       const chunks: Buffer[] = [];

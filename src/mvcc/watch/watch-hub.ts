@@ -35,6 +35,11 @@ export interface WatchCounts {
   readonly pendingEvents: number;
 }
 
+interface Staged {
+  readonly batches: EventBatches;
+  readonly spool: Spool | undefined;
+}
+
 export class WatchHub implements ChangeSink {
   readonly #groups: WatcherGroups;
   readonly #encoder: ResponseEncoder;
@@ -44,7 +49,7 @@ export class WatchHub implements ChangeSink {
   #history: History | undefined;
   #isReading = false;
   /** The events of the next revision, while its write is suspended. */
-  #staged: { readonly batches: EventBatches; readonly spool: Spool | undefined } | undefined;
+  #staged: Staged | undefined;
   /** The key of the last {@link interest}, and its text: most commits have no other. */
   #askedKey: Uint8Array | undefined;
   #askedText = '';
@@ -86,28 +91,29 @@ export class WatchHub implements ChangeSink {
       batches: new EventBatches(this.#groups.synced),
       spool: this.#responses?.spool?.(),
     };
-    const { batches, spool } = this.#staged;
-    this.#addEvents(batches, revision, changes);
-    runSteps(batches.encode(spool));
+    this.#encode(this.#staged, revision, changes);
   }
 
   committed(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
-    if (this.#staged !== undefined)
-      return this.#commitStaged(this.#staged.batches, revision, changes);
-    this.#groups.revision = revision;
-    if (changes.length === 0) return;
-    const batches = new EventBatches(this.#groups.synced);
-    this.#addEvents(batches, revision, changes);
-    this.#commits.add(batches.byWatcherSet);
-  }
-
-  #commitStaged(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
-    this.stage(revision, changes);
+    const staged = this.#staged;
     this.#staged = undefined;
     this.#groups.revision = revision;
-    this.#groups.requeueJoined();
-    if (batches.encoded !== undefined) this.#commits.addEncoded(batches.encoded);
+    if (staged !== undefined) {
+      this.#encode(staged, revision, changes);
+      this.#groups.requeueJoined();
+      const { encoded } = staged.batches;
+      if (encoded !== undefined) this.#commits.addEncoded(encoded);
+    } else if (changes.length > 0) {
+      const batches = new EventBatches(this.#groups.synced);
+      this.#addEvents(batches, revision, changes);
+      this.#commits.add(batches.byWatcherSet);
+    }
+  }
+
+  #encode({ batches, spool }: Staged, revision: Revision, changes: readonly Change[]): void {
+    this.#addEvents(batches, revision, changes);
+    runSteps(batches.encode(spool));
   }
 
   #addEvents(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
