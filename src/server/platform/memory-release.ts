@@ -9,9 +9,17 @@ import { requirePackage } from './installed-files.ts';
 
 const INTERVAL_MS = 5000;
 /** Less growth than this, or than half of the heap, is not worth a collection. */
-const GARBAGE_BYTES_MIN = 16 * 1024 * 1024;
+const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
 /** Memory also becomes garbage without any growth, as when a stalled client leaves. */
 const QUIET_CHECKS_MAX = 6;
+
+/**
+ * `malloc_trim` leaves the free space at the top of each thread's arena alone. malloc releases that from a
+ * threshold on, which it raises to up to 64 MiB after a large block was freed, unless it is set.
+ */
+const MALLOC_THRESHOLD_BYTES = 2 * 1024 * 1024;
+const M_TRIM_THRESHOLD = -1;
+const M_MMAP_THRESHOLD = -3;
 
 /** The part of Koffi's addon that is used here. */
 interface ForeignFunctions {
@@ -72,9 +80,11 @@ async function collect(): Promise<void> {
 export function trimMallocPeriodically(): boolean {
   let trim: ForeignFunction;
   try {
-    trim = (requirePackage('koffi') as ForeignFunctions)
-      .load('libc.so.6')
-      .func('int malloc_trim(size_t)');
+    const libc = (requirePackage('koffi') as ForeignFunctions).load('libc.so.6');
+    trim = libc.func('int malloc_trim(size_t)');
+    const setOption = libc.func('int mallopt(int, int)');
+    for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
+      setOption(option, MALLOC_THRESHOLD_BYTES);
   } catch {
     return false;
   }
