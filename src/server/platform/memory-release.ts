@@ -7,11 +7,14 @@ import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
 import { requirePackage } from './installed-files.ts';
 
-const INTERVAL_MS = 5000;
+const TRIM_INTERVAL_MS = 5000;
+const CHECK_INTERVAL_MS = 1000;
+/** Checks between two collections. A busy thread collects more often than that by itself. */
+const QUIET_CHECKS_MIN = 4;
 /** Less growth than this, or than half of the heap, is not worth a collection. */
 const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
 /** Memory also becomes garbage without any growth, as when a stalled client leaves. */
-const QUIET_CHECKS_MAX = 6;
+const QUIET_CHECKS_MAX = 30;
 
 /**
  * `malloc_trim` leaves the free space at the top of each thread's arena alone. malloc releases that from a
@@ -44,14 +47,15 @@ export function releaseStartMemory(): void {
 export function collectGarbagePeriodically(): void {
   let [lowestBytes, recentLowestBytes] = [Infinity, Infinity];
   let quietChecks = 0;
-  const plan = (): void => void setTimeout(check, INTERVAL_MS).unref();
+  const plan = (): void => void setTimeout(check, CHECK_INTERVAL_MS).unref();
   const check = (): void => {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
     const bytes = heapBytes + bufferBytes;
     lowestBytes = Math.min(lowestBytes, bytes);
     recentLowestBytes = Math.min(recentLowestBytes, bytes);
     const grownBytes = bytes - (++quietChecks < QUIET_CHECKS_MAX ? recentLowestBytes : lowestBytes);
-    if (grownBytes < Math.max(GARBAGE_BYTES_MIN, heapBytes / 2)) return plan();
+    const isWorthIt = grownBytes >= Math.max(GARBAGE_BYTES_MIN, heapBytes / 2);
+    if (!isWorthIt || quietChecks < QUIET_CHECKS_MIN) return plan();
     [recentLowestBytes, quietChecks] = [Infinity, 0];
     // A Node.js without this API is left to its own collections.
     collect().then(plan, () => undefined);
@@ -89,7 +93,7 @@ export function trimMallocPeriodically(): boolean {
     return false;
   }
   // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
-  const plan = (): void => void setTimeout(() => trim.async(0, plan), INTERVAL_MS).unref();
+  const plan = (): void => void setTimeout(() => trim.async(0, plan), TRIM_INTERVAL_MS).unref();
   plan();
   return true;
 }
