@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { KV } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, ROOT, run, temporaryFolder } from '../support/processes.ts';
-import { clusterWith, comes, ctl, utl } from '../support/self-healing.ts';
+import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 const skip = liveSkipReason('etcdctl');
@@ -33,7 +33,9 @@ describe('the histories of a backup', { skip }, () => {
     for (const round of [1, 2]) {
       if (round === 2) await Promise.all(cluster.members.map((member) => member.restart()));
       const leader = await cluster.leader();
-      await comes(new RegExp(`-000${round}-.*\\.db`), () => leader.log);
+      await comes(/^etcd_ts_backup_snapshot_timestamp_seconds [1-9]/m, () =>
+        page(leader, '/metrics'),
+      );
       for (const member of cluster.members) await ctl(member, 'put', 'k', 'v');
       await Promise.all(cluster.members.map((member) => member.stop()));
       assert.match(

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import type { RestorePoint, SeriesFiles } from '../../src/server/backup/archive/catalog.ts';
-import { loadCatalog } from '../../src/server/backup/archive/manifest.ts';
+import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/archive/catalog.ts';
+import { historyOf } from '../../src/server/backup/archive/history.ts';
+import { decodeManifest, loadCatalog } from '../../src/server/backup/archive/manifest.ts';
 import { rangeOf } from '../../src/server/backup/restore/differences.ts';
 import { PointInTimeState } from '../../src/server/backup/restore/point-in-time-state.ts';
 import {
@@ -70,11 +71,17 @@ export async function contentOf(store: Member['store']): Promise<Map<string, str
 }
 
 /**
- * The revisions that each series can restore on its own, by the names of its files: from a snapshot on, as far as
+ * The revisions that the history of each series can restore, by the names of its files: from a snapshot on, as far as
  * segments follow without a gap.
  */
-export function restorableSpans(all: readonly SeriesFiles[]) {
-  return all.flatMap(({ name, snapshots, segments }) =>
+export function restorableSpans(files: ReadonlyMap<string, Uint8Array>) {
+  const all = catalogOf([...files.keys()]).map((series) => ({
+    ...series,
+    origin: series.name,
+    ancestor: decodeManifest(files.get(`${series.name}/${MANIFEST}`) ?? new Uint8Array())?.ancestor,
+  }));
+  const histories = all.map((series) => historyOf(series, all));
+  return histories.flatMap(({ tip: { name }, snapshots, segments }) =>
     snapshots.map(({ index, revision }) => {
       const ends = new Set<number>();
       let to = revision;

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { concatBytes, copyBytes } from '../../../src/base/bytes.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
 import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
-import { catalogOf } from '../../../src/server/backup/archive/catalog.ts';
 import { decodeManifest, RESTORED_FROM } from '../../../src/server/backup/archive/manifest.ts';
 import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
 import { writeRestoredMember } from '../../../src/server/backup/restore/restored-member.ts';
@@ -240,7 +239,7 @@ export class BackupOperator {
   }
 
   #ownSpans(files: Files) {
-    return restorableSpans(catalogOf([...files.keys()]).filter(({ name }) => this.#own.has(name)));
+    return restorableSpans(files).filter(({ series }) => this.#own.has(series));
   }
 
   async #runBeside(what: string, disks: SimDisks, settings: BackupSettings): Promise<void> {

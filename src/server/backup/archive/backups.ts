@@ -21,7 +21,7 @@ const CLOSING_MS = 3000;
 
 type Part = keyof typeof RETRY_MS;
 
-export interface BackupPorts extends Omit<OpenSeriesPorts, 'store'> {
+export interface BackupPorts extends Omit<OpenSeriesPorts, 'store' | 'recipients'> {
   readonly openStore: (place: BackupLocation) => BackupStore;
 }
 

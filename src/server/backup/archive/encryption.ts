@@ -2,6 +2,7 @@
  * Encrypts and decrypts backup files in the age format. Members have only public keys (recipients);
  * private keys (identities) are needed only to restore. The library is imported on first use.
  */
+import { createHash } from 'node:crypto';
 import { CodedError } from '../../../base/coded-error.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { BackupError } from './backup-error.ts';
@@ -15,6 +16,11 @@ type Stream = ReadableStream<Uint8Array>;
  */
 export async function checkRecipients(recipients: readonly string[]): Promise<void> {
   if (recipients.length > 0) await encrypterFor(recipients);
+}
+
+/** Identifies a set of recipients without naming them: a known public key allows forging files. */
+export function hashRecipients(recipients: readonly string[]): string {
+  return createHash('sha256').update(recipients.toSorted().join()).digest('hex');
 }
 
 async function encrypterFor(recipients: readonly string[]) {

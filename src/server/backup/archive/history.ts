@@ -2,7 +2,8 @@
  * Links series into histories. A history is a chain of series, each of which continues the previous
  * one from its very end. Restores read across a whole history, and retention stays within one.
  */
-import { endOf, type FileLists, inLogOrder } from './catalog.ts';
+import type { LogIndex } from '../../../base/ids.ts';
+import { endOf, type FileLists, inLogOrder, intactBase, type SnapshotFile } from './catalog.ts';
 import type { Ancestor, Series } from './manifest.ts';
 
 /** The file lists are those of all series of the chain, merged in log order. */
@@ -51,13 +52,36 @@ export function historyOf(tip: Series, all: readonly Series[]): History {
     chain.unshift(child);
     series = all.find((parent) => continues(child, parent));
   }
+  return { chain, tip, ...mergeFiles(chain) };
+}
+
+function mergeFiles(chain: readonly Series[]): FileLists {
   return {
-    chain,
-    tip,
     snapshots: chain.flatMap(({ snapshots }) => snapshots).sort(inLogOrder),
     segments: chain.flatMap(({ segments }) => segments).sort(inLogOrder),
     marks: chain.flatMap(({ marks }) => marks).sort(inLogOrder),
   };
+}
+
+/**
+ * The base snapshot of `series` for a log that ends at `index`. It may be in an ancestor, across
+ * restarts, so that a crash loop adds no snapshots (BACKUP-I13). It is never from before a restart
+ * that changed the recipients, since the previous private key may be lost.
+ */
+export function baseOf(
+  series: Series,
+  all: readonly Series[],
+  index: LogIndex,
+): SnapshotFile | undefined {
+  const { chain } = historyOf(series, all);
+  const first = chain.findLastIndex(
+    ({ ancestor, recipientsHash }, at) =>
+      at === 0 ||
+      ancestor?.relation !== 'restart' ||
+      recipientsHash === undefined ||
+      recipientsHash !== chain[at - 1]?.recipientsHash,
+  );
+  return intactBase(mergeFiles(chain.slice(first)), index);
 }
 
 /**

@@ -18,10 +18,6 @@ import type { Upload } from './store.ts';
  */
 const FIRST_HEAD_MS = 300;
 
-export interface LogArchivePorts extends OpenSeriesPorts {
-  readonly recipients: readonly string[];
-}
-
 /** The series that this member writes as leader. Valid only during `term`. */
 interface Session {
   readonly term: Term;
@@ -38,7 +34,7 @@ interface Session {
 export class LogArchive {
   readonly recent: RecentEntries;
   readonly #intervalMs: number;
-  readonly #ports: LogArchivePorts;
+  readonly #ports: OpenSeriesPorts;
   #session: Session | undefined;
   /**
    * The cluster's series, as this member last wrote it or received it from a leader. Deliberately
@@ -60,7 +56,7 @@ export class LogArchive {
   /** Serializes writes to the series, since each segment needs the hash of the previous one. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(intervalMs: number, ports: LogArchivePorts) {
+  constructor(intervalMs: number, ports: OpenSeriesPorts) {
     const { member } = ports;
     this.recent = new RecentEntries(member.memory.shares.backupBuffer);
     this.#intervalMs = intervalMs;

@@ -1,7 +1,7 @@
 /**
  * The manifest, `series.json`, records which series a series descends from. It is written before
  * any other file of the series and never changed. Format:
- * `{ "format": 2, "origin": …, "ancestor": { … } }`, as in {@link Manifest}.
+ * `{ "format": 2, "origin": …, "ancestor": { … }, "recipientsHash": … }`, as in {@link Manifest}.
  */
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -38,6 +38,8 @@ export interface Manifest {
    */
   readonly origin: string;
   readonly ancestor: Ancestor | undefined;
+  /** Identifies `--backup-age-recipients` at the start of the series. Older builds omit it. */
+  readonly recipientsHash?: string | undefined;
 }
 
 export type Series = SeriesFiles & Manifest;
@@ -45,20 +47,22 @@ export type Series = SeriesFiles & Manifest;
 /** The file in `member/` in which a restore leaves the manifest for the new cluster's series. */
 export const RESTORED_FROM = 'restored-from.json';
 
-export function encodeManifest({ origin, ancestor }: Manifest): Uint8Array {
-  return utf8Bytes(`${JSON.stringify({ format: 2, origin, ancestor }, undefined, 2)}\n`);
+export function encodeManifest({ origin, ancestor, recipientsHash }: Manifest): Uint8Array {
+  const fields = { format: 2, origin, ancestor, recipientsHash };
+  return utf8Bytes(`${JSON.stringify(fields, undefined, 2)}\n`);
 }
 
 /** Undefined if `bytes` are not a valid manifest. */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   try {
-    const { origin, ancestor } = JSON.parse(new TextDecoder().decode(bytes)) as Manifest;
+    const text = new TextDecoder().decode(bytes);
+    const { origin, ancestor, recipientsHash } = JSON.parse(text) as Manifest;
     const isValid =
       ancestor === undefined ||
       (typeof ancestor.series === 'string' &&
         RELATIONS.includes(ancestor.relation) &&
         [ancestor.revision, ancestor.endIndex, ancestor.endUptimeMs].every(Number.isSafeInteger));
-    return typeof origin === 'string' && isValid ? { origin, ancestor } : undefined;
+    return typeof origin === 'string' && isValid ? { origin, ancestor, recipientsHash } : undefined;
   } catch {
     return undefined;
   }

@@ -6,8 +6,10 @@ import type { Random } from '../../../base/ports/random.ts';
 import { hexId } from '../../cluster/member.ts';
 import { awaitReadIndex } from '../../member/tasks/async-calls.ts';
 import type { TaskPorts } from '../../member/tasks/task-ports.ts';
-import { endOf, intactBase, MANIFEST, seriesName } from './catalog.ts';
+import { endOf, MANIFEST, seriesName } from './catalog.ts';
 import { chooseSeries, type SeriesChoice } from './choose-series.ts';
+import { hashRecipients } from './encryption.ts';
+import { baseOf } from './history.ts';
 import { encodeManifest, loadCatalog, type Manifest, type Series } from './manifest.ts';
 import type { RecentEntries } from './recent-entries.ts';
 import type { SeriesHead } from './series-writer.ts';
@@ -16,6 +18,7 @@ import { type BackupStore, Upload } from './store.ts';
 export interface OpenSeriesPorts extends TaskPorts {
   readonly store: BackupStore;
   readonly random: Random;
+  readonly recipients: readonly string[];
   /** The manifest that a point-in-time restore left in the data directory, if any. */
   readonly restoredFrom: () => Manifest | undefined;
 }
@@ -71,7 +74,7 @@ export async function openSeries(
   const { index, revision } = link.segment;
   logger.info('resuming the backup series', { series: series.name, index });
   const uptimeMs = uptimeOf(series.name, endOf(series)?.uptimeMs);
-  const base = intactBase(series, index);
+  const base = baseOf(series, all, index);
   return { head: { series: series.name, index, revision, hash: link.hash, uptimeMs, base } };
 }
 
@@ -90,18 +93,22 @@ async function headsOfOthers({ member, callPeer }: TaskPorts): Promise<SeriesHea
 function beginSeries(
   { manifest, link, reason }: Extract<SeriesChoice, { kind: 'begin' }>,
   { all, recent, uptimeMs }: { all: readonly Series[]; recent: RecentEntries; uptimeMs: number },
-  { member, store, random, logger }: OpenSeriesPorts,
+  { member, store, random, recipients, logger }: OpenSeriesPorts,
 ): OpenedSeries {
   const number = (all.at(-1)?.number ?? 0) + 1;
   const cluster = hexId(member.cluster.id);
   const series = seriesName(cluster, number, member.clock.wallMs(), random.below(2 ** 32));
   logger.info('starting a new backup series', { series, reason });
-  const bytes = encodeManifest(manifest ?? { origin: series, ancestor: undefined });
+  const { origin = series, ancestor } = manifest ?? {};
+  const recipientsHash = hashRecipients(recipients);
+  const bytes = encodeManifest({ origin, ancestor, recipientsHash });
   // Without a link, archive everything that is still buffered.
-  const index = link?.segment.index ?? (recent.first?.index ?? member.raft.appliedIndex + 1) - 1;
-  const revision = link?.segment.revision ?? 0;
+  const firstIndex = recent.first?.index ?? member.raft.appliedIndex + 1;
+  const { index, revision } = link?.segment ?? { index: firstIndex - 1, revision: 0 };
+  const parent = link && all.find(({ name }) => name === ancestor?.series);
+  const base = parent?.recipientsHash === recipientsHash ? baseOf(parent, all, index) : undefined;
   return {
-    head: { series, index, revision, hash: link?.hash ?? '', uptimeMs, base: undefined },
+    head: { series, index, revision, hash: link?.hash ?? '', uptimeMs, base },
     manifest: new Upload(store, `${series}/${MANIFEST}`, bytes),
   };
 }

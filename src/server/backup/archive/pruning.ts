@@ -28,6 +28,8 @@ export class Pruning {
     const { series } = log;
     const newest = series?.base?.name;
     if (series === undefined || newest === undefined || newest === this.#prunedFor) return;
+    // Right after its start, a clone cannot know yet that its ancestor's cluster still runs.
+    if (series.hasInheritedBase) return;
     const all = await loadCatalog(store);
     const own = all.find(({ name }) => name === series.name);
     const rule = {

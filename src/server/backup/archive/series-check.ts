@@ -4,11 +4,15 @@
  */
 import type { TaskPorts } from '../../member/tasks/task-ports.ts';
 import { catalogOf, intactBase, isSeriesName } from './catalog.ts';
+import { baseOf } from './history.ts';
+import { loadCatalog } from './manifest.ts';
 import type { SeriesWriter } from './series-writer.ts';
 import type { BackupStore } from './store.ts';
 
 /** Listing a whole series can take many requests, so only one check in this many does it. */
 const CHECKS_PER_LISTING = 30;
+/** After a start, this many checks in a row look for a cluster that still writes the ancestor. */
+const CHECKS_AFTER_START = 3;
 /** If the last file's time is this far in the future, the wall clock has been set back. */
 const CLOCK_STEP_MS = 10_000;
 
@@ -32,12 +36,33 @@ export class SeriesCheck {
    */
   async isIntact(): Promise<boolean> {
     const { store } = this.#ports;
-    const { name, base, index } = this.#writer;
+    const { name, base, index, hasInheritedBase } = this.#writer;
     if (base === undefined) return true;
-    if (++this.#checks % CHECKS_PER_LISTING !== 0)
-      return (await store.list(base.name)).includes(base.name);
+    const isFull = ++this.#checks % CHECKS_PER_LISTING === 0;
+    if (hasInheritedBase && (isFull || this.#checks <= CHECKS_AFTER_START)) {
+      await this.#dropBaseIfUnusable();
+      return true;
+    }
+    if (!isFull) return (await store.list(base.name)).includes(base.name);
     const [series] = catalogOf(await store.list(`${name}/`));
     return series !== undefined && intactBase(series, index) !== undefined;
+  }
+
+  /**
+   * An inherited base leaves this history if its cluster turns out to have kept running, as the
+   * original of a clone does. That is no failure, but this series then needs a snapshot of its own.
+   */
+  async #dropBaseIfUnusable(): Promise<void> {
+    const writer = this.#writer;
+    const { name, base, index } = writer;
+    const all = await loadCatalog(this.#ports.store);
+    const series = all.find((one) => one.name === name);
+    if (writer.base !== base || (series && baseOf(series, all, index)) !== undefined) return;
+    writer.base = undefined;
+    this.#ports.logger.warn(
+      'the snapshot from before the restart is incomplete or belongs to another cluster; taking a new one',
+      { name: base?.name },
+    );
   }
 
   /**

@@ -59,6 +59,11 @@ export class SeriesWriter {
     return this.#end.index;
   }
 
+  /** Whether {@link base} is a snapshot of an ancestor, from before a restart. */
+  get hasInheritedBase(): boolean {
+    return this.base?.name.startsWith(`${this.name}/`) === false;
+  }
+
   /** The uptime of the initial head, plus the monotonic time since. */
   get uptimeMs(): number {
     return Math.ceil(this.#ports.clock.monotonicMs() + this.#uptimeOffsetMs);

@@ -8,7 +8,6 @@ import {
   InternalAuthenticateRequest,
 } from '../../../../../src/pb/index.ts';
 import { BackupError } from '../../../../../src/server/backup/archive/backup-error.ts';
-import { catalogOf } from '../../../../../src/server/backup/archive/catalog.ts';
 import { descendantOf } from '../../../../../src/server/backup/archive/choose-series.ts';
 import {
   checkRecipients,
@@ -27,43 +26,21 @@ import { backupLocation } from '../../../../../src/server/config/backup-url.ts';
 import { propose } from '../../../../../src/server/member/tasks/async-calls.ts';
 import { memoryStore } from '../../../../sim/memory-store.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
+import { type Files } from '../../../../support/backed-up-member.ts';
 import {
-  BackedUpMember,
-  type BackupSettings,
-  type Files,
-} from '../../../../support/backed-up-member.ts';
-import { type RestoreWish, restored, withRestored } from '../../../../support/restored.ts';
+  assertRestores,
+  named,
+  production,
+  relationsOf,
+  seriesOf,
+  snapshotsOf,
+  start,
+  upTo,
+  valueAt,
+  YEAR_MS,
+} from '../../../../support/backup-fixtures.ts';
+import { withRestored } from '../../../../support/restored.ts';
 import { written } from '../../../../support/server/requests.ts';
-
-const YEAR_MS = 365 * 86_400_000;
-const start = BackedUpMember.start.bind(BackedUpMember);
-
-/** The numbers from `first` to `last`: each is written as the value of that revision. */
-const upTo = (first: number, last: number) =>
-  Array.from({ length: last - first + 1 }, (_, at) => first + at);
-
-/** Revisions 2 to `last`, each in a segment of its own; snapshots at 2, 5, 8 and so on. */
-async function production(last: number, settings: BackupSettings = {}) {
-  const files: Files = new Map();
-  const member = await start(new SimMember(1), files, settings);
-  await member.step(...upTo(2, last));
-  return { files, member };
-}
-
-const named = (files: Files, pattern: RegExp) =>
-  [...files.keys()].find((name) => pattern.test(name)) ?? assert.fail(String(pattern));
-const valueAt = async (files: Files, wish: RestoreWish = {}) =>
-  (await restored(files, wish)).keys.get('k');
-const seriesOf = (files: Files) => catalogOf([...files.keys()]);
-const snapshotsOf = (files: Files) =>
-  seriesOf(files).map(({ snapshots }) => snapshots.map(({ revision }) => revision));
-const relationsOf = async (files: Files) =>
-  (await loadCatalog(memoryStore(files))).map(({ ancestor }) => ancestor?.relation);
-
-async function assertRestores(files: Files, revisions: number[], series = ''): Promise<void> {
-  for (const revision of revisions)
-    assert.equal(await valueAt(files, { revision, series }), String(revision));
-}
 
 describe('backups: histories', () => {
   it('BACKUP-I1: a crash before a write is archived -> a new series continues the history, and has it', async () => {
@@ -103,8 +80,10 @@ describe('backups: histories', () => {
 
   it('BACKUP-I4: a revision that only a clone has reached -> taken only with --series', async () => {
     const { files, member } = await production(3);
-    await (await start(member.clone(2), files)).step(4, 5);
+    const clone = await start(member.clone(2), files);
+    await clone.step(4);
     await member.idle();
+    await clone.step(5);
     await assert.rejects(valueAt(files, { revision: 5 }), /choose one with --series/);
     await assertRestores(files, [5], seriesOf(files)[1]?.name);
   });
@@ -145,6 +124,7 @@ describe('backups: histories', () => {
     clone.stepClock(60_000);
     await clone.step('clone');
     await member.idle();
+    await clone.idle();
     await assert.rejects(valueAt(files), /overlap in time/);
   });
 
@@ -209,7 +189,7 @@ describe('backups: retention', () => {
         before.filter((name) => !files.has(name)),
         [],
       );
-      assert.deepEqual(snapshotsOf(files)[1], [14, 17, 20]);
+      assert.deepEqual(snapshotsOf(files)[1], [12, 15, 18]);
     }
   });
 
@@ -219,7 +199,7 @@ describe('backups: retention', () => {
     await member.step(...upTo(5, 20));
     assert.deepEqual(snapshotsOf(files), [
       [14, 17, 20],
-      [5, 8, 11, 14],
+      [6, 9, 12],
     ]);
   });
 
