@@ -78,6 +78,19 @@ describe('the histories of a backup', { skip }, () => {
     assert.doesNotMatch(bumped ?? '', /warn/);
   });
 
+  it('BACKUP-I14: a second restore with the same bump -> the revision still rises', async (t) => {
+    const { folder, url, restore } = location(t);
+    await (await startIn(t, join(folder, 'original'), url)).stop();
+    const flags = ['--to-revision=1', '--bump-revision=1000', '--mark-compacted'];
+    for (const bumped of [1000, 2000]) {
+      const home = join(folder, String(bumped));
+      assert.match(await restore(`--data-dir=${join(home, 'data')}`, ...flags), /^0 /);
+      const member = await startIn(t, home, url);
+      assert.match(await ctl(member, 'get', 'k', '-w', 'json'), RegExp(`"revision":${bumped},`));
+      await member.stop();
+    }
+  });
+
   it('a drill with the flags of an idle production -> it names its ancestor, and a restore asks which', async (t) => {
     const { folder, url, restore } = location(t);
     const production = await (await clusterWith(t, 1, url, '--backup-log-interval=100ms')).leader();

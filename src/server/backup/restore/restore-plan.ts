@@ -42,9 +42,11 @@ export interface RestorePlan {
   readonly dueIndex: LogIndex;
   /** Other histories that also contain the target, but that the chosen one has succeeded. */
   readonly earlier: readonly History[];
+  /** Every series at the backup location, whatever `--series` selects. */
+  readonly all: readonly Series[];
 }
 
-type HistoryPlan = Omit<RestorePlan, 'earlier'>;
+type HistoryPlan = Omit<RestorePlan, 'earlier' | 'all'>;
 
 /** The histories that end in a series whose name starts with `prefix`, with their ancestors. */
 export function selectHistories(all: readonly Series[], prefix: string): History[] {
@@ -97,7 +99,7 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   }
   checkClock(plan, request.nowMs);
   const others = plans.filter((other) => lastFileOf(other) !== lastFileOf(plan));
-  return { ...plan, earlier: others.map(({ history }) => history) };
+  return { ...plan, all, earlier: others.map(({ history }) => history) };
 }
 
 /**

@@ -11,12 +11,7 @@ import { endOf, type RestorePoint } from '../archive/catalog.ts';
 import { descendantOf } from '../archive/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../archive/manifest.ts';
 import type { RestorePlan } from './restore-plan.ts';
-
-/**
- * The suggested `--bump-revision` is a multiple of this, the value advised for Kubernetes. It
- * exceeds the revisions of a week at 1,500 writes per second.
- */
-const BUMP_STEP = 1_000_000_000;
+import { chooseBump } from './revision-bump.ts';
 
 export interface RestoredState {
   readonly state: MemberState;
@@ -32,41 +27,25 @@ export interface RestoredState {
  * `options.path` is used as a scratch file. Rejects as {@link restoreSnapshot} does.
  */
 export async function writeRestoredMember(
-  restored: RestoredState,
+  { state, plan, point }: RestoredState,
   options: RestoreOptions,
   ports: DataDirPorts,
 ): Promise<void> {
-  const { state, plan, point } = restored;
   const { chain, tip } = plan.history;
   const manifest = descendantOf(tip, 'restore', point.revision);
   const memberFiles = new Map([[RESTORED_FROM, encodeManifest(manifest)]]);
   // Use the first series that reaches the index, not the tip. If the old cluster restarts between
   // the restores of two members, the tip changes, and their cluster IDs would differ.
   const source = chain.find((series) => (endOf(series)?.index ?? 0) >= point.index) ?? tip;
-  const stateId = [source.name, point.index, options.bumpsRevision].join();
+  const { revision } = point;
+  const memberCount = options.cluster.members.length;
+  const request = { revision, given: options.bumpsRevision, memberCount };
+  const bumpsRevision = chooseBump(request, plan.all, ports.logger);
+  const stateId = [source.name, point.index, bumpsRevision].join();
   await writeSnapshotFile(state.backend, options.path, ports.files);
-  await restoreSnapshot({ ...options, stateId, memberFiles }, ports);
-  warnOfConsequences(restored, options, ports);
-}
-
-function warnOfConsequences(
-  { plan: { target, history }, point: { revision } }: RestoredState,
-  { bumpsRevision, cluster }: RestoreOptions,
-  { logger }: DataDirPorts,
-): void {
-  const newest = endOf(history)?.revision ?? revision;
-  // `<=`, because clients may have seen revisions that never reached the backup. Even a restore of
-  // the newest state can therefore move the revision back.
-  if (revision + bumpsRevision <= newest) {
-    const safe = BUMP_STEP * (1 + Math.round((newest - revision) / BUMP_STEP));
-    logger.warn(
-      'the revision may go back, and watchers and caches that are still running would miss writes; ' +
-        `restart all clients, or restore every member with --bump-revision ${safe} --mark-compacted`,
-      { revision, 'newest-revision-in-backup': newest },
-    );
-  }
-  if (cluster.members.length > 1 && target.revision === Infinity) {
-    logger.warn(
+  await restoreSnapshot({ ...options, bumpsRevision, stateId, memberFiles }, ports);
+  if (memberCount > 1 && plan.target.revision === Infinity) {
+    ports.logger.warn(
       'members form a cluster only if they are restored to the same revision; ' +
         `stop the old cluster, and give --to-revision ${revision} or one absolute --to-time for all`,
     );
