@@ -78,7 +78,7 @@ describe('the histories of a backup', { skip }, () => {
     assert.doesNotMatch(bumped ?? '', /warn/);
   });
 
-  it('BACKUP-I14: a second restore with the same bump -> the revision still rises', async (t) => {
+  it('BACKUP-I14: a second restore with the same bump -> the revision still rises; a leftover --series is reported', async (t) => {
     const { folder, url, restore } = location(t);
     await (await startIn(t, join(folder, 'original'), url)).stop();
     const flags = ['--to-revision=1', '--bump-revision=1000', '--mark-compacted'];
@@ -89,6 +89,13 @@ describe('the histories of a backup', { skip }, () => {
       assert.match(await ctl(member, 'get', 'k', '-w', 'json'), RegExp(`"revision":${bumped},`));
       await member.stop();
     }
+    const series = `--series=${readdirSync(join(folder, 'backups')).find((name) => name.includes('-0001-'))}`;
+    const [unattended, trial] = await Promise.all([
+      restore(series, '--if-missing', `--data-dir=${join(folder, 'again')}`),
+      restore(series, '--trial'),
+    ]);
+    assert.match(unattended, /^1 Error: the backup continues after --series.*--to-revision 1:/);
+    assert.match(trial, /^0 .*--series selects an older state/s);
   });
 
   it('a drill with the flags of an idle production -> it names its ancestor, and a restore asks which', async (t) => {

@@ -71,10 +71,11 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   const rejection = (reason: string): BackupError =>
     new BackupError('BACKUP_REJECTED', [reason, ...usable.map(historyText)].join('\n'));
   if (usable.length === 0) throw rejection('no backup found at --backup-url');
-  const plans = usable.flatMap((history) => planIn(history, target) ?? []);
+  const candidates = withoutEmptyClusters(usable);
+  const plans = candidates.flatMap((history) => planIn(history, target) ?? []);
   // Without this check, a target that production has deleted or never uploaded would silently be
   // restored from a clone that has it.
-  const pruned = usable.filter(
+  const pruned = candidates.filter(
     (history) =>
       !plans.some((one) => one.history === history) &&
       (wasRunningAt(history, target.atMs) || plans.every((one) => mayHaveHad(history, one))),
@@ -100,6 +101,30 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   checkClock(plan, request.nowMs);
   const others = plans.filter((other) => lastFileOf(other) !== lastFileOf(plan));
   return { ...plan, all, earlier: others.map(({ history }) => history) };
+}
+
+/**
+ * Leaves out the histories of clusters that never had a key, such as one that bootstrapped after
+ * the loss of all disks, unless there are no others. A history with a drill that has keys stays.
+ */
+export function withoutEmptyClusters(histories: readonly History[]): readonly History[] {
+  const written = histories.filter((history) => endOf(history)?.revision !== 1);
+  const origins = new Set(written.map(({ tip }) => tip.origin));
+  return origins.size === 0 ? histories : histories.filter(({ tip }) => origins.has(tip.origin));
+}
+
+/**
+ * The histories that have continued or succeeded the plan's, if the newest state was requested.
+ * Only `--series` can hide them, and it may be left over from an earlier restore.
+ */
+export function laterHistories({ target, history, all }: RestorePlan): History[] {
+  if (target.revision !== Infinity || target.atMs !== Infinity) return [];
+  return historiesOf(all).filter(
+    (other) =>
+      other.tip !== history.tip &&
+      other.snapshots.length > 0 &&
+      (other.chain.includes(history.tip) || follows(other, history)),
+  );
 }
 
 /**

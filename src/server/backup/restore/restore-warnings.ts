@@ -2,17 +2,19 @@
 import type { Logger } from '../../../base/ports/logger.ts';
 import { endOf } from '../archive/catalog.ts';
 import type { History } from '../archive/history.ts';
-import { historyText, type RestorePlan } from './restore-plan.ts';
+import {
+  historyText,
+  laterHistories,
+  type RestorePlan,
+  withoutEmptyClusters,
+} from './restore-plan.ts';
 
 /**
- * Logs which history was chosen if `all` has several. Warns if earlier histories also contain the
- * target, if a later one has no snapshot, or if the backup ends before the target time.
+ * Logs which history was chosen if `all` has several. Warns of other histories that may have been
+ * meant, and if the backup ends before the target time.
  */
-export function warnOfPlan(
-  { target, history, earlier }: RestorePlan,
-  all: readonly History[],
-  logger: Logger,
-): void {
+export function warnOfPlan(plan: RestorePlan, all: readonly History[], logger: Logger): void {
+  const { target, history, earlier } = plan;
   const series = historyText(history);
   if (all.length > 1) logger.info('restoring from this cluster history', { series });
   if (earlier.length > 0) {
@@ -23,6 +25,15 @@ export function warnOfPlan(
       },
     );
   }
+  const later = laterHistories(plan).map(historyText);
+  if (later.length > 0)
+    logger.warn('--series selects an older state; omit it to restore the newest', { later });
+  const written = withoutEmptyClusters(all);
+  const empty = all.filter((one) => one.tip !== history.tip && !written.includes(one));
+  if (empty.length > 0)
+    logger.warn('ignoring cluster histories in which no key was written', {
+      ignored: empty.map(historyText),
+    });
   const unusable = all.filter(
     ({ snapshots, tip }) => snapshots.length === 0 && tip.number > history.tip.number,
   );

@@ -2,13 +2,14 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import type { RestorePoint } from '../../backup/archive/catalog.ts';
+import { endOf, type RestorePoint } from '../../backup/archive/catalog.ts';
 import { parseIdentities } from '../../backup/archive/encryption.ts';
 import { loadCatalog } from '../../backup/archive/manifest.ts';
 import { keysUnder } from '../../backup/restore/differences.ts';
 import { PointInTimeState } from '../../backup/restore/point-in-time-state.ts';
 import {
   historyText,
+  laterHistories,
   planRestore,
   type RestorePlan,
   restorePointText,
@@ -134,6 +135,7 @@ async function run(call: CommandCall): Promise<void> {
     if (flags.isSet('list') && histories.length > 0)
       return print(histories.map((history) => `${historyText(history)}\n`).join(''));
     const plan = planRestore(all, request);
+    if (flags.isSet('if-missing')) checkNotOutdated(plan);
     warnOfPlan(plan, histories, logger);
     const past = new PointInTimeState(plan, { ...ports, backup, identities, logger });
     await past.lend(folder, async (state, point) => {
@@ -154,6 +156,15 @@ function hasMember({ flags, ports }: CommandCall): boolean {
     throw new CommandError('--if-missing requires --data-dir', ExitCode.badArguments);
   }
   return ports.files.stat(resolve(flags.text('data-dir'), 'member')) !== undefined;
+}
+
+/** An init container keeps its flags from one disaster to the next, and nobody reads its warnings. */
+function checkNotOutdated(plan: RestorePlan): void {
+  const later = laterHistories(plan).map(historyText);
+  if (later.length === 0) return;
+  const revision = endOf(plan.history)?.revision;
+  const advice = `omit --series, or confirm the older state with --to-revision ${revision}`;
+  throw new CommandError([`the backup continues after --series; ${advice}:`, ...later].join('\n'));
 }
 
 async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> {
