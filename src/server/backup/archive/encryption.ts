@@ -10,12 +10,22 @@ import type { Chunks } from './store.ts';
 
 type Stream = ReadableStream<Uint8Array>;
 
+/** The private keys of these recipients can be used only through an age plugin. */
+const HARDWARE_RECIPIENT = /^age1tag(?:pq)?1/;
+
 /**
- * Rejects with BACKUP_REJECTED if a recipient is not an age public key. The error gives its
- * position, never its text, which may be a private key passed by mistake.
+ * Rejects with BACKUP_REJECTED if a recipient is not an age public key, or if a restore could
+ * decrypt for none of them. The error gives a position, never the text, which may be a private key
+ * passed by mistake.
  */
 export async function checkRecipients(recipients: readonly string[]): Promise<void> {
-  if (recipients.length > 0) await encrypterFor(recipients);
+  if (recipients.length === 0) return;
+  await encrypterFor(recipients);
+  if (recipients.every((recipient) => HARDWARE_RECIPIENT.test(recipient)))
+    throw new BackupError(
+      'BACKUP_REJECTED',
+      '--backup-age-recipients: `etcdutl-ts restore` cannot decrypt with hardware keys (age1tag…); add a key from `age-keygen`',
+    );
 }
 
 /** Identifies a set of recipients without naming them: a known public key allows forging files. */

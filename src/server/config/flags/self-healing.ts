@@ -16,9 +16,10 @@ const keyList: Kind<readonly string[]> = {
   parse: (given) => {
     const keys = given.split(/[\s,]+/).filter((key) => key !== '');
     // A template with empty variables must not switch encryption off.
-    return keys.length === 0 && given.includes(',')
-      ? fail('the list has commas, but no public key')
-      : keys;
+    if (keys.length > 0 || given === '') return keys;
+    return fail(
+      `the list has ${given.includes(',') ? 'commas' : 'white space'}, but no public key`,
+    );
   },
   fromYaml: (value) =>
     keyList.parse(typeof value === 'string' ? value : strings.fromYaml(value).join()),

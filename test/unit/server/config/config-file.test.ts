@@ -97,6 +97,10 @@ describe('config-file: values', () => {
       'backup-age-recipients: ","\n',
       'backup-age-recipients: the list has commas, but no public key',
     ],
+    [
+      'backup-age-recipients: " \\n"\n',
+      'backup-age-recipients: the list has white space, but no public key',
+    ],
     ['log-outputs: stderr\n', 'log-outputs: must be a list of strings, not the string "stderr"'],
     ['log-outputs: [1]\n', 'log-outputs: must be a string, not the number 1'],
     [

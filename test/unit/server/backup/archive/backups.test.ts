@@ -405,6 +405,12 @@ describe('backups: content', () => {
     await assert.rejects(checkRecipients([identity]), { message: /^(?!.*KEY-1).*item 1 is not/ });
   });
 
+  it('a hardware key, which no restore can use -> accepted only alongside a native key', async () => {
+    const hardware = 'age1tag1qd43050juykyy3lchnnw2caygre8wqmasyk7kvaq7jsnj3wcnrpfvt5hxye';
+    await assert.rejects(checkRecipients([hardware]), /cannot decrypt with hardware keys/);
+    await checkRecipients([hardware, await identityToRecipient(await generateIdentity())]);
+  });
+
   it('entries that wait are bounded', () => {
     const [recent, data] = [new RecentEntries(16 << 20), new Uint8Array(1 << 20)];
     for (let index = 1; index < 1000; index++)
