@@ -15,6 +15,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
+import { tryRelease } from '../../tools/release/trial.ts';
 import {
   freePort,
   liveSkipReason,
@@ -76,6 +77,12 @@ describe('the release archive', () => {
       const help = await run(join(RELEASE, name), ['--help']);
       assert.match(help.stdout + help.stderr, isEtcdutl ? /snapshot/ : /--listen-client-urls/);
     }
+  });
+
+  it('is not made of an executable that fails to start', async (t) => {
+    const folder = folderFor(t);
+    writeFileSync(join(folder, 'etcd'), '#!/bin/sh\necho no addon >&2; exit 1', { mode: 0o755 });
+    await assert.rejects(tryRelease(folder, folder), /exited before it served clients\nno addon/);
   });
 
   it('has the licences of Node, of native libraries, and of bundled packages', () => {

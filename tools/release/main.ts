@@ -22,6 +22,7 @@ import { messageOf } from '../../src/base/error-text.ts';
 import { joinNotices } from '../bundle/notices.ts';
 import { collectAssets } from './assets.ts';
 import { checkNode, writeExecutable } from './executable.ts';
+import { tryRelease } from './trial.ts';
 
 /** Hard links to `etcd`, so that each name also works when it is moved or copied alone. */
 const LINKS = ['etcd-ts', 'etcdutl', 'etcdutl-ts'];
@@ -43,6 +44,7 @@ async function release(scratch: string): Promise<void> {
   const { files, notices } = await collectAssets();
   await writeExecutable(join(directory, 'etcd'), files, scratch);
   for (const link of LINKS) linkSync(join(directory, 'etcd'), join(directory, link));
+  await tryRelease(directory, scratch);
   for (const path of DOCUMENTS) copyFileSync(path, join(directory, basename(path)));
   writeFileSync(
     join(directory, 'THIRD-PARTY-LICENSES.txt'),
