@@ -8,12 +8,14 @@ COPY package.json package-lock.json .npmrc ./
 # What `prepare` builds is not there yet, and native addons come prebuilt.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-# Stage the files of the final image under /image, at the paths that they will have in it.
+# Stage the files of the final image under /image, at the paths that they will have in it. The base
+# image has no CA bundle, which the server and etcdctl need where no CA file is given.
 RUN npm run build \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
   && rm -rf dist/src dist/test dist/bench dist/tools dist/bin/*-main.js \
   && find dist -name '*.map' -delete \
-  && mkdir -p /image/opt/etcd-ts /image/usr/local/bin \
+  && mkdir -p /image/opt/etcd-ts /image/usr/local/bin /image/etc/ssl/certs \
+  && node -p "tls.rootCertificates.join('\n')" > /image/etc/ssl/certs/ca-certificates.crt \
   && mv package.json LICENSE node_modules dist contrib/containers/health-check.js /image/opt/etcd-ts \
   && cd /image/usr/local/bin \
   && ln -s /opt/etcd-ts/dist/bin/etcd-ts.js etcd-ts \

@@ -131,6 +131,8 @@ describe('containers', { skip: SKIP }, () => {
       assert.equal(await etcdctl('put', 'greeting', 'hello'), 'OK\n');
       const owner = await docker('exec', name, 'stat', '-c', '%u', '/var/lib/etcd/m1.etcd/member');
       assert.equal(owner, '1000\n');
+      const roots = await docker('exec', name, 'node', '-p', 'tls.rootCertificates.join("\\n")');
+      assert.equal(await docker('exec', name, 'cat', '/etc/ssl/certs/ca-certificates.crt'), roots);
 
       await etcdctl('user', 'add', 'root:secret');
       await etcdctl('user', 'grant-role', 'root', 'root');
