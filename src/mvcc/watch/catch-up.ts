@@ -245,14 +245,17 @@ export class CatchUpPass {
 
   /**
    * Gives all readers their events. A stream that fills up meanwhile gets the rest, too: it would
-   * have to be read again. Not so when the last revision has brought much more than a pass should.
+   * have to be read again. Not so when the last revision has brought much more than a pass should,
+   * and each stream would hold it in memory several times.
    */
   #deliver(): void {
     // Time may have passed: a watcher may be cancelled, its stream full, its history compacted.
     for (const watcher of this.#readers.keys()) {
       if (watcher.state !== 'reading' || !this.#canServe(watcher)) this.#readers.delete(watcher);
     }
-    const fillsUp = this.#bytes < 2 * this.#bytesMax;
+    const fillsUp =
+      this.#spool?.freesMemory === true ||
+      this.#bytes < 2 * Math.max(this.#bytesMax, this.#heldBytes);
     for (const [watcher, watcherSet] of this.#readers) {
       if (fillsUp || !watcher.outlet.isFull) this.#deliverTo(watcher, watcherSet);
       this.#groups.place(watcher);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { LONG_REVISION_ROWS } from '../../../../src/mvcc/ports.ts';
+import { SMALL_PASS_BYTES_MAX } from '../../../../src/mvcc/watch/catch-up.ts';
 import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/encoded-events.ts';
 import { STEP_EVENTS_MAX } from '../../../../src/mvcc/watch/event-batches.ts';
 import { FilterType, KeyValue, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
@@ -12,6 +13,13 @@ import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
 const ALL = { key: 'k', rangeEnd: 'l' };
 const keysOf = (length: number): string[] => Array.from({ length }, (_, at) => `k${at}`);
+
+/** Runs one pass, which may also wait for its spool. */
+async function runPass(bench: WatchBench): Promise<void> {
+  let isDone = false;
+  void bench.hub.catchUp().then(() => (isDone = true));
+  while (!isDone) await Promise.all([bench.answerReads(), turn()]);
+}
 
 describe('watch catch-up: a long revision', () => {
   const KEYS = keysOf(LONG_REVISION_ROWS + 1);
@@ -123,17 +131,34 @@ describe('watch catch-up: a long revision', () => {
         );
         bench.hub.stage(2, changes.slice(0, 3000));
         bench.hub.committed(2, changes.slice(3000));
-      } else {
-        let isDone = false;
-        void bench.hub.catchUp().then(() => (isDone = true));
-        while (!isDone) await Promise.all([bench.answerReads(), turn()]);
-      }
+      } else await runPass(bench);
       assert.deepEqual([files.length, plain.sink.spooled.length], [1, 0]);
       assert.ok(plain.sink.responses.length > 5);
       assert.deepEqual(
         await Promise.all(spooled.sink.spooled.map(readMessage)),
         plain.sink.responses,
       );
+    });
+  }
+
+  for (const [what, watchersOfKey, memoryBytesMax] of [
+    ['with a watcher for each key', 1, Infinity],
+    ['that is spooled', 3, 0],
+  ] as const) {
+    it(`WATCH-I12: one ${what} is read once for all watchers of a stream`, async () => {
+      const bench = new WatchBench();
+      bench.responses.hasRoomFor = () => false;
+      bench.responses.spool = fakeSpools({ memoryBytesMax }).spool;
+      const keys = keysOf(4);
+      bench.commit(...keys.map((key) => ({ key, value: 'v'.repeat(SMALL_PASS_BYTES_MAX) })));
+      const client = bench.client();
+      for (let count = 0; count < watchersOfKey; count++)
+        for (const key of keys) client.create({ key, startRevision: 2 });
+      client.take();
+      client.sink.room = 1;
+      await runPass(bench);
+      const { responses, spooled } = client.sink;
+      assert.equal(responses.length + spooled.length, watchersOfKey * keys.length);
     });
   }
 
