@@ -141,10 +141,21 @@ export class Spool {
         () => {
           for (const block of blocks) block.chunks = undefined;
         },
-        () => (this.#hasFailed = true),
+        () => this.#fail(blocks[0]?.offset === 0),
       );
     }
     this.#writing = undefined;
+  }
+
+  /**
+   * Without a file, the response is queued as a whole. It then counts towards the client buffers, and
+   * a client that does not read it is reset.
+   */
+  #fail(isFileEmpty: boolean): void {
+    this.#hasFailed = true;
+    if (!isFileEmpty) return;
+    this.#file?.close();
+    this.#file = undefined;
   }
 }
 

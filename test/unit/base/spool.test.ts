@@ -53,6 +53,13 @@ describe('spool', () => {
     assert.equal(files[0]?.bytesRead, BLOCK_BYTES + 3);
   });
 
+  it('FLOW-I2: nothing can be written -> an ordinary response in memory', async () => {
+    const { files, parts } = await filled({ diskBytesMax: 0 });
+    assert.ok(isInMemory(parts));
+    assert.deepEqual(await readMessage(parts), WHOLE);
+    assert.deepEqual([files.length, files[0]?.isClosed], [1, true]);
+  });
+
   it('a flipped bit or a short file -> SPOOL_CORRUPT', async () => {
     const damages = [
       (bytes: Uint8Array) => bytes.with(9, ~(bytes[9] ?? 0)),
