@@ -117,8 +117,13 @@ export class Spool {
   retain(): () => void {
     this.#senders++;
     return () => {
-      if (--this.#senders === 0) this.#file?.close();
+      if (--this.#senders === 0) this.close();
     };
+  }
+
+  /** Frees the file of a response that will not be sent, without waiting for a garbage collection. */
+  close(): void {
+    this.#file?.close();
   }
 
   async read({ offset, length, chunks, checksum }: Block): Promise<Uint8Array> {
@@ -154,7 +159,7 @@ export class Spool {
   #fail(isFileEmpty: boolean): void {
     this.#hasFailed = true;
     if (!isFileEmpty) return;
-    this.#file?.close();
+    this.close();
     this.#file = undefined;
   }
 }

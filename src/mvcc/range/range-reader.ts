@@ -196,6 +196,7 @@ export class RangeReader {
       }
       return answer;
     } finally {
+      if (isCancelled(query)) query.spool?.close();
       budget.leave(ticket);
       this.#open.delete(query);
       await pinned.close();

@@ -103,7 +103,10 @@ export class WatchHub implements ChangeSink {
       this.#encode(staged, revision, changes);
       this.#groups.requeueJoined();
       const { encoded } = staged.batches;
+      // The release closes the file if no stream takes the events.
+      const release = staged.spool?.retain();
       if (encoded !== undefined) this.#commits.addEncoded(encoded);
+      release?.();
     } else if (changes.length > 0) {
       const batches = new EventBatches(this.#groups.synced);
       this.#addEvents(batches, revision, changes);
@@ -184,17 +187,14 @@ export class WatchHub implements ChangeSink {
     if (!this.needsCatchUp) return;
     this.#commits.release();
     this.#isReading = true;
+    const spool = this.#responses?.spool?.();
+    const release = spool?.retain();
     try {
       const bytesMax =
         this.#responses?.hasRoomFor(Infinity) === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
-      const pass = new CatchUpPass(
-        this.#groups,
-        () => this.#store(),
-        bytesMax,
-        this.#responses?.spool?.(),
-      );
-      await pass.run();
+      await new CatchUpPass(this.#groups, () => this.#store(), bytesMax, spool).run();
     } finally {
+      release?.();
       this.#isReading = false;
     }
   }

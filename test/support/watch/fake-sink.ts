@@ -4,6 +4,7 @@ import {
   joinUnspooled,
   type Part,
   type SpoolableMessage,
+  SpooledBytes,
 } from '../../../src/base/spool.ts';
 import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
@@ -44,6 +45,7 @@ export class FakeSink implements ResponseSink {
     if (!(response instanceof Uint8Array))
       (isInMemory(response) ? this.chunked : this.spooled).push(response);
     if (isInMemory(response)) this.responses.push(joinUnspooled(response));
+    else response.find((part) => part instanceof SpooledBytes)?.spool.retain();
     return ++this.#held < this.room;
   }
 

@@ -59,6 +59,18 @@ describe('FLOW-I7: a response that does not fit into memory', () => {
     }
   }
 
+  it('has its file closed when its caller gives up while it is built', async () => {
+    const { files, spool } = fakeSpools();
+    const store = await loaded(spool);
+    const impatient = {
+      get cancelled() {
+        return files.length > 0;
+      },
+    };
+    await store.range(ALL, undefined, impatient);
+    assert.deepEqual([files.length, files[0]?.isClosed], [1, true]);
+  });
+
   it('is not spooled for a caller that decodes it, or for the member itself', async () => {
     const store = await loaded(fakeSpools().spool);
     assert.equal(

@@ -139,6 +139,23 @@ describe('watch catch-up: a long revision', () => {
         plain.sink.responses,
       );
     });
+
+    it(`FLOW-I7: its file is closed ${when} if no stream takes it`, async () => {
+      const bench = new WatchBench();
+      const { files, spool } = fakeSpools();
+      bench.responses.spool = spool;
+      if (!isStaged) bench.commit(...KEYS.map((key) => ({ key, value: 'v' })));
+      const client = bench.client();
+      client.create({ ...ALL, startRevision: 2 });
+      const kv = KeyValue.encode(KeyValue.create({ key: fromLatin1('k') }));
+      if (isStaged)
+        bench.hub.stage(2, [{ type: 'put', key: fromLatin1('k'), kv, prevKv: undefined }]);
+      const pass = runPass(bench);
+      client.stream.close();
+      if (isStaged) bench.hub.committed(2, []);
+      await pass;
+      assert.deepEqual([files.length, files[0]?.isClosed], [1, true]);
+    });
   }
 
   for (const [what, watchersOfKey, memoryBytesMax] of [
