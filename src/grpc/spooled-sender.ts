@@ -12,6 +12,9 @@ import { messagePrefix } from './message-prefix.ts';
 /** Parts double up to this size, so that a stalled client holds no more than it has read. */
 const PART_BYTES_MAX = 8 * BLOCK_BYTES;
 
+/** etcd's limit. The prefix of a message cannot express more than twice as much. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
 export interface SenderEvents {
   /** Takes a whole message instead of a call that takes no parts. */
   whole(message: Uint8Array): void;
@@ -60,11 +63,17 @@ export class SpooledSender {
   /** Resolves to false if the call has completed meanwhile. */
   async #send(parts: readonly Part[]): Promise<boolean> {
     const call = this.#call;
+    const bytes = lengthOf(parts);
+    if (bytes > MESSAGE_BYTES_MAX) {
+      const message = `grpc: trying to send message larger than max (${bytes} vs. ${MESSAGE_BYTES_MAX})`;
+      call.abort({ code: 'ResourceExhausted', message });
+      return false;
+    }
     if (call.sendPart === undefined) {
       this.#events.whole(await readParts(parts));
       return true;
     }
-    const framed = [messagePrefix(0, lengthOf(parts)), ...parts];
+    const framed = [messagePrefix(0, bytes), ...parts];
     const cutter = new ChunkCutter(framed);
     while (!cutter.isDone) {
       if (!(await call.sendPart(await readParts(cutter.takeWhole(this.#partBytes))))) return false;

@@ -24,7 +24,7 @@ async function settle(): Promise<void> {
 }
 
 /** A call of a client that does not read yet. A stream gets a short message after the long one. */
-async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean) {
+async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean, copies = 1) {
   const { files, spool: newSpool } = fakeSpools();
   const spool = newSpool();
   const parts = spool.add([LONG]);
@@ -34,7 +34,7 @@ async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean) 
       whole: () => assert.fail(),
       idle: () => call.end?.(),
     });
-    sender.add(parts);
+    sender.add(Array.from({ length: copies }, () => parts).flat());
     if (kind !== 'unary') sender.add(SHORT);
   };
   const table: ServiceTable = new Map([['/t.T/M', { kind, handler }]]);
@@ -82,6 +82,12 @@ for (const isRelayed of [false, true]) {
       user.onCancel();
       await settle();
       assert.deepEqual([file.isClosed, file.bytesRead], [true, BLOCK_BYTES]);
+    });
+
+    it('fails its call if it exceeds 2 GiB, as in etcd', async () => {
+      const { stream, file } = await stalledCall('unary', isRelayed, 2000);
+      assert.match(stream.status, /^8 grpc: trying to send message larger than max/);
+      assert.deepEqual([stream.body.length, file.isClosed], [0, true]);
     });
 
     it('fails its call if it is corrupt, and sends no wrong byte', async () => {
