@@ -3,7 +3,6 @@
  * to Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
  */
 
-import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
@@ -220,7 +219,7 @@ export class Server {
       origin: {
         provenance: defined(this.#provenance, 'it is read when a member starts'),
         mountPoints: new DataVolumes(config).mountPoints,
-        nonces: this.#rejoin?.nonces ?? [],
+        hasSnapshot: storage.snapshot.index > 0,
       },
       disk: this.#disk,
       profiler: this.#profiler,
@@ -327,7 +326,7 @@ export class Server {
     const storage = await this.#begun(config, opened, log);
     const plan = await this.#bootstrapPlan;
     const files = new NodeFileSystem({ unsafeNoFsync: config.unsafeNoFsync });
-    const provenance = new Provenance(files, resolve(config.dataDir, 'member'), storage);
+    const provenance = new Provenance(files, resolve(config.dataDir, 'member'));
     this.#provenance = provenance;
     const timeouts = { requestMs: requestTimeoutMs(config), dialMs: dialTimeoutMs(config) };
     this.#leaderRequests = new HttpLeaderRequests(timeouts, this.#dialTls);
@@ -448,15 +447,12 @@ export class Server {
     return new Rejoin(config, {
       ...this.#bootstrapPorts(),
       disks: new DataVolumes(config),
-      nonce: randomUUID(),
+      clock: realClock,
+      random: realRandom,
       scheduler: realScheduler,
       logger: this.#logger.named('care'),
-      askIn: (cluster) => (member, name, text) => {
-        const extensionRpc = new ExtensionRpcClient(
-          cluster,
-          electionTimeoutMs(config),
-          this.#dialTls,
-        );
+      askIn: (cluster, networkMs) => (member, name, text) => {
+        const extensionRpc = new ExtensionRpcClient(cluster, networkMs, this.#dialTls);
         return extensionRpc.askText(member, name, text).finally(() => extensionRpc.close());
       },
     });

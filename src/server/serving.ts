@@ -61,7 +61,7 @@ export interface ServingParts {
   readonly extensionRpc: ExtensionRpcClient;
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
-  readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
+  readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the v2 API that a real etcd has left. */
   readonly pendingV2Rows: readonly Row[];

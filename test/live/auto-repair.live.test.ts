@@ -11,15 +11,16 @@ type Three = [MemberProcess, MemberProcess, MemberProcess];
 const REPAIR = '--auto-repair-interval=1h';
 
 describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
-  it('CARE-I5, CARE-I7: two disks are lost -> their members wait; bootstrapped again, they cannot take in the survivor', async (t) => {
+  it('CARE-I5: two disks are lost -> their members wait; bootstrapped again, they reject the survivor', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR);
     const [survivor, b, c] = cluster.members as Three;
+    assert.equal(await ctl(survivor, 'put', 'old', 'x'), 'OK\n');
     await Promise.all(cluster.members.map((member) => member.stop()));
     for (const member of [b, c]) {
       rmSync(member.dataDir, { recursive: true });
       member.spawn();
     }
-    for (const member of [b, c]) await comes(/no response from m0;/, () => member.log);
+    for (const member of [b, c]) await comes(/no response from m0"/, () => member.log);
     assert.equal(await b.stop(), -15);
     assert.equal(existsSync(b.dataDir), false);
     const aside = `${survivor.dataDir}.aside`;
@@ -29,8 +30,8 @@ describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
     rmSync(survivor.dataDir, { recursive: true });
     renameSync(aside, survivor.dataDir);
     survivor.spawn();
-    assert.equal(await survivor.exited, 1);
-    assert.match(survivor.log, /bootstrapped twice/);
+    await comes(/request cluster ID mismatch/, () => b.log);
+    assert.equal(await ctl(b, 'get', 'old'), '');
   });
 
   it('CARE-I8: InitialCorruptCheck stops a diverged member unless a majority allows a repair, which waits for the old state to be saved', async (t) => {

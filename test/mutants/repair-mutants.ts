@@ -6,17 +6,25 @@ const SELF_HEALING = 'src/server/self-healing';
 export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'bootstraps-on-silence',
-    file: `${SELF_HEALING}/rejoin.ts`,
-    text: '(isUnused && silent.length === 0)',
-    replacement: '(isUnused)',
-    breaks: 'takes a peer that does not respond for one without a history',
+    file: `${SELF_HEALING}/new-cluster.ts`,
+    text: 'if (running.some(hasData)) return undefined;',
+    replacement:
+      'if (running.some(hasData)) return undefined; if (empty.size > 0 && silent.length > 0) return plan;',
+    breaks: 'wiped members bootstrap an empty cluster with the old IDs while the survivor is down',
   },
   {
-    name: 'empty-majority-bootstraps',
+    name: 'cluster-id-from-flags',
+    file: `${SELF_HEALING}/new-cluster.ts`,
+    text: 'random.below(2 ** 32)',
+    replacement: 'random.below(1)',
+    breaks: 'lets a volume of an earlier install take part in raft',
+  },
+  {
+    name: 'timeouts-do-not-grow',
     file: `${SELF_HEALING}/rejoin.ts`,
-    text: '(isUnused && silent.length === 0)',
-    replacement: '(isUnused && silent.length <= nonces.length)',
-    breaks: 'wiped members bootstrap an empty cluster with the old IDs while the survivor is down',
+    text: 'const NETWORK_MS_MAX = 30_000;',
+    replacement: 'const NETWORK_MS_MAX = 0;',
+    breaks: 'never rejoins over slow connections',
   },
   {
     name: 'replaces-unmounted',

@@ -95,6 +95,7 @@ export async function holdHashVote(
     replies.map(async (reply): Promise<Ballot> => {
       const { id, hash } = reply;
       const report = await fetchReport(reply, cluster, ports);
+      if (report === 'stranger') return { id, hash: undefined, report };
       // A KV hash depends on the compact revision, so hashes are comparable only if that is equal.
       if (hash?.compactRevision === hashed.compactRevision) return { id, hash: hash.hash, report };
       // A lagging member in a dispute accepts no snapshot, so it may never reach this revision.
@@ -109,7 +110,7 @@ export async function holdHashVote(
       return { id, hash: undefined, report, isPrefix };
     }),
   );
-  const { history, copyIndex, isOutvoted, dissenters } = provenance.record;
+  const { copyIndex, isOutvoted, dissenters } = provenance.record;
   const { localId: id, members } = cluster;
   const own = {
     id,
@@ -117,7 +118,6 @@ export async function holdHashVote(
     isComparable: hashed.isComparable,
     isSuspect: isOutvoted || dissenters.length > 0,
     isCopy: copyIndex > 0,
-    history,
     appliedIndex,
     revision,
   };

@@ -31,7 +31,8 @@ export async function checkLearnerState(
   const learner = member.cluster.member(id);
   if (learner?.isLearner !== true) return undefined;
   const report = await requestReport(callPeer, learner);
-  if (report === 'unsupported' || (report !== 'silent' && report.isTrusted)) return undefined;
+  if (report === 'unsupported' || (typeof report === 'object' && report.isTrusted))
+    return undefined;
   return new ServerError(
     'SERVER_LEARNER_NOT_READY',
     'the learner is unreachable, has not compared its KV hash yet, or is being repaired',

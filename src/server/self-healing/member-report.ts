@@ -8,13 +8,17 @@
  */
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
-import type { ClusterMember } from '../cluster/member.ts';
+import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type ProvenanceRecord, parseLike } from './provenance.ts';
 
 /** The response of a running member. The inherited fields come from its provenance record. */
 export interface MemberReport
   extends Pick<ProvenanceRecord, 'history' | 'isOutvoted' | 'mountPoints'> {
+  /** Hex ID of the member that responds. Earlier versions omit it. */
+  readonly id?: string;
+  /** The member has seen an election, or was restored. Earlier versions omit it. */
+  readonly hasData?: boolean;
   /** The state was installed from a snapshot, and no comparison has confirmed it since. */
   readonly isCopy: boolean;
   /**
@@ -22,22 +26,21 @@ export interface MemberReport
    * dispute. That is weaker than confirmed: the comparison may have been inconclusive.
    */
   readonly isTrusted: boolean;
-  /** The raft term. Above 1, the cluster has held an election. */
   readonly term: Term;
   readonly appliedIndex: LogIndex;
   readonly revision: Revision;
-  /**
-   * Nonces of the empty peers that this process saw when it bootstrapped the cluster. A peer that
-   * finds its own nonce here may still bootstrap; see `rejoin.ts`.
-   */
+  /** Always empty. Earlier versions require the field. */
   readonly nonces: readonly string[];
 }
 
-/** The response of a member that has no data and waits. The nonce identifies its process. */
+/** The response of a member that has no data and waits; see `new-cluster.ts`. IDs are in hex. */
 export interface EmptyReport {
+  /** Who responds: the ID that its peer URLs and the cluster token give it. */
+  readonly member: string;
+  /** The ID of the new cluster that it proposes or accepts; empty if there is none. */
+  readonly cluster: string;
+  /** Always empty. Earlier versions require the field. */
   readonly nonce: string;
-  /** With auto-join, the size of the cluster that it would bootstrap. */
-  readonly size?: number | undefined;
 }
 
 /**
@@ -52,10 +55,11 @@ export interface Introduction {
 /**
  * - `unsupported`: the peer responded with 404. It is etcd, an earlier etcd-ts, or runs without
  *   auto-repair.
+ * - `stranger`: another member responded, as it can when an address is reused.
  * - `silent`: any other failure, or a response that is not a {@link MemberReport}. Nothing may be
  *   concluded from it.
  */
-export type ReportOutcome = MemberReport | 'unsupported' | 'silent';
+export type ReportOutcome = MemberReport | 'unsupported' | 'stranger' | 'silent';
 
 /** The fields and types that {@link parseLike} requires of a response. */
 const MODEL: MemberReport = {
@@ -70,7 +74,10 @@ const MODEL: MemberReport = {
   nonces: [],
 };
 
-/** Requests the report of `peer`, and introduces this member if `own` is given. Never rejects. */
+/**
+ * Requests the report of `peer`, and introduces this member if `own` is given. Any member may
+ * respond for a `peer` with the ID 0. Never rejects.
+ */
 export async function requestReport(
   callPeer: CallPeer,
   peer: ClusterMember,
@@ -78,27 +85,25 @@ export async function requestReport(
 ): Promise<ReportOutcome> {
   try {
     const text = await callPeer(peer, 'report', own === undefined ? '' : JSON.stringify(own));
-    return parseLike(MODEL, text) ?? 'silent';
+    const report = parseLike(MODEL, text);
+    const isStranger = peer.id !== 0n && report?.id !== undefined && report.id !== hexId(peer.id);
+    return isStranger ? 'stranger' : (report ?? 'silent');
   } catch (error) {
     return error instanceof RpcError && error.code === 'Unimplemented' ? 'unsupported' : 'silent';
   }
 }
 
-/** Resolves to the nonce of a peer that waits without data, else to undefined. Never rejects. */
+/** Resolves to undefined unless `peer` itself responds that it has no data. Never rejects. */
 export async function requestEmptyReport(
   callPeer: CallPeer,
   peer: ClusterMember,
 ): Promise<EmptyReport | undefined> {
   const text = await callPeer(peer, 'report', '').catch(() => '');
-  return parseLike<EmptyReport>({ nonce: '' }, text);
+  const report = parseLike<EmptyReport>({ member: '', cluster: '', nonce: '' }, text);
+  return report?.member === hexId(peer.id) ? report : undefined;
 }
 
 /** Parses the body of a `report` request; undefined if it is empty or malformed. */
 export function parseIntroduction(text: string): Introduction | undefined {
   return parseLike<Introduction>({ id: '', mountPoints: [] }, text);
-}
-
-/** Whether two history IDs are known to differ. An empty ID is unknown, and conflicts with none. */
-export function isOtherHistory(one: string, other: string): boolean {
-  return one !== '' && other !== '' && one !== other;
 }

@@ -3,10 +3,8 @@
  * etcd's `/members` and for its `report`, and classifies it as running, empty or silent.
  * `rejoin.ts` decides from the result.
  */
-import type { ClusterId } from '../../base/ids.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { InitialCluster } from '../config/initial-cluster.ts';
-import { urlTexts } from '../config/member-url.ts';
+import type { ClusterId, MemberId } from '../../base/ids.ts';
+import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type FoundCluster, firstAnswer, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
@@ -16,12 +14,12 @@ const TIMEOUT_MS = 1000;
 
 export interface SurveyPorts {
   readonly remote: RemoteCluster;
-  /** Returns a sender of peer requests that carry this cluster ID. An empty member has none yet. */
-  readonly askIn: (cluster: ClusterId) => CallPeer;
+  /** Returns a sender of peer requests that carry this cluster ID, with `networkMs` more time. */
+  readonly askIn: (cluster: ClusterId, networkMs: number) => CallPeer;
 }
 
 export interface RunningPeer {
-  /** Built from the initial cluster: only the name and the peer URLs are real. */
+  /** As the initial cluster describes it; it may have another ID by now. */
   readonly peer: ClusterMember;
   /** The membership as this peer has applied it, which may be out of date. */
   readonly cluster: FoundCluster;
@@ -32,12 +30,10 @@ export interface RunningPeer {
 export interface Survey {
   /** Peers that take part in raft, the one with the highest applied index first. */
   readonly running: readonly RunningPeer[];
-  /** One nonce for each peer that has confirmed that it has no data. */
-  readonly nonces: readonly string[];
+  /** Peers that have no data, each with the cluster ID that it reports, if any. */
+  readonly empty: ReadonlyMap<MemberId, ClusterId | undefined>;
   /** Peers that are down, unreachable or still starting. Any of them may have data. */
   readonly silent: readonly ClusterMember[];
-  /** Those of `silent` that wait without data, but with an initial cluster of another size. */
-  readonly mismatched: readonly ClusterMember[];
 }
 
 /**
@@ -45,32 +41,27 @@ export interface Survey {
  * connection. Never rejects.
  */
 export async function surveyPeers(
-  { own, members }: InitialCluster,
+  others: readonly ClusterMember[],
   networkMs: number,
   { remote, askIn }: SurveyPorts,
 ): Promise<Survey> {
-  const [running, nonces, silent]: [RunningPeer[], string[], ClusterMember[]] = [[], [], []];
-  const mismatched: ClusterMember[] = [];
-  const others = members.filter(({ name }) => name !== own.name);
+  const [running, silent]: [RunningPeer[], ClusterMember[]] = [[], []];
+  const empty = new Map<MemberId, ClusterId | undefined>();
   await Promise.all(
-    others.map(async ({ name, peerUrls }) => {
-      const peerURLs = urlTexts(peerUrls);
-      const peer = { id: 0n, name, peerURLs, clientURLs: [], isLearner: false };
-      const cluster = await firstAnswer(peerURLs, (url) =>
-        remote.cluster(url, TIMEOUT_MS + networkMs),
-      );
-      if (cluster === undefined) {
+    others.map(async (peer) => {
+      const [cluster, waiting] = await Promise.all([
+        firstAnswer(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs)),
         // A member that is still starting serves only `report`, and ignores the cluster ID.
-        const empty = await requestEmptyReport(askIn(0n), peer);
-        // A peer with another initial cluster would bootstrap a second cluster.
-        const isOther = (empty?.size ?? members.length) !== members.length;
-        if (isOther) mismatched.push(peer);
-        if (empty === undefined || isOther) silent.push(peer);
-        else nonces.push(empty.nonce);
+        requestEmptyReport(askIn(0n, networkMs), peer),
+      ]);
+      if (cluster === undefined) {
+        if (waiting === undefined) silent.push(peer);
+        else empty.set(peer.id, parseId(waiting.cluster));
         return;
       }
-      const report = await requestReport(askIn(cluster.id), peer);
-      if (report === 'silent') silent.push(peer);
+      const id = memberAt(peer.peerURLs, cluster)?.id ?? 0n;
+      const report = await requestReport(askIn(cluster.id, networkMs), { ...peer, id });
+      if (report === 'silent' || report === 'stranger') silent.push(peer);
       else running.push({ peer, cluster, report: report === 'unsupported' ? undefined : report });
     }),
   );
@@ -78,16 +69,23 @@ export async function surveyPeers(
   // The peer that has applied most has the newest membership.
   const applied = ({ report }: RunningPeer): number => report?.appliedIndex ?? 0;
   running.sort((a, b) => applied(b) - applied(a) || byName(a.peer, b.peer));
-  return { running, nonces, silent: silent.sort(byName), mismatched: mismatched.sort(byName) };
+  return { running, empty, silent: silent.sort(byName) };
+}
+
+function parseId(hex: string): ClusterId | undefined {
+  return /^[0-9a-f]{1,16}$/.test(hex) ? BigInt(`0x${hex}`) : undefined;
+}
+
+export function noResponse({ silent }: Survey): string {
+  return `no response from ${silent.map(nameOf).join(', ')}`;
 }
 
 /**
- * Whether the peer may have seen an election, and so may hold committed writes. A cluster is
- * bootstrapped at term 1. For a peer without a report, published client URLs are the evidence:
- * publishing them takes a committed entry.
+ * Whether the peer may have more than a bootstrap leaves. For a peer without a report, published
+ * client URLs are the evidence: publishing them takes a committed entry.
  */
-export function hasHistory({ cluster, report }: RunningPeer): boolean {
-  if (report !== undefined) return report.term > 1;
+export function hasData({ cluster, report }: RunningPeer): boolean {
+  if (report !== undefined) return report.hasData ?? (report.term > 1 || report.revision > 1);
   return cluster.members.some(({ clientURLs }) => clientURLs.length > 0);
 }
 

@@ -7,18 +7,16 @@
  * only entries that etcd can apply. A data directory without the file, such as one from etcd,
  * counts as having an independent state.
  */
-import { createHash } from 'node:crypto';
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
-import { type Entry, EntryType, type Message } from '../../pb/index.ts';
-import type { OpenedStorage } from '../storage/open-storage.ts';
+import type { Message } from '../../pb/index.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
 export interface ProvenanceRecord {
   /**
-   * Identifies the raft log that the state was built from; empty if unknown. The cluster ID cannot
-   * do that: it depends only on the flags, so bootstrapping twice gives the same one.
+   * Set only by earlier versions, which derived the cluster ID from the flags, and told two
+   * bootstraps apart by this value. `start-check.ts` still compares it for their data.
    */
   readonly history: string;
   /**
@@ -60,22 +58,13 @@ export class Provenance {
   #record: ProvenanceRecord;
   /** The record as last loaded or written, to skip needless writes. */
   #saved: string;
-  /** The index that {@link observe} expects next. */
-  #nextIndex: LogIndex = 1;
 
-  /** Loads the file, and derives the history ID from the WAL if it is unknown. Throws FileError. */
-  constructor(
-    files: FileSystem,
-    memberDirectory: string,
-    { entries, hardState, meta }: Pick<OpenedStorage, 'entries' | 'hardState' | 'meta'>,
-  ) {
+  /** Loads the file. Throws FileError. */
+  constructor(files: FileSystem, memberDirectory: string) {
     this.#files = files;
     this.#directory = memberDirectory;
     this.#record = this.#load();
     this.#saved = JSON.stringify(this.#record);
-    // Uncommitted entries may still be overwritten, and so cannot identify a history.
-    const committed = Math.max(hardState.commit, meta.consistentIndex);
-    for (const entry of entries) if (entry.index <= committed) this.observe(entry);
   }
 
   get record(): ProvenanceRecord {
@@ -90,20 +79,6 @@ export class Provenance {
   /** Records, in memory, that member `id` has run with its data under these mount points. */
   noteStarted(id: string, mountPoints: readonly string[]): void {
     this.update({ mountPoints: { ...this.#record.mountPoints, [id]: mountPoints } });
-  }
-
-  /**
-   * Derives the history ID from committed entries, passed in index order. The ID is a hash of the
-   * first request in the raft log. That request's ID contains a timestamp, so it differs between
-   * two bootstraps, whereas the configuration changes and empty entries before it do not.
-   *
-   * If the log no longer starts at index 1, the history ID stays unknown here.
-   */
-  observe({ index, type, data }: Entry): void {
-    if (this.#record.history !== '' || index !== this.#nextIndex) return;
-    this.#nextIndex++;
-    if (type !== EntryType.EntryNormal || data === undefined || data.length === 0) return;
-    this.update({ history: createHash('sha256').update(data).digest('hex').slice(0, 16) });
   }
 
   /**

@@ -6,8 +6,7 @@
  * Several wiped members could even bootstrap a second, empty cluster with the same IDs. So an empty
  * member surveys the other initial members before it writes anything (CARE-I5), and then:
  *
- * - bootstraps, if no peer has a history and all have responded, or if a peer saw this same process
- *   empty when it bootstrapped;
+ * - bootstraps, if no peer has data and all agree on a new cluster (`new-cluster.ts`);
  * - joins with the ID that it has in the cluster, if it has never started;
  * - sends `rejoin` to have the leader replace it (`readmit.ts`), if it may have run before;
  * - sends `join` to be added as a learner (`auto-join.ts`), if the cluster does not list it;
@@ -15,7 +14,9 @@
  */
 import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Random } from '../../base/ports/random.ts';
+import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { type Config, electionTimeoutMs } from '../config/config.ts';
 import { type InitialCluster, initialClusterOf } from '../config/initial-cluster.ts';
@@ -25,17 +26,18 @@ import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import {
   type BootstrapPlan,
   type BootstrapPorts,
+  foundingPlan,
   planBootstrap,
   wholeCluster,
 } from '../storage/bootstrap-plan.ts';
 import type { StorageIdentity } from '../storage/open-storage.ts';
 import type { FoundCluster } from '../storage/remote-cluster.ts';
 import { mayJoin } from './auto-join.ts';
-import type { EmptyReport } from './member-report.ts';
+import { isIdOf, NewCluster } from './new-cluster.ts';
 import {
-  hasHistory,
   hasStarted,
   memberAt,
+  noResponse,
   type Survey,
   type SurveyPorts,
   surveyPeers,
@@ -52,9 +54,10 @@ const TRY_MS = 1000;
 const FIRST_PAUSE_MS = 50;
 /** An unchanged reason for waiting is logged again after this many attempts. */
 const REMINDER_TRIES = 30;
+/** Upper limit of the time that a peer request gets for the network. */
+const NETWORK_MS_MAX = 30_000;
 
-const OVERRIDE =
-  'if you are sure that they have no data, you can bootstrap without them: start a majority of the members once without --auto-repair-interval';
+const TWO_CLUSTERS = 'the other members of --initial-cluster belong to different clusters';
 
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
@@ -70,8 +73,8 @@ export interface RejoinPorts
     SurveyPorts,
     Pick<TaskPorts, 'scheduler' | 'logger'> {
   readonly disks: LocalDisks;
-  /** Unique to this process and never stored: after a restart, the member may have voted. */
-  readonly nonce: string;
+  readonly clock: Clock;
+  readonly random: Random;
 }
 
 /** The result of one attempt: a plan, or the reason for waiting, as text for the operator. */
@@ -82,22 +85,19 @@ type Step = BootstrapPlan | string;
  * the caller carries out the plan, and quarantines corrupt data.
  */
 export class Rejoin {
-  /**
-   * Nonces of the peers that were empty when this member decided to bootstrap. It lists them in its
-   * `report`, so that those peers can still bootstrap after the first election.
-   */
-  nonces: readonly string[] = [];
   readonly #config: Config;
   readonly #ports: RejoinPorts;
-  #isWaiting = false;
-  /** Of the initial cluster; set only with auto-join, under which that changes with each scaling. */
-  #size: number | undefined;
+  /** Set while {@link planEmptyStart} waits. */
+  #newCluster: NewCluster | undefined;
+  /** Added to each timeout. It is the duration of the last survey, so timeouts that expire grow. */
+  #networkMs: number;
   /** This member's old identity, once it has sent `rejoin`. */
   #oldMember: ClusterMember | undefined;
 
   constructor(config: Config, ports: RejoinPorts) {
     let discovered: Promise<readonly string[]> | undefined;
     this.#config = config;
+    this.#networkMs = electionTimeoutMs(config);
     // Register with the discovery service only once, however often the start is planned.
     this.#ports = { ...ports, discover: (...args) => (discovered ??= ports.discover(...args)) };
   }
@@ -108,9 +108,10 @@ export class Rejoin {
    * mounted: that volume may hold a WAL.
    */
   report(): string | undefined {
-    const { disks, nonce } = this.#ports;
-    if (!this.#isWaiting || disks.hasWal() || disks.unmounted([]).length > 0) return undefined;
-    return JSON.stringify({ nonce, size: this.#size } satisfies EmptyReport);
+    const { disks } = this.#ports;
+    if (this.#newCluster === undefined || disks.hasWal() || disks.unmounted([]).length > 0)
+      return undefined;
+    return JSON.stringify(this.#newCluster.report);
   }
 
   /**
@@ -119,16 +120,15 @@ export class Rejoin {
    * Rejects with CONFIG_INVALID, SERVER_START_REFUSED or FileError.
    */
   async planEmptyStart(): Promise<BootstrapPlan | undefined> {
-    const { disks, names, scheduler, logger } = this.#ports;
+    const { disks, random, scheduler, logger } = this.#ports;
     if (disks.hasWal()) return undefined;
-    const listed = await initialClusterOf(this.#config, names);
-    const initial = this.#isNew ? await wholeCluster(this.#config, listed, this.#ports) : listed;
+    const initial = await this.#initialCluster();
     let logged = '';
-    if (this.#config.selfHealing.autoJoinUrls.length > 0) this.#size = initial.members.length;
-    this.#isWaiting = true;
+    const newCluster = new NewCluster(foundingPlan(this.#config, initial), random);
+    this.#newCluster = newCluster;
     try {
       for (let tries = 0; !disks.hasWal(); tries++) {
-        const step = this.#missingVolumes([]) ?? (await this.#tryEmptyStart(initial));
+        const step = this.#missingVolumes([]) ?? (await this.#tryEmptyStart(initial, newCluster));
         // The volume may have been mounted during the survey.
         if (typeof step !== 'string') return disks.hasWal() ? undefined : step;
         if (step !== logged || tries % REMINDER_TRIES === 0)
@@ -141,7 +141,7 @@ export class Rejoin {
       }
       return undefined;
     } finally {
-      this.#isWaiting = false;
+      this.#newCluster = undefined;
     }
   }
 
@@ -150,11 +150,13 @@ export class Rejoin {
    * leaves it. That ID has never voted, so it is safe to keep. If the cluster lists it as added but
    * not started, the member joins, whatever `--initial-cluster-state` says.
    */
-  async planResumedStart(identity: StorageIdentity): Promise<BootstrapPlan> {
-    const initial = await initialClusterOf(this.#config, this.#ports.names);
+  async planResumedStart({ member, cluster }: StorageIdentity): Promise<BootstrapPlan> {
+    const initial = await this.#initialCluster();
     const found = findOwn(initial, await this.#survey(initial));
-    const isAdded = found?.own.id === identity.member && found.own.name === '';
-    return isAdded ? joiningPlan(identity.member, found) : planBootstrap(this.#config, this.#ports);
+    if (found?.own.id === member && found.own.name === '') return joiningPlan(member, found);
+    const plan = foundingPlan(this.#config, initial);
+    const isFounder = plan.member === member && isIdOf(plan, cluster);
+    return isFounder ? { ...plan, cluster } : planBootstrap(this.#config, this.#ports);
   }
 
   /**
@@ -176,45 +178,41 @@ export class Rejoin {
     throw new ServerError('SERVER_START_REFUSED', text);
   }
 
-  #survey(initial: InitialCluster): Promise<Survey> {
-    return surveyPeers(initial, electionTimeoutMs(this.#config), this.#ports);
+  async #initialCluster(): Promise<InitialCluster> {
+    const listed = await initialClusterOf(this.#config, this.#ports.names);
+    return this.#isNew ? wholeCluster(this.#config, listed, this.#ports) : listed;
+  }
+
+  async #survey(initial: InitialCluster): Promise<Survey> {
+    const { clock } = this.#ports;
+    const sinceMs = clock.monotonicMs();
+    const { others } = foundingPlan(this.#config, initial);
+    const survey = await surveyPeers(others, this.#networkMs, this.#ports);
+    const tookMs = Math.min(Math.ceil(clock.monotonicMs() - sinceMs), NETWORK_MS_MAX);
+    this.#networkMs = Math.max(tookMs, electionTimeoutMs(this.#config));
+    return survey;
   }
 
   get #isNew(): boolean {
     return this.#config.initialClusterState === 'new';
   }
 
-  /**
-   * One survey, and the decision that the file header describes. Only a member with
-   * `--initial-cluster-state new` ever bootstraps.
-   */
-  async #tryEmptyStart(initial: InitialCluster): Promise<Step> {
+  /** One survey, and the decision that the file header describes. */
+  async #tryEmptyStart(initial: InitialCluster, newCluster: NewCluster): Promise<Step> {
     const survey = await this.#survey(initial);
-    const { running, silent, nonces } = survey;
+    const step = newCluster.decide(survey, this.#isNew);
+    if (step !== undefined) return step;
     const autoJoins = mayJoin(
       urlTexts(initial.own.peerUrls),
       this.#config.selfHealing.autoJoinUrls,
     );
-    // A cluster that is scaled up just after its bootstrap has no history yet. The new members, whose
-    // initial cluster is larger, must not bootstrap a second one.
-    const isScaled =
-      autoJoins && running.some(({ cluster }) => cluster.members.length !== initial.members.length);
-    const isUnused = !isScaled && !running.some(hasHistory);
-    // A peer that saw this process empty before it bootstrapped proves that this member has never
-    // voted: the cluster is younger than the process, which has not joined raft yet. Without this,
-    // the slowest member of a new cluster would find a history and be replaced.
-    const isExpected = running.some(
-      ({ report }) => !isScaled && report?.nonces.includes(this.#ports.nonce) === true,
-    );
-    if (this.#isNew && (isExpected || (isUnused && silent.length === 0))) {
-      this.nonces = nonces;
-      return planBootstrap(this.#config, this.#ports);
-    }
-    if (this.#isNew && isUnused) return bootstrapObstacle(survey);
     const found = findOwn(initial, survey);
     if (found === undefined) {
       return autoJoins ? this.#join(initial, survey) : this.#tryUnlisted(initial, survey);
     }
+    // A peer that runs on a volume of an earlier bootstrap lists this member too.
+    const rivals = survey.running.filter(({ cluster }) => cluster.id !== found.cluster.id);
+    if (findOwn(initial, { ...survey, running: rivals }) !== undefined) return TWO_CLUSTERS;
     if (!isUnstarted(found, survey)) return this.#replace(found, survey);
     return this.#keepId(found, autoJoins);
   }
@@ -225,14 +223,14 @@ export class Rejoin {
     if ((this.#isNew || autoJoins) && found.own.name === '')
       return joiningPlan(found.own.id, found);
     const plan = await planBootstrap(this.#config, this.#ports);
-    return plan.member === found.own.id ? plan : 'the peers disagree about the ID of this member';
+    if (plan.member !== found.own.id) return 'the peers disagree about the ID of this member';
+    return { ...plan, cluster: found.cluster.id };
   }
 
   /** For a member that no running peer lists, and that may not add itself. */
   async #tryUnlisted(initial: InitialCluster, survey: Survey): Promise<Step> {
     // After a `rejoin`, the leader may be between removing this member and adding the new one.
-    if (survey.running.length === 0 || this.#oldMember !== undefined)
-      return notFound(initial, survey);
+    if (this.#oldMember !== undefined) return notFound(initial, survey);
     // The URLs may differ as text and still resolve to the same addresses.
     if (!this.#isNew) return this.#joinByAddress(survey);
     throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
@@ -246,13 +244,12 @@ export class Rejoin {
     const { askIn, disks } = this.#ports;
     const cluster = survey.running[0]?.cluster;
     if (cluster === undefined) return notFound(initial, survey);
-    if (survey.running.some((peer) => peer.cluster.id !== cluster.id))
-      return 'the other members of --initial-cluster belong to different clusters';
+    if (survey.running.some((peer) => peer.cluster.id !== cluster.id)) return TWO_CLUSTERS;
     // A learner that cannot start would keep all later members from joining.
     disks.rehearse();
     const urls = urlTexts(initial.own.peerUrls).join();
     const responses = await Promise.allSettled(
-      cluster.members.map((other) => askIn(cluster.id)(other, 'join', urls)),
+      cluster.members.map((other) => askIn(cluster.id, this.#networkMs)(other, 'join', urls)),
     );
     const reasons: string[] = [];
     for (const response of responses) {
@@ -303,7 +300,9 @@ export class Rejoin {
       (other) => other !== own && !silentMembers.includes(other),
     );
     const responses = await Promise.allSettled(
-      asked.map((other) => askIn(cluster.id)(other, 'rejoin', rejoinText(found, other, survey))),
+      asked.map((other) =>
+        askIn(cluster.id, this.#networkMs)(other, 'rejoin', rejoinText(found, other, survey)),
+      ),
     );
     const reasons = survey.silent.length === 0 ? [] : [noResponse(survey)];
     for (const response of responses) {
@@ -372,16 +371,6 @@ function joiningPlan(
 ): BootstrapPlan {
   const others = cluster.members.filter((other) => other !== own);
   return { member, cluster: cluster.id, founders: undefined, others };
-}
-
-function bootstrapObstacle(survey: Survey): string {
-  if (survey.mismatched.length === 0) return `${noResponse(survey)}; ${OVERRIDE}`;
-  const names = survey.mismatched.map(nameOf).join(', ');
-  return `${names} started with another --initial-cluster; restart all members with the same one`;
-}
-
-function noResponse({ silent }: Survey): string {
-  return `no response from ${silent.map(nameOf).join(', ')}`;
 }
 
 /** Explains why {@link findOwn} found nothing. */

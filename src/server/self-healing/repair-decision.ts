@@ -11,7 +11,7 @@
  * and does not lower the majority.
  */
 import type { MemberId } from '../../base/ids.ts';
-import { isOtherHistory, type MemberReport, type ReportOutcome } from './member-report.ts';
+import type { MemberReport, ReportOutcome } from './member-report.ts';
 
 /** What one peer contributed to a comparison. */
 export interface Ballot {
@@ -24,8 +24,7 @@ export interface Ballot {
 }
 
 /** This member's side of a comparison. */
-export interface OwnBallot
-  extends Pick<MemberReport, 'history' | 'isCopy' | 'appliedIndex' | 'revision'> {
+export interface OwnBallot extends Pick<MemberReport, 'isCopy' | 'appliedIndex' | 'revision'> {
   readonly id: MemberId;
   readonly hash: number;
   /** False if no key is live: an equal hash still proves agreement, a different one nothing. */
@@ -39,8 +38,8 @@ export interface Tally {
   /** This member's state prevails. */
   readonly isConfirmed: boolean;
   /**
-   * The voters with a different state that prevails and may replace this member's: it is of the
-   * same history and at least as far along (CARE-I1, CARE-I7). Empty if there is no such state.
+   * The voters with a different state that prevails and may replace this member's: it is at
+   * least as far along (CARE-I1, CARE-I7). Empty if there is no such state.
    */
   readonly donors: readonly MemberId[];
   /** Peers with this member's state, or with an earlier revision of it. */
@@ -49,8 +48,6 @@ export interface Tally {
   readonly differing: readonly MemberId[];
   /** The differing voters, except those that report being outvoted: they have already conceded. */
   readonly dissenters: readonly MemberId[];
-  /** The history ID of the peers with this member's hash; empty if none of them knows it. */
-  readonly history: string;
 }
 
 /**
@@ -101,10 +98,6 @@ export function countBallots(
     dissenters: idsOf(
       differing.filter(({ report }) => typeof report !== 'object' || !report.isOutvoted),
     ).filter((id) => voters.includes(id)),
-    history:
-      agreeing
-        .map(({ report }) => (typeof report === 'object' ? report.history : ''))
-        .find((history) => history !== '') ?? '',
   };
 }
 
@@ -114,32 +107,27 @@ function isIndependent(report: ReportOutcome): boolean {
 }
 
 /**
- * Whether the peer's state is known to differ. That can show without comparable hashes: by another
- * history ID, or by revisions that contradict the applied indexes. Applying is deterministic, so a
- * member that has applied at least as many entries cannot have a lower revision.
+ * Whether the peer's state is known to differ. That can show without comparable hashes: by
+ * revisions that contradict the applied indexes. Applying is deterministic, so a member that has
+ * applied at least as many entries cannot have a lower revision.
  */
 function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
   if (isPrefix === false) return true;
   if (own.isComparable && hash !== undefined && hash !== own.hash) return true;
   if (typeof report !== 'object') return false;
   return (
-    isOtherHistory(own.history, report.history) ||
     (report.appliedIndex >= own.appliedIndex && report.revision < own.revision) ||
     (report.appliedIndex <= own.appliedIndex && report.revision > own.revision)
   );
 }
 
 /**
- * Whether the peer's state may replace this member's: it has the same history ID, and at least the
- * same applied index and revision. Any other state could lack writes that this member has
- * acknowledged. Two unknown history IDs count as the same.
+ * Whether the peer's state may replace this member's: it has at least the same applied index and
+ * revision. Any other state could lack writes that this member has acknowledged.
  */
 function mayReplace(own: OwnBallot, { hash, report }: Ballot): boolean {
   if (hash === undefined || typeof report !== 'object') return false;
-  // A member that joined by snapshot learns its history ID only when its state is confirmed.
-  const isSameHistory = report.history === own.history || (own.history === '' && own.isCopy);
-  const isAsFar = report.appliedIndex >= own.appliedIndex && report.revision >= own.revision;
-  return isSameHistory && isAsFar;
+  return report.appliedIndex >= own.appliedIndex && report.revision >= own.revision;
 }
 
 function idsOf(ballots: readonly Ballot[]): MemberId[] {

@@ -6,7 +6,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { type ComparedState, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
-import { isOtherHistory, requestReport } from './member-report.ts';
+import { requestReport } from './member-report.ts';
 
 export interface StartCheckPorts extends HashVotePorts {
   /** The peers to contact if the state has no membership yet, as on a member's first start. */
@@ -23,8 +23,8 @@ export interface StartCheckPorts extends HashVotePorts {
  * not let a mismatch in etcd's initial corruption check fail the start. Unreachable peers do not
  * prevent the start, or a cluster that is down could never come up.
  *
- * Rejects with SERVER_START_REFUSED if any peer has another history. Two histories reuse the same
- * terms and indexes for different entries, which raft cannot detect.
+ * Rejects with SERVER_START_REFUSED if an earlier version has recorded that this member and a peer
+ * are from different bootstraps. Their cluster IDs are equal, so the transport cannot tell.
  */
 export async function checkStart(state: ComparedState, ports: StartCheckPorts): Promise<boolean> {
   const { callPeer, askPeers, provenance, mountPoints, others, logger } = ports;
@@ -32,9 +32,10 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   const peers = members.length === 0 ? others : members.filter((one) => one.id !== localId);
   const own = { id: hexId(localId), mountPoints };
   const reports = await Promise.all(peers.map((peer) => requestReport(callPeer, peer, own)));
+  const { history } = provenance.record;
   const strangers = peers.filter((_, at) => {
     const report = reports[at];
-    return typeof report === 'object' && isOtherHistory(report.history, provenance.record.history);
+    return typeof report === 'object' && history !== '' && !['', history].includes(report.history);
   });
   if (strangers.length > 0) {
     throw new ServerError(

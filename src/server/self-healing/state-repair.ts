@@ -36,8 +36,8 @@ const RETRY_MS = 500;
 const TIE_GRACE_MS = 2000;
 
 export interface StateRepairPorts extends TaskPorts, HashVotePorts {
-  /** Nonces of the empty peers that this process saw when it bootstrapped the cluster. */
-  readonly nonces: readonly string[];
+  /** The WAL begins with a snapshot, as it does after a restore. */
+  readonly hasSnapshot: boolean;
   /** Writes the state to a new file and syncs it; resolves to the file's path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
   /** Called when the member stops serving clients, and when it resumes. */
@@ -79,13 +79,11 @@ export class StateRepair implements PeriodicTask {
   /** The number of CORRUPT alarms at the previous run, to notice a new one. */
   #alarms = 0;
 
-  /** Must run before the member applies its first entry, which may determine the history ID. */
   constructor(intervalMs: number, ports: StateRepairPorts) {
     const { member, provenance } = ports;
     this.#autoRepairIntervalMs = intervalMs;
     this.#ports = ports;
     member.observers.push({
-      entry: (entry) => provenance.observe(entry),
       // Any installed snapshot, raft's too, makes the last result obsolete. `isOutvoted` stays set
       // until a comparison confirms the new state.
       replaced: () => {
@@ -119,7 +117,7 @@ export class StateRepair implements PeriodicTask {
 
   /** Handles the peer request `report`, and notes the mount points of a member that sends them. */
   report(request: string): string {
-    const { member, provenance, nonces } = this.#ports;
+    const { member, provenance, hasSnapshot } = this.#ports;
     const peer = parseIntroduction(request);
     if (peer !== undefined && member.cluster.members.some(({ id }) => hexId(id) === peer.id))
       provenance.noteStarted(peer.id, peer.mountPoints);
@@ -128,7 +126,9 @@ export class StateRepair implements PeriodicTask {
       history,
       isOutvoted,
       mountPoints,
-      nonces,
+      id: hexId(member.raft.id),
+      hasData: hasSnapshot || member.raft.term > 1,
+      nonces: [],
       isCopy: copyIndex > 0,
       isTrusted: this.#hasCompared && !this.isRepairing,
       term: member.raft.term,
@@ -205,12 +205,11 @@ export class StateRepair implements PeriodicTask {
   /** The state prevails: ends any repair or dispute, and makes a copy count as independent. */
   #handleConfirmed(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
-    const { history, copyIndex, isOutvoted } = provenance.record;
+    const { copyIndex, isOutvoted } = provenance.record;
     this.comparisons.same++;
     this.#tieSinceMs = undefined;
     this.#saving = undefined;
     provenance.update({
-      history: history || vote.history,
       // A snapshot that is stored but not installed yet was not part of this comparison.
       copyIndex: vote.appliedIndex >= copyIndex ? 0 : copyIndex,
       isOutvoted: false,

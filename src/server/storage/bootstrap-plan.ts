@@ -63,6 +63,25 @@ async function planFounding(
   ports: BootstrapPorts,
 ): Promise<BootstrapPlan> {
   const initial = await wholeCluster(config, listed, ports);
+  const plan = foundingPlan(config, initial);
+  const found = await firstAnswer(othersUrls(initial), (url) =>
+    ports.remote.cluster(url, FOUNDED_TIMEOUT_MS),
+  );
+  const known = found?.members.find(({ id }) => id === plan.member);
+  // Without its data, the member has forgotten its votes and what it acknowledged: it must come
+  // back as a new one.
+  if (known !== undefined && known.clientURLs.length > 0) {
+    throw refused(`member ${hexId(plan.member)} has already been bootstrapped`);
+  }
+  return plan;
+}
+
+export interface FoundingPlan extends BootstrapPlan {
+  readonly founders: readonly ClusterMember[];
+}
+
+/** The plan for a new cluster, with the IDs that etcd derives from the flags. */
+export function foundingPlan(config: Config, initial: InitialCluster): FoundingPlan {
   const founders = initial.members.map(({ name, peerUrls }): ClusterMember => {
     const peerURLs = urlTexts(peerUrls);
     const id = memberId(peerURLs, config.initialClusterToken);
@@ -73,15 +92,6 @@ async function planFounding(
     'the initial cluster holds this member',
   );
   const others = founders.filter((founder) => founder !== own);
-  const found = await firstAnswer(othersUrls(initial), (url) =>
-    ports.remote.cluster(url, FOUNDED_TIMEOUT_MS),
-  );
-  const known = found?.members.find(({ id }) => id === own.id);
-  // Without its data, the member has forgotten its votes and what it acknowledged: it must come
-  // back as a new one.
-  if (known !== undefined && known.clientURLs.length > 0) {
-    throw refused(`member ${hexId(own.id)} has already been bootstrapped`);
-  }
   return { member: own.id, cluster: clusterId(founders.map(({ id }) => id)), founders, others };
 }
 

@@ -10,11 +10,17 @@ import { BACKUP_ACTS } from './backup-acts.ts';
 import { checkSame, recovered } from './convergence.ts';
 import { DISK_ACTS } from './disk-acts.ts';
 import { DIVERGENCE_ACTS } from './divergence-acts.ts';
+import { IDENTITY_ACTS } from './identity-acts.ts';
 import { OperatorContext, type OperatorStep, servingMember } from './operator-context.ts';
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
 import { UNDO_ACT } from './undo-act.ts';
 
-const ACTS: readonly OperatorStep[] = [...DISK_ACTS, ...DIVERGENCE_ACTS, UNDO_ACT];
+const ACTS: readonly OperatorStep[] = [
+  ...DISK_ACTS,
+  ...IDENTITY_ACTS,
+  ...DIVERGENCE_ACTS,
+  UNDO_ACT,
+];
 /** From each of the two lists. */
 const ACTS_PER_RUN = 2;
 

@@ -74,7 +74,7 @@ export interface LateVolume {
   readonly isInFstab: boolean;
 }
 
-type Origin = Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'nonces'>;
+type Origin = Pick<StateRepairPorts, 'callPeer' | 'provenance' | 'mountPoints' | 'hasSnapshot'>;
 
 const MOUNT_POINT = '/data';
 
@@ -98,6 +98,8 @@ export class SimMachine {
   readonly peerUrl: string;
   disks = new SimDisks();
   lateVolume: LateVolume | undefined;
+  /** Its disks are from another cluster, so the monitors of this one ignore it. */
+  isForeign = false;
   /** States that were saved to a file before a repair. */
   statesKept = 0;
   /** Its member was removed from the cluster: it does not start again. */
@@ -170,8 +172,8 @@ export class SimMachine {
       identity: () => this.#plan(),
       fatal: (error) => this.#ends(process, error),
       onPowerLoss: () => this.#ends(process, new PowerLossError('the power is gone')),
-      onAppend: (batch) => events.appended(this, batch),
-      onLogged: (command) => events.logged(this, command),
+      onAppend: (batch) => this.isForeign || events.appended(this, batch),
+      onLogged: (command) => this.isForeign || events.logged(this, command),
     });
     this.#process = process;
     this.#start(process).catch((error: unknown) => this.#ends(process, error));
@@ -265,8 +267,14 @@ export class SimMachine {
     if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
     const questions = new PeerRpc(network, host, requestTimeoutOf(options));
-    const provenance = new Provenance(this.disks.files, '/data/member', opened);
-    const origin = { provenance, mountPoints: [MOUNT_POINT], nonces: host.rejoin?.nonces ?? [] };
+    const callPeer = questions.askIn(opened.cluster);
+    const provenance = new Provenance(this.disks.files, '/data/member');
+    const origin = {
+      callPeer,
+      provenance,
+      mountPoints: [MOUNT_POINT],
+      hasSnapshot: opened.snapshot.index > 0,
+    };
     const others = plan?.others ?? [];
     const repair = this.#repairHooks(opened, questions, { ...origin, others });
     const disk = { files: this.disks.files, logger: this.#logger() };
@@ -286,7 +294,7 @@ export class SimMachine {
       remoteHashes: questions,
     });
     this.hasJoined = true;
-    events.started(this, member, storage);
+    if (!this.isForeign) events.started(this, member, storage);
     host.services = memberServices(member, {
       get clusterVersion() {
         return member.cluster.version;
@@ -320,11 +328,11 @@ export class SimMachine {
     const { time, rejoin } = this.host;
     if (rejoin === undefined) return undefined;
     const logger = this.#logger();
-    const asking = { callPeer: questions.askText, askPeers: askPeersOver(questions, logger) };
+    const askPeers = askPeersOver(questions, logger);
     const inspect: ClusterPorts['inspect'] = async (state) => {
       await checkStart(
         { ...state, appliedIndex: meta.consistentIndex, clock: time },
-        { ...origin, ...asking, logger, scheduler: time },
+        { ...origin, askPeers, logger, scheduler: time },
       );
     };
     const guard = (ends: PeerEnds): PeerEnds => ({
@@ -348,7 +356,6 @@ export class SimMachine {
         member,
         logger,
         peers: defined(host.transport, 'it is connected'),
-        callPeer: questions.askText,
         askPeers: askPeersOver(questions, logger),
         scheduler: host.time,
         syncs: log.syncs,
@@ -378,7 +385,7 @@ export class SimMachine {
     );
     const send = transport.send.bind(transport);
     transport.send = (messages) => {
-      if (this.#process === process) this.#ports.events.sends(this, messages);
+      if (this.#process === process && !this.isForeign) this.#ports.events.sends(this, messages);
       send(messages);
     };
     return transport;
@@ -403,10 +410,11 @@ export class SimMachine {
     const ports = this.#bootstrapPorts();
     host.rejoin = new Rejoin(await config(), {
       ...ports,
-      askIn: () => ports.remote.askText,
+      askIn: (cluster, networkMs) => ports.remote.askIn(cluster, networkMs),
       scheduler: host.time,
       logger: this.#logger(),
-      nonce: `${this.name}/${this.lives}`,
+      clock: host.time,
+      random: this.#ports.random.fork(),
       disks: {
         hasWal: () => this.hasWal,
         unmounted: (expected) => {

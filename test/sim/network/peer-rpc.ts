@@ -1,6 +1,6 @@
 /** What members ask one another besides raft, over the simulated network. */
 
-import type { LeaseId, MemberId } from '../../../src/base/ids.ts';
+import type { ClusterId, LeaseId, MemberId } from '../../../src/base/ids.ts';
 import { RpcError } from '../../../src/grpc/index.ts';
 import type { LeaseInfo } from '../../../src/lease/index.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
@@ -87,13 +87,20 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     });
   }
 
-  readonly askText: CallPeer = ({ peerURLs }, question, text) =>
-    this.#askHost(peerURLs, 3000, async ({ services, selfHealing, rejoin }) => {
-      if (services === undefined)
-        return (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable());
-      const response = await selfHealing?.serve(question, text);
-      return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
-    });
+  /** Sends the requests that only etcd-ts serves. A running member checks their cluster ID. */
+  askIn(cluster: ClusterId, networkMs = 1000): CallPeer {
+    return ({ peerURLs }, question, text) =>
+      this.#askHost(peerURLs, 2000 + networkMs, async (host) => {
+        const { services, selfHealing, rejoin, transport } = host;
+        if (services === undefined)
+          return (
+            (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable())
+          );
+        if (transport?.clusterId !== cluster) throw unusable();
+        const response = await selfHealing?.serve(question, text);
+        return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
+      });
+  }
 
   #askAboutLease<T>(peerURLs: readonly string[], answer: Answer<T>): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -151,8 +158,11 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
           (error: Error) => back(() => reject(error)),
         );
       };
-      const fate = network.post(from, to, asked, { once: true });
-      if (fate === 'refused') from.time.defer(refuse);
+      const send = (): void => {
+        if (network.post(from, to, asked, { once: true }) === 'refused') from.time.defer(refuse);
+      };
+      if (network.connectMs === 0) send();
+      else if (network.connectMs < timeoutMs) from.time.after(network.connectMs, send);
     });
   }
 }

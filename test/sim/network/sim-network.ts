@@ -100,6 +100,8 @@ export class SimNetwork {
   /** How often a part of a snapshot breaks its transfer off, and how long each takes. */
   snapshotAbortPermille = 0;
   snapshotPartMs = 0;
+  /** How long it takes to open the connection of a peer request. Raft's streams stay open. */
+  connectMs = 0;
   readonly #links = new Map<number, Link>();
   readonly #byUrl = new Map<string, Host>();
   #hosts = 0;
@@ -114,6 +116,11 @@ export class SimNetwork {
     const host = new Host(name, this.#hosts++, time);
     for (const url of urls) this.#byUrl.set(url, host);
     return host;
+  }
+
+  /** Makes `url` lead to `host`, as a DNS record does. */
+  point(url: string, host: Host): void {
+    this.#byUrl.set(url, host);
   }
 
   hostAt(url: string): Host | undefined {

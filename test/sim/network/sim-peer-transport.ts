@@ -213,7 +213,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
   #post(to: Host, take: (transport: SimPeerTransport, from: Host) => void): void {
     const { network, host } = this.#ports;
     network.post(host, to, () => {
-      if (to.transport !== undefined) take(to.transport, host);
+      if (to.transport?.clusterId === this.clusterId) take(to.transport, host);
     });
   }
 
@@ -231,7 +231,8 @@ export class SimPeerTransport implements PeerTransport<Message> {
     const { life } = host.time;
     const refused = (): void => this.#unreachable(to);
     const deliver = (): void => {
-      if (target.transport !== undefined) target.transport.#received(this.#id, host, frames);
+      if (target.transport?.clusterId === this.clusterId)
+        target.transport.#received(this.#id, host, frames);
       else network.post(target, host, refused, { once: true, life });
     };
     // A proposal that came twice would be applied twice: connections do not do that.
@@ -255,6 +256,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
     };
     const target = this.#peers.get(to)?.host;
     if (target === undefined) return report(false);
+    if ((target.transport?.clusterId ?? this.clusterId) !== this.clusterId) return report(false);
     network.trace.note(`${host.name}>${target.name} snapshot`);
     void sendSnapshot(message, snapshots, { network, from: host, to: target }).then(report);
   }

@@ -2,7 +2,7 @@ import type { MemberReport } from '../../../src/server/self-healing/member-repor
 
 /** The report of a healthy member with auto-repair. */
 export const REPORT: MemberReport = {
-  history: 'a',
+  history: '',
   isOutvoted: false,
   mountPoints: {},
   isCopy: false,

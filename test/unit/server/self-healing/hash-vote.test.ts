@@ -50,11 +50,11 @@ async function vote(
           };
         }),
     );
-  const report = { ...REPORT, history: 'h', appliedIndex: 9, revision: 4 };
+  const report = { ...REPORT, appliedIndex: 9, revision: 4 };
   const ports = {
     askPeers,
     callPeer: () => Promise.resolve(JSON.stringify(report)),
-    provenance: { record: { history: 'h', copyIndex: 0, isOutvoted: false, dissenters } },
+    provenance: { record: { copyIndex: 0, isOutvoted: false, dissenters } },
     mountPoints: [],
   } as unknown as HashVotePorts;
   const clock = { monotonicMs: () => 0, wallMs: () => 0 };

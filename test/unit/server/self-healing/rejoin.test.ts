@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
 import { RpcError } from '../../../../src/grpc/index.ts';
-import { memberId } from '../../../../src/server/cluster/ids.ts';
+import { clusterId, memberId } from '../../../../src/server/cluster/ids.ts';
 import { type ClusterMember, hexId } from '../../../../src/server/cluster/member.ts';
 import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
+import { sleep } from '../../../../src/server/member/tasks/async-calls.ts';
 import type { MemberReport } from '../../../../src/server/self-healing/member-report.ts';
 import { type LocalDisks, Rejoin } from '../../../../src/server/self-healing/rejoin.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
@@ -14,8 +15,13 @@ import { REPORT } from '../../../support/server/member-reports.ts';
 
 const NAMES = ['a', 'b', 'c'];
 const urlOf = (name: string): string => `http://10.0.0.${NAMES.indexOf(name) + 1}:2380`;
-const OLD_ID = memberId([urlOf('c')], 'etcd-cluster');
+const idOf = (name: string): bigint => memberId([urlOf(name)], 'etcd-cluster');
+const OLD_ID = idOf('c');
+/** The cluster ID that etcd derives, and two that a creator could draw. */
+const DERIVED = clusterId(NAMES.map(idOf));
+const [DRAWN, EARLIER] = [DERIVED ^ (1n << 40n), DERIVED ^ (1n << 41n)];
 const NEW_ID = 0xabcn;
+const UNUSED = { term: 1, hasData: false };
 
 /** A running peer has a report, or is etcd. */
 type Peer = 'down' | 'empty' | 'etcd' | Partial<MemberReport>;
@@ -23,6 +29,14 @@ type Peer = 'down' | 'empty' | 'etcd' | Partial<MemberReport>;
 interface Scene {
   readonly a: Peer;
   readonly b: Peer;
+  /** The peers from the fifth second on. */
+  readonly later?: Pick<Scene, 'a' | 'b'>;
+  /** Of the running peers; by default {@link DERIVED}. */
+  readonly cluster?: bigint;
+  /** The cluster ID that `a` proposes while it is empty. */
+  readonly proposed?: bigint;
+  /** The name of `b` resolves to the address of `a`. */
+  readonly isStale?: boolean;
   /** Members with client URLs. */
   readonly published?: readonly string[];
   /** `c` was added with `member add`, and has no name yet. */
@@ -30,14 +44,10 @@ interface Scene {
   /** The running cluster consists of `a` and `b`. */
   readonly isUnlisted?: boolean;
   readonly autoJoinUrls?: readonly string[];
-  /** Of `b`; that of `a` is 7. */
   readonly clusterOfB?: bigint;
-  /** The size that empty peers report. */
-  readonly emptySize?: number;
   readonly hasLeader?: boolean;
   readonly disks?: Partial<LocalDisks>;
-  readonly electionTicks?: number;
-  /** How long `/members` takes. */
+  /** How long `/members` takes; the test gives the member ten times as long. */
   readonly responseMs?: number;
 }
 
@@ -53,10 +63,19 @@ async function start(scene: Scene) {
       isLearner: false,
     }),
   );
-  const peerAt = (url: string | undefined): Peer => (url === urlOf('a') ? scene.a : scene.b);
+  const nameAt = (url = ''): 'a' | 'b' =>
+    url === urlOf('a') || scene.isStale === true ? 'a' : 'b';
+  const peerAt = (url?: string): Peer =>
+    ((scheduler.monotonicMs() >= 5000 && scene.later) || scene)[nameAt(url)];
   const fail = (code: RpcError['code']) => Promise.reject(new RpcError(code, 'no'));
   const scheduler = new SimScheduler(new SeededRandom(1));
-  const seen = { outcome: 'waits' as unknown, rejoins: 0, texts: new Set<string>(), log: '' };
+  const seen = {
+    outcome: 'waits' as unknown,
+    cluster: 0n,
+    rejoins: 0,
+    texts: new Set<string>(),
+    log: '',
+  };
   const log = (_: string, fields?: object): void => {
     seen.log += JSON.stringify(fields);
   };
@@ -65,14 +84,14 @@ async function start(scene: Scene) {
     ...defaults,
     selfHealing: { ...defaults.selfHealing, autoJoinUrls: scene.autoJoinUrls ?? [] },
     name: 'c',
-    electionTicks: scene.electionTicks ?? defaults.electionTicks,
     initialCluster: NAMES.map((name) => `${name}=${urlOf(name)}`).join(),
     initialAdvertisePeerUrls: [parseMemberUrl(urlOf('c'))],
   };
   const rejoin = new Rejoin(config, {
     scheduler,
     logger: { debug: log, info: log, warn: log, error: log, fatal: log },
-    nonce: 'own',
+    clock: scheduler,
+    random: new SeededRandom(1),
     names: {
       address: (host) => Promise.resolve(host),
       services: () => Promise.resolve([]),
@@ -81,10 +100,13 @@ async function start(scene: Scene) {
     discover: () => fail('Unavailable'),
     disks: { hasWal: () => false, unmounted: () => [], rehearse: () => undefined, ...scene.disks },
     remote: {
-      cluster: (url, timeoutMs) =>
-        peerAt(url) === 'down' || peerAt(url) === 'empty' || timeoutMs < (scene.responseMs ?? 0)
-          ? fail('Unavailable')
-          : Promise.resolve({ id: url === urlOf('b') ? (scene.clusterOfB ?? 7n) : 7n, members }),
+      cluster: async (url, timeoutMs) => {
+        const { responseMs = 0, cluster = DERIVED, clusterOfB = cluster } = scene;
+        await sleep(scheduler, Math.min(timeoutMs, responseMs));
+        if (peerAt(url) === 'down' || peerAt(url) === 'empty' || timeoutMs < responseMs)
+          return fail('Unavailable');
+        return { id: nameAt(url) === 'b' ? clusterOfB : cluster, members };
+      },
       versions: () => fail('Unavailable'),
     },
     askIn: () => (to, name, text) => {
@@ -93,48 +115,74 @@ async function start(scene: Scene) {
       if (name === 'rejoin') seen.texts.add(`${to.name} ${text}`);
       if (name === 'join') seen.texts.add(`join ${text}`);
       if (peer === 'etcd') return fail('Unimplemented');
+      const id = hexId(idOf(nameAt(to.peerURLs[0])));
+      const empty = { member: id, cluster: hexId(scene.proposed ?? DRAWN), nonce: '' };
       if (name === 'report')
         return Promise.resolve(
-          JSON.stringify(
-            peer === 'empty' ? { nonce: to.name, size: scene.emptySize } : { ...REPORT, ...peer },
-          ),
+          JSON.stringify(peer === 'empty' ? empty : { ...REPORT, id, ...peer }),
         );
       seen.rejoins++;
       return hasLeader ? Promise.resolve(hexId(NEW_ID)) : fail('Unavailable');
     },
   });
   rejoin.planEmptyStart().then(
-    (plan) => (seen.outcome = plan?.member),
+    (plan) => Object.assign(seen, { outcome: plan?.member, cluster: plan?.cluster }),
     (error: unknown) => (seen.outcome = error),
   );
   scheduler.every(500, () => undefined);
-  while (scheduler.monotonicMs() < 10_000) await scheduler.step();
+  while (scheduler.monotonicMs() < Math.max(10_000, 10 * (scene.responseMs ?? 0)))
+    await scheduler.step();
   return { ...seen, rejoin };
 }
 
 describe('Rejoin: an empty member with auto-repair', () => {
-  it('CARE-I5: every peer is empty or has seen no election -> it bootstraps, and keeps their nonces', async () => {
-    const { outcome, rejoin } = await start({ a: 'empty', b: { term: 1 } });
-    assert.deepEqual([outcome, rejoin.nonces, rejoin.report()], [OLD_ID, ['a'], undefined]);
-    assert.equal((await start({ a: 'empty', b: 'etcd' })).outcome, OLD_ID);
+  it('CARE-I5: every peer is empty -> it repeats the proposed ID, and waits for the creator', async () => {
+    const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
+    const report = { member: hexId(OLD_ID), cluster: hexId(DRAWN), nonce: '' };
+    assert.deepEqual([outcome, rejoin.report()], ['waits', JSON.stringify(report)]);
+    assert.match(log, /waiting for a to create the cluster/);
   });
 
-  it('peers are 1 s away, over TLS -> it is replaced if the election timeout allows for that', async () => {
-    const scene = { a: {}, b: {}, responseMs: 4000 };
-    assert.equal((await start({ ...scene, electionTicks: 50 })).outcome, NEW_ID);
-    assert.equal((await start(scene)).outcome, 'waits');
-  });
-
-  it('CARE-I5: a peer is silent -> it waits, reports that it is empty, and logs for whom and the override', async () => {
-    const { outcome, log, rejoin } = await start({ a: 'empty', b: 'down' });
-    assert.deepEqual([outcome, rejoin.report()], ['waits', '{"nonce":"own"}']);
-    assert.match(log, /no response from b; .*without --auto-repair-interval/);
-  });
-
-  it('CARE-I5: a peer has seen an election -> only its own nonce lets it keep its ID, published or not', async () => {
-    assert.equal((await start({ a: { nonces: ['own'] }, b: 'down' })).outcome, OLD_ID);
-    assert.equal((await start({ a: { nonces: ['earlier'] }, b: {} })).outcome, NEW_ID);
+  it('CARE-I5: a peer has seen an election -> it keeps its ID only in the cluster that it saw proposed', async () => {
+    const scene = { a: 'empty', b: 'down', later: { a: {}, b: {} } } as const;
+    const expected = await start({ ...scene, cluster: DRAWN });
+    assert.deepEqual([expected.outcome, expected.cluster], [OLD_ID, DRAWN]);
+    assert.equal(expected.rejoin.report(), undefined);
+    assert.equal((await start({ ...scene, cluster: EARLIER })).outcome, NEW_ID);
     assert.equal((await start({ a: {}, b: 'empty', hasLeader: false })).outcome, 'waits');
+  });
+
+  it('CARE-I5: no peer has data, and one has bootstrapped -> it takes that cluster ID', async () => {
+    const { outcome, cluster } = await start({ a: 'empty', b: UNUSED, cluster: EARLIER });
+    assert.deepEqual([outcome, cluster], [OLD_ID, EARLIER]);
+    assert.equal((await start({ a: 'empty', b: 'etcd' })).cluster, DERIVED);
+    assert.equal((await start({ a: UNUSED, b: UNUSED, clusterOfB: EARLIER })).outcome, 'waits');
+  });
+
+  it('CARE-I5: a restored peer has seen no election -> it does not bootstrap', async () => {
+    for (const a of [{ ...UNUSED, hasData: true }, { term: 1 }])
+      assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
+  });
+
+  it('CARE-I5: a peer is silent, or another responds at its address -> it waits, and logs for whom', async () => {
+    for (const scene of [
+      { a: UNUSED, b: 'down' },
+      { a: UNUSED, b: UNUSED, isStale: true },
+      { a: 'empty', b: 'empty', isStale: true },
+    ] as const) {
+      const { outcome, log } = await start(scene);
+      assert.equal(outcome, 'waits');
+      assert.match(log, /no response from b"/);
+    }
+  });
+
+  it('its peers are from two bootstraps -> it asks neither to replace it', async () => {
+    const { outcome, rejoins } = await start({ a: {}, b: {}, clusterOfB: EARLIER });
+    assert.deepEqual([outcome, rejoins], ['waits', 0]);
+  });
+
+  it('a response takes longer than the first timeouts -> they grow until it is replaced', async () => {
+    assert.equal((await start({ a: {}, b: {}, responseMs: 8000 })).outcome, NEW_ID);
   });
 
   it('peers of etcd -> a late initial member starts if both respond and neither has seen it', async () => {
@@ -192,24 +240,13 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
     assert.equal(rejoins, 0);
   });
 
-  it('CARE-I12: the smaller cluster has seen no election yet -> it does not bootstrap a second one', async () => {
-    const { outcome } = await start({ ...scene, a: { term: 1 }, b: 'empty', hasLeader: false });
+  it('CARE-I12: a smaller cluster is proposed, or has seen no election -> it does not bootstrap beside it', async () => {
+    const smaller = clusterId([idOf('a'), idOf('b')]);
+    const changes = { ...scene, cluster: smaller, proposed: smaller, b: 'empty' } as const;
+    const { outcome, log } = await start({ ...changes, a: UNUSED });
     assert.equal(outcome, 'waits');
-  });
-
-  it('CARE-I12: its peers wait with, or have bootstrapped, a smaller cluster -> no second one', async () => {
-    const waiting = await start({ ...scene, a: 'empty', b: 'empty', emptySize: 2 });
-    assert.deepEqual(
-      [waiting.outcome, waiting.rejoin.report()],
-      ['waits', '{"nonce":"own","size":3}'],
-    );
-    assert.match(waiting.log, /a, b started with another --initial-cluster/);
-    assert.equal((await start({ ...scene, a: { nonces: ['own'] } })).outcome, NEW_ID);
-  });
-
-  it('no peer runs -> it bootstraps or waits, as without the flag', async () => {
-    assert.equal((await start({ ...scene, a: 'empty', b: 'empty' })).outcome, OLD_ID);
-    assert.equal((await start({ ...scene, a: 'down', b: 'empty' })).outcome, 'waits');
+    assert.match(log, /all members need the same --initial-cluster/);
+    assert.equal((await start({ ...changes, a: 'empty', later: scene })).outcome, NEW_ID);
   });
 
   it('its peers are in different clusters, or its disk cannot be written -> it asks nobody', async () => {

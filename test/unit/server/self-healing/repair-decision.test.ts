@@ -50,13 +50,8 @@ describe('countBallots', () => {
     assert.deepEqual(count(third(222, 'unsupported')).donors, []);
   });
 
-  it('CARE-I7: a majority of another history, or with a lower applied index or revision -> no donors', () => {
-    for (const report of [
-      { history: 'b' },
-      { history: '' },
-      { appliedIndex: 9 },
-      { revision: 4 },
-    ]) {
+  it('CARE-I7: a majority with a lower applied index or revision -> no donors', () => {
+    for (const report of [{ appliedIndex: 9 }, { revision: 4 }]) {
       const { donors, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
       assert.deepEqual([donors, dissenters], [[], [2n, 3n]]);
     }

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isIdOf, NewCluster } from '../../../../src/server/self-healing/new-cluster.ts';
+import { SeededRandom } from '../../../sim/seeded-random.ts';
+
+const founders = ['c', 'a', 'b'].map((name) => ({
+  id: BigInt(`0x${name}`),
+  name,
+  peerURLs: [],
+  clientURLs: [],
+  isLearner: false,
+}));
+const others = founders.filter(({ name }) => name !== 'a');
+const PLAN = { member: 0xan, cluster: 0x1122334455667788n, founders, others };
+
+function creator(seed: number) {
+  const newCluster = new NewCluster(PLAN, new SeededRandom(seed));
+  const id = BigInt(`0x${newCluster.report.cluster}`);
+  const decide = (ofC: bigint | undefined, mayCreate = true) => {
+    const empty = new Map([[0xbn, id] as const, [0xcn, ofC] as const]);
+    return newCluster.decide({ running: [], silent: [], empty }, mayCreate);
+  };
+  return { id, decide };
+}
+
+describe('NewCluster: the creator', () => {
+  it('CARE-I5: two bootstraps with the same flags -> two cluster IDs', () => {
+    const [one, other] = [creator(1).id, creator(2).id];
+    assert.notEqual(one, other);
+    assert.ok(isIdOf(PLAN, one) && !isIdOf({ ...PLAN, cluster: 7n }, one));
+  });
+
+  it('CARE-I5: it bootstraps only if it may, and every peer repeats its proposal', () => {
+    const { id, decide } = creator(1);
+    assert.deepEqual(decide(id), { ...PLAN, cluster: id });
+    assert.match(decide(id, false) as string, /no member has data/);
+    for (const ofC of [undefined, creator(2).id])
+      assert.match(decide(ofC) as string, /no agreement on a new cluster with c yet/);
+  });
+});
