@@ -192,7 +192,7 @@ export class Server {
     const rootPassword = await readRootPassword(config.rootPasswordFile, readFile);
     if (config.enablePprof) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
-    if (config.selfHealing.autoRepairIntervalMs > 0) {
+    if (config.selfHealing.autoRejoin) {
       const rejoin = this.#openRejoin(config);
       this.#rejoin = rejoin;
       this.#ports.servePeersWhileStarting(startingMemberHandler(() => rejoin.report()));
@@ -393,6 +393,7 @@ export class Server {
               .askText,
             provenance: defined(this.#provenance, 'it is read when a member starts'),
             mountPoints: new DataVolumes(config).mountPoints,
+            comparesHashes: config.selfHealing.autoRepairIntervalMs > 0,
             others: (await this.#bootstrapPlan)?.others ?? [],
             scheduler: realScheduler,
             logger: this.#logger.named('care'),

@@ -51,8 +51,7 @@ import { realClock, realRandom, realScheduler } from './platform/real-ports.ts';
 import type { LiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
 import { openRequestLog, type RequestLog } from './request-log/request-log.ts';
-import { SelfHealing } from './self-healing/self-healing.ts';
-import type { StateRepairPorts } from './self-healing/state-repair.ts';
+import { SelfHealing, type SelfHealingPorts } from './self-healing/self-healing.ts';
 import { ConnectionThreads } from './threads/connection-threads.ts';
 
 export interface ServingParts {
@@ -61,7 +60,7 @@ export interface ServingParts {
   readonly extensionRpc: ExtensionRpcClient;
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
-  readonly origin: Pick<StateRepairPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
+  readonly origin: Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the v2 API that a real etcd has left. */
   readonly pendingV2Rows: readonly Row[];

@@ -166,7 +166,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
 
   for (const [what, harm] of Object.entries({ wiped: wipe, damaged: damage })) {
     it(`the leader's disk is ${what} -> it comes back as a new member, by its old flags`, async (t) => {
-      const cluster = await clusterWith(t, 3, REPAIR);
+      const cluster = await clusterWith(t, 3, '--auto-rejoin');
       const victim = await cluster.leader();
       const { id } = await cluster.status(victim);
       await underLoad(t, cluster, victim, async () => {

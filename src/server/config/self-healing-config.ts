@@ -22,6 +22,8 @@ export interface SelfHealingConfig {
    */
   readonly autoReclaimRetentionMs: number | undefined;
   readonly autoPromoteLearners: boolean;
+  /** Also set by `--auto-repair-interval`. */
+  readonly autoRejoin: boolean;
   /** Peer URLs at which a member may add itself to the cluster. */
   readonly autoJoinUrls: readonly string[];
   readonly absentMemberTimeMs: number;
@@ -53,8 +55,9 @@ export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
     const text = '--backup-age-recipients takes public keys (age1…), and was given a private key';
     throw new ConfigError('CONFIG_INVALID', text);
   }
-  if (values['auto-join-urls'].length > 0 && values['auto-repair-interval'] === 0) {
-    throw new ConfigError('CONFIG_INVALID', '--auto-join-urls requires --auto-repair-interval');
+  const autoRejoin = values['auto-rejoin'] || values['auto-repair-interval'] > 0;
+  if (values['auto-join-urls'].length > 0 && !autoRejoin) {
+    throw new ConfigError('CONFIG_INVALID', '--auto-join-urls requires --auto-rejoin');
   }
   const url = values['backup-url'];
   const schedule = {
@@ -69,6 +72,7 @@ export function selfHealingConfig(values: FlagValues): SelfHealingConfig {
       ? values['auto-reclaim-retention']
       : undefined,
     autoPromoteLearners: values['auto-promote-learners'],
+    autoRejoin,
     autoJoinUrls: urlTexts(values['auto-join-urls']),
     absentMemberTimeMs: values['absent-member-time'],
     autoRepairIntervalMs: values['auto-repair-interval'],

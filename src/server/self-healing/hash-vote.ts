@@ -29,11 +29,9 @@ const CATCH_UP_MS = 100;
 export interface HashVotePorts {
   /** Requests KV hashes, which etcd serves too. */
   readonly askPeers: AskPeers;
-  /** Sends the peer request `report`, which only etcd-ts with auto-repair serves. */
+  /** Sends the peer request `report`, which only etcd-ts with auto-rejoin serves. */
   readonly callPeer: CallPeer;
   readonly provenance: Provenance;
-  /** Mount points of this member's data. They are sent with `report`, for the peers to remember. */
-  readonly mountPoints: readonly string[];
   readonly scheduler: Scheduler;
 }
 
@@ -55,8 +53,7 @@ export interface HashVote extends Tally {
 
 /**
  * Compares this member's state with those of all peers, learners included. Every member that
- * responds scans all its keys. The only side effect is that the peers' mount points are noted in
- * `provenance`.
+ * responds scans all its keys.
  *
  * Resolves to undefined if the local hash cannot be computed now, for example because a compaction
  * has overtaken the revision. An unreachable peer is no error: it just counts for neither side.
@@ -157,22 +154,19 @@ async function compareAt(
 }
 
 /**
- * Requests a peer's report, and notes its mount points. Must run after the hash request: if the
+ * Requests a peer's report. Must run after the hash request: if the
  * peer installs a snapshot in between, it is then reported as a copy. In the other order, the hash
  * of a copy could count as an independent one.
  */
 async function fetchReport(
   reply: PeerReply,
   cluster: Cluster,
-  { callPeer, provenance, mountPoints }: HashVotePorts,
+  { callPeer }: HashVotePorts,
 ): Promise<ReportOutcome> {
   const peer = cluster.member(reply.id);
   // Do not wait for a second timeout from a peer whose hash request has failed.
   if (peer === undefined || (reply.hash === undefined && !isBehind(reply))) return 'silent';
-  const report = await requestReport(callPeer, peer, { id: hexId(cluster.localId), mountPoints });
-  const theirs = typeof report === 'object' ? report.mountPoints[hexId(peer.id)] : undefined;
-  if (theirs !== undefined) provenance.noteStarted(hexId(peer.id), theirs);
-  return report;
+  return requestReport(callPeer, peer);
 }
 
 /** Whether the peer responded that it has not reached the requested revision. */

@@ -21,7 +21,7 @@ const CHECKS_IN_SYNC = 3;
  * respond, has not yet tried to compare its state, or has stopped serving (CARE-I10). Raft's match
  * index shows only that the log is complete, not that the state is correct.
  *
- * Resolves to undefined for a learner without auto-repair, which cannot be checked, and for an ID
+ * Resolves to undefined for a learner without a report, which cannot be checked, and for an ID
  * that is no learner's, which the promotion itself rejects. Never rejects.
  */
 export async function checkLearnerState(

@@ -1,6 +1,6 @@
 /**
- * The peer request `report`, by which members with auto-repair learn what a KV hash does not show:
- * where a peer's state came from, and how far it has applied.
+ * The peer request `report`, by which members with auto-rejoin learn whether a peer has data,
+ * where its state came from, and how far it has applied.
  *
  * The request is an {@link Introduction} or empty. A running member responds with a
  * {@link MemberReport}, a member that waits without data with an {@link EmptyReport}. All three are
@@ -24,6 +24,7 @@ export interface MemberReport
   /**
    * The member has attempted a comparison since it started, and is neither outvoted nor in a
    * dispute. That is weaker than confirmed: the comparison may have been inconclusive.
+   * Always true without auto-repair.
    */
   readonly isTrusted: boolean;
   readonly term: Term;
@@ -54,7 +55,7 @@ export interface Introduction {
 
 /**
  * - `unsupported`: the peer responded with 404. It is etcd, an earlier etcd-ts, or runs without
- *   auto-repair.
+ *   auto-rejoin.
  * - `stranger`: another member responded, as it can when an address is reused.
  * - `silent`: any other failure, or a response that is not a {@link MemberReport}. Nothing may be
  *   concluded from it.

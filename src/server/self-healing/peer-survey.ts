@@ -23,7 +23,7 @@ export interface RunningPeer {
   readonly peer: ClusterMember;
   /** The membership as this peer has applied it, which may be out of date. */
   readonly cluster: FoundCluster;
-  /** Undefined for a peer without auto-repair. */
+  /** Undefined for a peer without auto-rejoin. */
   readonly report: MemberReport | undefined;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Decides how a member with auto-repair starts when its data is missing or corrupt.
+ * Decides how a member with auto-rejoin starts when its data is missing or corrupt.
  *
  * A member that has lost its WAL has forgotten its votes and the entries it acknowledged. Under its
  * old ID it could vote twice in a term, or help to elect a leader that lacks committed entries.
@@ -347,7 +347,7 @@ function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   // So many other voters intersect every quorum that this member can have been part of.
   if (responders.length < Math.ceil(voters.length / 2)) return false;
   // Only an initial member has a name before it publishes its attributes, and it may have voted by
-  // then, so it is replaced. The exception is a cluster with a voter that lacks auto-repair and
+  // then, so it is replaced. The exception is a cluster with a voter that lacks auto-rejoin and
   // could not serve `rejoin`: there the member keeps its ID, as in etcd.
   return own.name === '' || responders.some(({ report }) => report === undefined);
 }

@@ -68,7 +68,7 @@ export function countBallots(
   const prevails = (all: readonly MemberId[], independent: readonly MemberId[]): boolean =>
     voters.length > 0 &&
     (countVoters(all) === voters.length || countVoters(independent) > voters.length / 2);
-  // A peer without auto-repair cannot say whether it is a copy. It may confirm a state, which
+  // A peer without a report cannot say whether it is a copy. It may confirm a state, which
   // destroys nothing, but it never counts towards replacing one.
   const witnesses = agreeing.filter(
     ({ report }) => report === 'unsupported' || isIndependent(report),

@@ -5,13 +5,14 @@ import { PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
 import type { ExtensionRpc } from '../member/tasks/task-ports.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { addLearner } from './auto-join.ts';
+import { Introductions, type IntroductionsPorts } from './introductions.ts';
 import { checkLearnerState, LearnerPromotion } from './learner-promotion.ts';
 import { readmit } from './readmit.ts';
 import { SlowDisk, type SlowDiskPorts } from './slow-disk.ts';
 import { SpaceReclaim } from './space-reclaim.ts';
 import { StateRepair, type StateRepairPorts } from './state-repair.ts';
 
-export type SelfHealingPorts = BackupPorts & SlowDiskPorts & StateRepairPorts;
+export type SelfHealingPorts = BackupPorts & IntroductionsPorts & SlowDiskPorts & StateRepairPorts;
 
 export class SelfHealing {
   readonly backups: Backups | undefined;
@@ -20,6 +21,7 @@ export class SelfHealing {
   readonly absences: AbsentMembers | undefined;
   readonly repair: StateRepair | undefined;
   readonly disk: SlowDisk | undefined;
+  readonly #introductions: Introductions | undefined;
   readonly #autoJoinUrls: readonly string[];
   readonly #ports: SelfHealingPorts;
   readonly #periodic: PeriodicTasks;
@@ -44,6 +46,7 @@ export class SelfHealing {
       this.space = new SpaceReclaim(autoReclaimRetentionMs, ports);
     if (config.autoPromoteLearners) this.learners = new LearnerPromotion(ports);
     if (absentMemberTimeMs > 0) this.absences = new AbsentMembers(absentMemberTimeMs, ports);
+    if (config.autoRejoin) this.#introductions = new Introductions(ports);
     if (autoRepairIntervalMs > 0) this.repair = new StateRepair(autoRepairIntervalMs, ports);
     if (backup !== undefined) this.backups = new Backups(backup, ports, this.repair);
     if (autoRepairIntervalMs > 0)
@@ -56,6 +59,7 @@ export class SelfHealing {
    * comparison, so that no other task works on a state that has not been compared.
    */
   async start(): Promise<void> {
+    if (this.#introductions !== undefined) void this.#periodic.withFixedDelay(this.#introductions);
     if (this.repair !== undefined) await this.#periodic.withFixedDelay(this.repair);
     for (const task of [
       ...(this.backups?.tasks ?? []),
@@ -84,11 +88,11 @@ export class SelfHealing {
       case 'send-state':
         return this.repair?.sendState(text);
       case 'report':
-        return this.repair?.report(text);
+        return this.#introductions?.report(text, this.repair?.isTrusted ?? true);
       case 'join':
-        return this.repair && addLearner(text, this.#autoJoinUrls, this.#ports);
+        return this.#introductions && addLearner(text, this.#autoJoinUrls, this.#ports);
       case 'rejoin':
-        return this.repair && readmit(text, this.#ports);
+        return this.#introductions && readmit(text, this.#ports);
       default:
         return undefined;
     }

@@ -1,5 +1,5 @@
 /**
- * What a member with auto-repair checks before it joins raft. Afterwards it would be too late: a
+ * What a member with auto-rejoin checks before it joins raft. Afterwards it would be too late: a
  * leader could overwrite its log or its state, which may be the only correct one.
  */
 import type { Logger } from '../../base/ports/logger.ts';
@@ -11,13 +11,17 @@ import { requestReport } from './member-report.ts';
 export interface StartCheckPorts extends HashVotePorts {
   /** The peers to contact if the state has no membership yet, as on a member's first start. */
   readonly others: readonly ClusterMember[];
+  /** Mount points of this member's data, for the peers to remember. */
+  readonly mountPoints: readonly string[];
+  /** Auto-repair is on. */
+  readonly comparesHashes: boolean;
   readonly logger: Logger;
 }
 
 /**
- * Introduces this member to its peers with `report`, and compares KV hashes with those that
- * respond. If it is outvoted or finds dissenters, it notes that in `provenance`, in memory, so that
- * `StateRepair` starts out rejecting clients. Nothing is repaired here.
+ * Introduces this member to its peers with `report`. With auto-repair, it compares KV hashes with
+ * those that respond. If it is outvoted or finds dissenters, it notes that in `provenance`, in
+ * memory, so that `StateRepair` starts out rejecting clients. Nothing is repaired here.
  *
  * Resolves to whether a majority has decided, for this state or against it; if so, the caller does
  * not let a mismatch in etcd's initial corruption check fail the start. Unreachable peers do not
@@ -43,7 +47,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
       `failed to join ${strangers.map(nameOf).join(', ')}: the cluster was bootstrapped twice with the same IDs, and this member's data is from the other bootstrap; the data was left unchanged`,
     );
   }
-  if (members.length === 0) return false;
+  if (members.length === 0 || !ports.comparesHashes) return false;
   const reachable = { id, localId, members: peers.filter((_, at) => reports[at] !== 'silent') };
   if (reachable.members.length === 0) return false;
   // Skip the silent peers, so that the start does not wait for them to time out again. They still

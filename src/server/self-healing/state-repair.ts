@@ -21,7 +21,6 @@ import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
-import { type MemberReport, parseIntroduction } from './member-report.ts';
 import { RepairError } from './repair-error.ts';
 
 /**
@@ -36,8 +35,6 @@ const RETRY_MS = 500;
 const TIE_GRACE_MS = 2000;
 
 export interface StateRepairPorts extends TaskPorts, HashVotePorts {
-  /** The WAL begins with a snapshot, as it does after a restore. */
-  readonly hasSnapshot: boolean;
   /** Writes the state to a new file and syncs it; resolves to the file's path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
   /** Called when the member stops serving clients, and when it resumes. */
@@ -46,8 +43,8 @@ export interface StateRepairPorts extends TaskPorts, HashVotePorts {
 
 /**
  * Compares at the start, at the configured interval, when a CORRUPT alarm is raised, and after a
- * snapshot is installed. Owns the health condition `state`, and serves the peer requests `report`
- * and `send-state`.
+ * snapshot is installed. Owns the health condition `state`, and serves the peer request
+ * `send-state`.
  */
 export class StateRepair implements PeriodicTask {
   readonly purpose = 'compare KV hashes or repair this member';
@@ -94,13 +91,17 @@ export class StateRepair implements PeriodicTask {
       },
     });
     provenance.admitSnapshot = () => this.#admitSnapshot();
-    provenance.noteStarted(hexId(member.raft.id), ports.mountPoints);
     this.#updateServing();
   }
 
   /** Whether the member rejects clients: its state is outvoted, or disputed. */
   get isRepairing(): boolean {
     return this.#ports.member.conditions.state !== undefined;
+  }
+
+  /** As in `MemberReport`. */
+  get isTrusted(): boolean {
+    return this.#hasCompared && !this.isRepairing;
   }
 
   async run(): Promise<void> {
@@ -113,28 +114,6 @@ export class StateRepair implements PeriodicTask {
     await this.#compareIfDue();
     provenance.save();
     if (this.#donors.length > 0) await this.#requestState();
-  }
-
-  /** Handles the peer request `report`, and notes the mount points of a member that sends them. */
-  report(request: string): string {
-    const { member, provenance, hasSnapshot } = this.#ports;
-    const peer = parseIntroduction(request);
-    if (peer !== undefined && member.cluster.members.some(({ id }) => hexId(id) === peer.id))
-      provenance.noteStarted(peer.id, peer.mountPoints);
-    const { history, isOutvoted, mountPoints, copyIndex } = provenance.record;
-    return JSON.stringify({
-      history,
-      isOutvoted,
-      mountPoints,
-      id: hexId(member.raft.id),
-      hasData: hasSnapshot || member.raft.term > 1,
-      nonces: [],
-      isCopy: copyIndex > 0,
-      isTrusted: this.#hasCompared && !this.isRepairing,
-      term: member.raft.term,
-      appliedIndex: member.raft.appliedIndex,
-      revision: member.store.currentRevision,
-    } satisfies MemberReport);
   }
 
   /**

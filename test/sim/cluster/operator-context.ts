@@ -26,6 +26,7 @@ const SELF_HEALING: SelfHealingConfig = {
   backup: BACKUP,
   autoReclaimRetentionMs: undefined,
   autoPromoteLearners: true,
+  autoRejoin: true,
   autoJoinUrls: [],
   absentMemberTimeMs: 0,
   autoRepairIntervalMs: 4000,
@@ -50,6 +51,8 @@ export class OperatorContext {
   readonly acknowledged = new Map<string, string>();
   /** Those of the last {@link underFaults}. They also boot machines that are down. */
   faults: Faults;
+  /** False for one seed in four, whose members have only `--auto-rejoin`. */
+  readonly repairs: boolean;
 
   constructor({ seed, members: founders, print }: SimulationOptions) {
     const random = new SeededRandom(seed);
@@ -61,8 +64,9 @@ export class OperatorContext {
       maxSnapshots: 2,
     };
     const members = { electionTicks: 10, preVote: true, strictReconfigCheck: true, snapshots };
+    this.repairs = seed % 4 !== 0;
     const selfHealing = {
-      config: SELF_HEALING,
+      config: this.repairs ? SELF_HEALING : { ...SELF_HEALING, autoRepairIntervalMs: 0 },
       openStore: (time: ProcessTime) => this.backup.openStore(time),
     };
     const events = {

@@ -15,12 +15,7 @@ import { OperatorContext, type OperatorStep, servingMember } from './operator-co
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
 import { UNDO_ACT } from './undo-act.ts';
 
-const ACTS: readonly OperatorStep[] = [
-  ...DISK_ACTS,
-  ...IDENTITY_ACTS,
-  ...DIVERGENCE_ACTS,
-  UNDO_ACT,
-];
+const ACTS: readonly OperatorStep[] = [...DISK_ACTS, ...IDENTITY_ACTS, UNDO_ACT];
 /** From each of the two lists. */
 const ACTS_PER_RUN = 2;
 
@@ -57,7 +52,8 @@ export async function simulateOperator(options: SimulationOptions): Promise<Simu
     () => void context.put(`k${writes++}`, 'v').catch(() => undefined),
   );
   await cluster.pass(1000);
-  const acts = [ACTS, BACKUP_ACTS].flatMap((kinds) =>
+  const memberActs = context.repairs ? [...ACTS, ...DIVERGENCE_ACTS] : ACTS;
+  const acts = [memberActs, BACKUP_ACTS].flatMap((kinds) =>
     Array.from({ length: ACTS_PER_RUN }, () => random.pick(kinds)),
   );
   for (const act of context.shuffle(acts)) {

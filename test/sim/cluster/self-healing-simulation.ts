@@ -33,6 +33,7 @@ const SELF_HEALING: SelfHealingConfig = {
   },
   autoReclaimRetentionMs: 2000,
   autoPromoteLearners: true,
+  autoRejoin: true,
   autoJoinUrls: [],
   absentMemberTimeMs: 2000,
   autoRepairIntervalMs: 4000,

@@ -25,9 +25,11 @@ import { memberServices } from '../../../src/server/peer/serve/peer-services.ts'
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
 import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
 import { RepairError } from '../../../src/server/self-healing/repair-error.ts';
-import { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
+import {
+  SelfHealing,
+  type SelfHealingPorts,
+} from '../../../src/server/self-healing/self-healing.ts';
 import { checkStart } from '../../../src/server/self-healing/start-check.ts';
-import type { StateRepairPorts } from '../../../src/server/self-healing/state-repair.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from '../../../src/server/storage/bootstrap-plan.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
@@ -74,7 +76,7 @@ export interface LateVolume {
   readonly isInFstab: boolean;
 }
 
-type Origin = Pick<StateRepairPorts, 'callPeer' | 'provenance' | 'mountPoints' | 'hasSnapshot'>;
+type Origin = Pick<SelfHealingPorts, 'callPeer' | 'provenance' | 'mountPoints' | 'hasSnapshot'>;
 
 const MOUNT_POINT = '/data';
 
@@ -119,7 +121,7 @@ export class SimMachine {
   /** Its life has ended by itself, but its disks are not let go of yet. */
   #isEnding = false;
   #isPublished = false;
-  /** Made once in a life, with auto-repair. */
+  /** Made once in a life, with auto-rejoin. */
   #planned: Promise<BootstrapPlan> | undefined;
 
   constructor(peerUrl: string, ports: MachinePorts) {
@@ -262,7 +264,7 @@ export class SimMachine {
 
   async #start(process: MemberProcess): Promise<void> {
     const { network, host, options, events } = this.#ports;
-    if ((this.#ports.selfHealing?.config.autoRepairIntervalMs ?? 0) > 0) await this.#openRejoin();
+    if (this.#ports.selfHealing?.config.autoRejoin === true) await this.#openRejoin();
     const opened = await process.open();
     if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
@@ -319,7 +321,7 @@ export class SimMachine {
     host.serving = { table: process.services, connections: new Set(), onHandlerError };
   }
 
-  /** What the server plugs into a member with auto-repair. */
+  /** What the server plugs into a member with auto-rejoin. */
   #repairHooks(
     { meta }: OpenedStorage,
     questions: PeerRpc,
@@ -329,10 +331,11 @@ export class SimMachine {
     if (rejoin === undefined) return undefined;
     const logger = this.#logger();
     const askPeers = askPeersOver(questions, logger);
+    const comparesHashes = this.#ports.selfHealing?.config.autoRepairIntervalMs !== 0;
     const inspect: ClusterPorts['inspect'] = async (state) => {
       await checkStart(
         { ...state, appliedIndex: meta.consistentIndex, clock: time },
-        { ...origin, askPeers, logger, scheduler: time },
+        { ...origin, askPeers, comparesHashes, logger, scheduler: time },
       );
     };
     const guard = (ends: PeerEnds): PeerEnds => ({

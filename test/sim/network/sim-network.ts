@@ -23,7 +23,7 @@ export class Host {
   transport: SimPeerTransport | undefined;
   services: PeerServices | undefined;
   selfHealing: SelfHealing | undefined;
-  /** With auto-repair: responds to peers until the member runs. */
+  /** With auto-rejoin: responds to peers until the member runs. */
   rejoin: Rejoin | undefined;
   serving: ServingMember | undefined;
 

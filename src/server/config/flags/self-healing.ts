@@ -66,10 +66,15 @@ export const SELF_HEALING_FLAGS = {
     false,
     'Promote learners to voting members once they have caught up with the leader.',
   ),
+  'auto-rejoin': flag(
+    bool,
+    false,
+    'Have a member whose data is lost or corrupt replaced by a new one, and bootstrap only if every initial member responds that it has no data.',
+  ),
   'auto-join-urls': flag(
     urls(''),
     [],
-    'Peer URLs of members that may add themselves to the running cluster as learners, when they start without data. Requires --auto-repair-interval.',
+    'Peer URLs of members that may add themselves to the running cluster as learners, when they start without data. Requires --auto-rejoin.',
   ),
   'absent-member-time': flag(
     longDuration,
@@ -79,7 +84,7 @@ export const SELF_HEALING_FLAGS = {
   'auto-repair-interval': flag(
     longDuration,
     0,
-    'Interval between KV hash comparisons with the other members. A member that has diverged, or whose data is corrupt or lost, is restored from the leader. 0 disables.',
+    'Interval between KV hash comparisons with the other members. A member that has diverged is restored from the leader. Implies --auto-rejoin. 0 disables.',
   ),
   'slow-disk-threshold': flag(
     ownDuration,

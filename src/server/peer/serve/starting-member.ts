@@ -1,4 +1,4 @@
-/** The peer port of a member with auto-repair that does not take part in raft yet. */
+/** The peer port of a member with auto-rejoin that does not take part in raft yet. */
 import type { RequestListener } from 'node:http';
 import { sendText } from '../../http/answers.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';

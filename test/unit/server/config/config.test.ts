@@ -113,6 +113,7 @@ describe('config', () => {
         autoJoinUrls: [],
         autoPromoteLearners: false,
         autoReclaimRetentionMs: undefined,
+        autoRejoin: false,
         autoReload: false,
         autoRepairIntervalMs: 0,
         slowDiskThresholdMs: 0,

@@ -153,6 +153,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'auto-promote-learners': 'false',
   'auto-join-urls': '',
   'absent-member-time': '0s',
+  'auto-rejoin': 'false',
   'auto-repair-interval': '0s',
   'slow-disk-threshold': '0s',
   'limits-file': '',

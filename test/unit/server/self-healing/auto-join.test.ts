@@ -45,7 +45,11 @@ describe('auto-join', () => {
     });
   }
 
-  it('the flag without auto-repair -> rejected', async () => {
-    await assert.rejects(load({ argv: [`--auto-join-urls=${URL}`] }), /requires --auto-repair/);
+  it('the flag without auto-rejoin, which auto-repair implies -> rejected', async () => {
+    await assert.rejects(load({ argv: [`--auto-join-urls=${URL}`] }), /requires --auto-rejoin/);
+    for (const flag of ['--auto-rejoin', '--auto-repair-interval=1h']) {
+      const { config } = await load({ argv: [`--auto-join-urls=${URL}`, flag] });
+      assert.equal(config.selfHealing.autoRejoin, true);
+    }
   });
 });

@@ -55,7 +55,6 @@ async function vote(
     askPeers,
     callPeer: () => Promise.resolve(JSON.stringify(report)),
     provenance: { record: { copyIndex: 0, isOutvoted: false, dissenters } },
-    mountPoints: [],
   } as unknown as HashVotePorts;
   const clock = { monotonicMs: () => 0, wallMs: () => 0 };
   const state = { store: own.store, cluster: clusterOf(3), appliedIndex: 9, clock };

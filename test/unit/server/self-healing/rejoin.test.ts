@@ -135,7 +135,7 @@ async function start(scene: Scene) {
   return { ...seen, rejoin };
 }
 
-describe('Rejoin: an empty member with auto-repair', () => {
+describe('Rejoin: an empty member with auto-rejoin', () => {
   it('CARE-I5: every peer is empty -> it repeats the proposed ID, and waits for the creator', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
     const report = { member: hexId(OLD_ID), cluster: hexId(DRAWN), nonce: '' };
