@@ -21,6 +21,7 @@ import { openStore } from '../../backup/stores/open-store.ts';
 import { backupLocation } from '../../config/backup-url.ts';
 import { ownHash } from '../../member/corruption/peer-hashes.ts';
 import type { MemberState } from '../../member/state/member-state.ts';
+import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
 import { checkFree } from '../../offline/write-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { shellQuote } from '../shell-quote.ts';
@@ -90,7 +91,7 @@ export const restoreCommand: Command = {
       name: 'if-missing',
       type: 'bool',
       about:
-        "Do nothing, and exit with 0, if --data-dir already contains a member's data. For init containers",
+        "Do nothing, and exit with 0, if --data-dir already contains a member's data. Else restore a single member with new IDs. For init containers",
     },
     ...NEW_MEMBER_FLAGS,
     ...BRING_BACK_FLAGS,
@@ -167,6 +168,21 @@ function checkNotOutdated(plan: RestorePlan): void {
   throw new CommandError([`the backup continues after --series; ${advice}:`, ...later].join('\n'));
 }
 
+/**
+ * An init container also runs after a member has lost its volume. That member has forgotten its
+ * votes and the entries that it acknowledged, so it must not return with the IDs that it had.
+ */
+function withNewIds(options: RestoreOptions): RestoreOptions {
+  if (options.cluster.members.length > 1) {
+    throw new CommandError(
+      '--if-missing needs an --initial-cluster of one member, since it would revive a member that has lost its data; ' +
+        'restore one member and add the others, or restore all of them once without --if-missing',
+      ExitCode.badArguments,
+    );
+  }
+  return { ...options, token: randomUUID() };
+}
+
 async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> {
   const paths = flags.texts('age-identity');
   const keys = paths.map((path) => parseIdentities(ports.files.readFile(path), path));
@@ -184,7 +200,8 @@ async function useOf(call: CommandCall, folder: string): Promise<UseState | unde
   } = call;
   if (flags.isGiven('prefix')) return (state) => intoCluster(call, state);
   if (!flags.isGiven('data-dir')) return undefined;
-  const options = await restoreOptions(call, `${folder}/moment.db`);
+  const given = await restoreOptions(call, `${folder}/moment.db`);
+  const options = flags.isSet('if-missing') ? withNewIds(given) : given;
   checkFree(options, files);
   if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must be outside --data-dir', ExitCode.badArguments);
