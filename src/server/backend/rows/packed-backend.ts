@@ -187,12 +187,16 @@ export class PackedBackend implements Backend, SharedStore {
     return this.#space.availableBytes(bytes) >= bytes;
   }
 
-  sizeBytes(): Promise<number> {
-    return this.#entries.sizeBytes();
+  /** Without pinned bytes: a slow snapshot must not turn a defragmentation into NOSPACE. */
+  async sizeBytes(): Promise<number> {
+    // A read may end during the measurement, which may have counted its bytes by then.
+    const before = this.#files.pinnedBytes;
+    const bytes = await this.#entries.sizeBytes();
+    return Math.max(0, bytes - Math.max(before, this.#files.pinnedBytes));
   }
 
   get garbageBytes(): number {
-    return this.#files.garbageBytes;
+    return this.#files.garbageBytes - this.#files.pinnedBytes;
   }
 
   addReader(reader: StoreReader): string {

@@ -169,6 +169,16 @@ export class RowFiles {
     return bytes;
   }
 
+  /** The garbage that is already reclaimed, and stays on disk only until a read ends. */
+  get pinnedBytes(): number {
+    let bytes = 0;
+    for (const { file, retiredAt, cuts } of this.#files.values()) {
+      const keptBytes = retiredAt === undefined ? (cuts.at(-1) ?? file).sizeBytes : 0;
+      bytes += Math.max(0, file.sizeBytes - keptBytes);
+    }
+    return bytes;
+  }
+
   /** The files that are being drained, then those of which more than `share` is garbage; never the last. */
   toDrain(share: number): number[] {
     return [...this.#files.values()]

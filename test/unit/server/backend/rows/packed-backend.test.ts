@@ -350,6 +350,17 @@ describe('packed backend on a nearly full disk', () => {
     );
   });
 
+  test('a view pins the old bytes of a defragmentation -> they are not part of the size', async (t) => {
+    const { folder, disk, backend, rowBytes } = await compacted(t);
+    disk.bytes = Number.MAX_SAFE_INTEGER;
+    const view = backend.view();
+    await backend.compact({});
+    assert.ok(usedBytes(folder, '.rows') > rowBytes);
+    assert.ok((await backend.sizeBytes()) < rowBytes);
+    assert.equal(backend.garbageBytes, 0);
+    await view.close();
+  });
+
   test('a view pins the old bytes -> BACKEND_NO_SPACE, and the view stays readable', async (t) => {
     const { backend } = await compacted(t);
     const view = backend.view();
