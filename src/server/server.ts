@@ -3,12 +3,10 @@
  * to Node. Start order: bind the ports, open the storage, restore, take part in raft, serve.
  */
 
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
 import { isCorruption } from '../base/ports/backend.ts';
 import type { LogWriter } from '../wal/index.ts';
-import { readRootPassword } from './authn/root-password.ts';
 import { writeStateInThread } from './backend/database-thread.ts';
 import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
@@ -189,7 +187,6 @@ export class Server {
     await checkRecipients(config.selfHealing.backup?.recipients ?? []);
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
     const settings = await openLiveSettings(config, this.#logger);
-    const rootPassword = await readRootPassword(config.rootPasswordFile, readFile);
     if (config.enablePprof) this.#profiler = await MainThreadProfiler.open();
     this.#ports = await MemberListeners.open(config, this.#peerTls, this.#logger);
     if (config.selfHealing.autoRejoin) {
@@ -233,11 +230,11 @@ export class Server {
     this.#ports.servePeers(handlers);
     this.#ports.serveMetrics(handlers);
     // The console starts early, to show why a member has no quorum, unless that would bypass auth.
-    const awaitsAuth = rootPassword !== undefined && !this.#member.auth.isEnabled;
+    const awaitsAuth = config.rootPasswordFile !== '' && !this.#member.auth.isEnabled;
     if (!awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#member.published;
     await selfHealing.start();
-    if (rootPassword !== undefined) await this.#serving.enableAuth(rootPassword);
+    if (config.rootPasswordFile !== '') await this.#serving.enableAuth();
     if (awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#ports.serveClients(handlers);
   }

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { InvariantError } from '../base/assert.ts';
 import { isCorruption } from '../base/ports/backend.ts';
 import { CallCounters, type ServiceTable } from '../grpc/index.ts';
@@ -199,10 +200,10 @@ export class Serving implements Reloadable {
   }
 
   /** To be called when the member is published, and before it serves clients. */
-  enableAuth(rootPassword: string): Promise<void> {
+  enableAuth(): Promise<void> {
     const { member, logger } = this.#parts;
-    const ports = { member, passwords: this.#passwords, scheduler: realScheduler };
-    return enableAuth(rootPassword, { ...ports, logger: logger.named('auth') });
+    const ports = { member, passwords: this.#passwords, scheduler: realScheduler, readFile };
+    return enableAuth(this.#config.rootPasswordFile, { ...ports, logger: logger.named('auth') });
   }
 
   /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */

@@ -30,5 +30,18 @@ describe('--root-password-file', { skip: liveSkipReason('etcdctl') }, () => {
     await member.restart();
     assert.equal(await ctl(member, '--user=root:first', 'put', 'k', 'v'), 'OK\n');
     assert.doesNotMatch(member.log, /enabled authentication/);
+
+    await member.kill();
+    writeFileSync(file, '');
+    await member.restart();
+    await ctl(member, '--user=root:first', 'auth', 'disable');
+    await member.kill();
+    member.spawn();
+    assert.equal(await member.exited, 1);
+    assert.match(member.log, /the file is empty/);
+
+    writeFileSync(file, 'third \n');
+    await member.restart();
+    assert.match(member.log, /begins or ends with a space/);
   });
 });

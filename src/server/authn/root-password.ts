@@ -19,14 +19,13 @@ const ROOT = 'root';
 const RETRY_MS = 1000;
 
 /**
- * The password in a file, without a byte order mark and the line end; undefined for no path. Rejects
- * with CONFIG_FILE, since a misread password would lock the operator out.
+ * The password in a file, without a byte order mark and the line end. Rejects with
+ * CONFIG_FILE, since a misread password would lock the operator out.
  */
 export async function readRootPassword(
   path: string,
   readFile: (path: string) => Promise<Uint8Array>,
-): Promise<string | undefined> {
-  if (path === '') return undefined;
+): Promise<string> {
   const invalid = (reason: string): ConfigError =>
     new ConfigError('CONFIG_FILE', `--root-password-file ${path}: ${reason}`);
   const bytes = await readFile(path).catch((error: unknown) => {
@@ -42,16 +41,22 @@ export async function readRootPassword(
 
 export interface RootPasswordPorts extends Pick<TaskPorts, 'member' | 'scheduler' | 'logger'> {
   readonly passwords: Passwords;
+  readonly readFile: (path: string) => Promise<Uint8Array>;
 }
 
 /**
- * Resolves when authentication is enabled, and changes nothing if it already is. The member must have
- * applied all entries up to its own start. All members may run this at once: each step can be
- * repeated, and is denied once any member has enabled authentication.
+ * Resolves when authentication is enabled, and does not even read the file if it already is. The
+ * member must have applied all entries up to its own start. All members may run this at once: each
+ * step can be repeated, and is denied once any member has enabled authentication. Rejects as
+ * {@link readRootPassword} does.
  */
-export async function enableAuth(password: string, ports: RootPasswordPorts): Promise<void> {
+export async function enableAuth(path: string, ports: RootPasswordPorts): Promise<void> {
   const { member, scheduler, logger } = ports;
   const isEnabled = (): boolean => member.auth.isEnabled;
+  if (isEnabled()) return;
+  const password = await readRootPassword(path, ports.readFile);
+  if (password !== password.trim())
+    logger.warn('the password in --root-password-file begins or ends with a space, which is kept');
   while (!isEnabled()) {
     try {
       await setUpRoot(password, ports);
