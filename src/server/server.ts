@@ -102,6 +102,7 @@ export class Server {
   #walLock: WalLock | undefined;
   #removeV2BackupGuard: (() => void) | undefined;
   #writeDbAtStopTimeoutMs = 0;
+  #isStarting = true;
 
   /** Starts a member; resolves when it serves clients. Rejects with what stands in the way. */
   static async start(config: Config, logger: NamedLogger, names = dnsResolver): Promise<Server> {
@@ -219,6 +220,7 @@ export class Server {
         hasSnapshot: storage.snapshot.index > 0,
       },
       disk: this.#disk,
+      isStarting: () => this.#isStarting,
       profiler: this.#profiler,
       pendingV2Rows: storage.pendingV2Rows,
       logger: this.#logger,
@@ -237,6 +239,7 @@ export class Server {
     if (config.rootPasswordFile !== '') await this.#serving.enableAuth();
     if (awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#ports.serveClients(handlers);
+    this.#isStarting = false;
   }
 
   async #openStorage(config: Config): Promise<OpenedStorage> {

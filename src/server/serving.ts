@@ -62,6 +62,8 @@ export interface ServingParts {
   readonly disk: DiskMeters;
   readonly askPeers: AskPeers;
   readonly origin: Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
+  /** Whether the client port is not served yet. */
+  readonly isStarting: () => boolean;
   readonly profiler: MainThreadProfiler | undefined;
   /** Keys of the v2 API that a real etcd has left. */
   readonly pendingV2Rows: readonly Row[];
@@ -256,7 +258,7 @@ export class Serving implements Reloadable {
     const onHandlerError = this.#onHandlerError;
     const version = versionView(member);
     const monitoring = {
-      health: memberHealth(member, logger.named('health')),
+      health: memberHealth(member, logger.named('health'), this.#parts.isStarting),
       metrics: memberMetrics({
         member,
         table,

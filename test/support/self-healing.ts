@@ -2,7 +2,7 @@
 
 import type { TestContext } from 'node:test';
 import { LiveCluster } from './live-cluster.ts';
-import { ETCDCTL_TIMEOUTS, type MemberProcess, ownCommand, realTool, run } from './processes.ts';
+import { ETCDCTL_TIMEOUTS, ownCommand, realTool, run } from './processes.ts';
 import { until } from './until.ts';
 
 export async function clusterWith(
@@ -28,7 +28,7 @@ export async function comes(pattern: RegExp, read: () => string | Promise<string
 }
 
 /** Status and body. */
-export function page({ endpoint }: MemberProcess, path: string): Promise<string> {
+export function page({ endpoint }: { endpoint: string }, path: string): Promise<string> {
   return fetch(`http://${endpoint}${path}`).then(
     async (answer) => `${answer.status} ${await answer.text()}`,
     String,

@@ -11,6 +11,7 @@ export type CheckName =
   | 'serializable_read'
   | 'linearizable_read'
   | 'non_learner'
+  | 'started'
   | (typeof UNREADY_CONDITIONS)[number];
 
 /** The checks of a member that lives (`livez`) and of one that is ready for clients (`readyz`). */
@@ -48,6 +49,8 @@ async function run({ type, names }: CheckGroup, probe: HealthProbe): Promise<Che
   let isHealthy = true;
   let lines = '';
   for (const name of names) {
+    // While one of etcd's checks fails, the response is etcd's.
+    if (name === 'started' && !isHealthy) continue;
     const failure = await failureOf(name, probe);
     probe.meters.checked({ type, name }, failure === undefined);
     if (failure !== undefined) isHealthy = false;
@@ -69,6 +72,8 @@ async function failureOf(name: CheckName, probe: HealthProbe): Promise<string | 
     case 'space':
     case 'state':
       return probe.conditions?.[name];
+    case 'started':
+      return probe.isStarting === true ? 'the client port is not served yet' : undefined;
     case 'non_learner':
       return probe.isLearner ? 'not supported for learner' : undefined;
   }

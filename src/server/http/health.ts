@@ -18,6 +18,8 @@ export interface HealthProbe {
   readonly isLearner: boolean;
   readonly alarms: readonly AlarmMember[];
   readonly conditions?: Readonly<HealthConditions>;
+  /** The client port is not served yet. */
+  readonly isStarting?: boolean;
   readonly meters: HealthMeters;
   /** Gets a line for every answer but a healthy one. */
   readonly logger: Logger;
@@ -29,8 +31,15 @@ export interface HealthProbe {
 const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: true });
 
 /** The health of a member of this process. */
-export function memberHealth(member: MemberView, logger: Logger): HealthProbe {
+export function memberHealth(
+  member: MemberView,
+  logger: Logger,
+  isStarting = () => false,
+): HealthProbe {
   return {
+    get isStarting() {
+      return isStarting();
+    },
     get hasLeader() {
       return member.raft.leader !== 0n;
     },

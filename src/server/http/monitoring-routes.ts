@@ -44,7 +44,10 @@ function checkRoutes(type: keyof typeof CHECKS, probe: HealthProbe): readonly Ro
     const own = UNREADY_CONDITIONS.filter(
       (name) => type === 'readyz' && probe.conditions?.[name] !== undefined,
     );
-    const names = [...CHECKS[type], ...own].filter((name) => !excluded.includes(name));
+    // As in etcd, a probe that does without a quorum passes early.
+    const needsQuorum = type === 'readyz' && !excluded.includes('linearizable_read');
+    const starting = needsQuorum && probe.isStarting === true ? ['started' as const] : [];
+    const names = [...CHECKS[type], ...own, ...starting].filter((name) => !excluded.includes(name));
     answerChecks({ type, names }, exchange, probe);
   });
   return [[`/${type}`, all], ...single];
