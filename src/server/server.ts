@@ -193,7 +193,7 @@ export class Server {
     if (config.selfHealing.autoRejoin) {
       const rejoin = this.#openRejoin(config);
       this.#rejoin = rejoin;
-      this.#ports.servePeersWhileStarting(startingMemberHandler(() => rejoin.report()));
+      this.#ports.servePeersWhileStarting(startingMemberHandler('report', () => rejoin.report()));
     }
     const storage = await this.#openStorage(config);
     const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
@@ -448,6 +448,14 @@ export class Server {
     return new Rejoin(config, {
       ...this.#bootstrapPorts(),
       disks: new DataVolumes(config),
+      // Not the peer port, which accepts a certificate only from the hosts that it names.
+      onBootstrapNeeded: () =>
+        this.#ports?.serveClientsWhileStarting(
+          startingMemberHandler('bootstrap', () => {
+            this.#rejoin?.permitBootstrap();
+            return '';
+          }),
+        ),
       clock: realClock,
       random: realRandom,
       scheduler: realScheduler,

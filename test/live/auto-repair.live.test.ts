@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { alterOurs } from '../support/altered-state.ts';
-import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
-import { clusterWith, comes, ctl } from '../support/self-healing.ts';
+import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { clusterWith, comes, ctl, utl } from '../support/self-healing.ts';
 
 type Three = [MemberProcess, MemberProcess, MemberProcess];
 const REPAIR = '--auto-repair-interval=1h';
@@ -32,6 +32,24 @@ describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
     survivor.spawn();
     await comes(/request cluster ID mismatch/, () => b.log);
     assert.equal(await ctl(b, 'get', 'old'), '');
+  });
+
+  it('CARE-I5: all disks are lost, with --initial-cluster-state existing -> only etcdutl-ts bootstrap creates a cluster', async (t) => {
+    const flags = ['--auto-rejoin', '--initial-cluster-state=existing'];
+    const clientPort = await freePort();
+    const bootstrap = () => utl('bootstrap', `--endpoints=127.0.0.1:${clientPort}`);
+    const starting = MemberProcess.start({ kind: 'etcd-ts', clientPort, flags });
+    t.after(async () => (await starting).dispose());
+    assert.match(await bootstrap(), /^0 .*permitted the member/s);
+    const member = await starting;
+    assert.equal(await ctl(member, 'put', 'k', 'v'), 'OK\n');
+    assert.match(await bootstrap(), /^0 \S+ serves clients.\n$/);
+    assert.equal(await ctl(member, 'get', 'k'), 'k\nv\n');
+    await member.stop();
+    rmSync(member.dataDir, { recursive: true });
+    member.spawn();
+    await comes(/create an empty cluster with etcdutl-ts bootstrap/, () => member.log);
+    assert.equal(existsSync(member.dataDir), false);
   });
 
   it('CARE-I8: InitialCorruptCheck stops a diverged member unless a majority allows a repair, which waits for the old state to be saved', async (t) => {

@@ -9,7 +9,7 @@ const ETCDCTL_COMMANDS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 const ETCDUTL_COMMANDS: ReadonlySet<string> = new Set(
-  'backup hashkv migrate restore undo'.split(' '),
+  'backup bootstrap hashkv migrate restore undo'.split(' '),
 );
 const SHARED_COMMANDS: ReadonlySet<string> = new Set(['check', 'defrag', 'snapshot']);
 

@@ -141,6 +141,11 @@ export class MemberListeners {
     this.#ports.peer.serveProvisionally(httpServer(handler));
   }
 
+  /** Responds to HTTP/1 clients until {@link serveClients} is called. */
+  serveClientsWhileStarting(handler: RequestListener): void {
+    this.#ports.client.serveProvisionally(httpServer(handler));
+  }
+
   /** Begins to serve other members, once: they are needed before clients can be served. */
   servePeers(handlers: PortHandlers): void {
     const { table, peerHttp } = handlers;

@@ -4,7 +4,8 @@
  *
  * 1. The *creator*, the initial member whose name sorts first, draws the ID and reports it.
  * 2. Each other member repeats that ID in its own report.
- * 3. Once all of them do, the creator bootstraps.
+ * 3. Once all of them do, the creator bootstraps, if `--initial-cluster-state new` or
+ *    `etcdutl-ts bootstrap` permits it.
  * 4. The others bootstrap when a peer runs under that ID. They were empty before the cluster
  *    existed, so they cannot have voted in it, however late they are.
  */
@@ -22,6 +23,10 @@ import { hasData, noResponse, type Survey } from './peer-survey.ts';
 export function isIdOf({ cluster }: FoundingPlan, id: ClusterId): boolean {
   return BigInt.asUintN(32, id) === BigInt.asUintN(32, cluster);
 }
+
+/** The reason for waiting when nothing but the permission to bootstrap is missing. */
+export const NEEDS_BOOTSTRAP =
+  'no member has data, and --initial-cluster-state is existing; restore a backup, or create an empty cluster with etcdutl-ts bootstrap';
 
 export class NewCluster {
   readonly #plan: FoundingPlan;
@@ -66,9 +71,7 @@ export class NewCluster {
       return `no member has data; waiting for ${this.#creator.name} to create the cluster`;
     const pending = plan.others.filter(({ id }) => empty.get(id) !== this.#id);
     if (pending.length > 0) return otherFlags(pending);
-    return mayCreate
-      ? { ...plan, cluster: this.#id }
-      : 'no member has data, and --initial-cluster-state is existing';
+    return mayCreate ? { ...plan, cluster: this.#id } : NEEDS_BOOTSTRAP;
   }
 }
 

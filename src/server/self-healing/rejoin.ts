@@ -33,7 +33,7 @@ import {
 import type { StorageIdentity } from '../storage/open-storage.ts';
 import type { FoundCluster } from '../storage/remote-cluster.ts';
 import { mayJoin } from './auto-join.ts';
-import { isIdOf, NewCluster } from './new-cluster.ts';
+import { isIdOf, NEEDS_BOOTSTRAP, NewCluster } from './new-cluster.ts';
 import {
   hasStarted,
   memberAt,
@@ -75,6 +75,8 @@ export interface RejoinPorts
   readonly disks: LocalDisks;
   readonly clock: Clock;
   readonly random: Random;
+  /** Called at most once, when only {@link Rejoin.permitBootstrap} is missing for a new cluster. */
+  readonly onBootstrapNeeded: () => void;
 }
 
 /** The result of one attempt: a plan, or the reason for waiting, as text for the operator. */
@@ -91,6 +93,7 @@ export class Rejoin {
   #newCluster: NewCluster | undefined;
   /** Added to each timeout. It is the duration of the last survey, so timeouts that expire grow. */
   #networkMs: number;
+  #bootstrap: 'unasked' | 'needed' | 'permitted' = 'unasked';
   /** This member's old identity, once it has sent `rejoin`. */
   #oldMember: ClusterMember | undefined;
 
@@ -112,6 +115,11 @@ export class Rejoin {
     if (this.#newCluster === undefined || disks.hasWal() || disks.unmounted([]).length > 0)
       return undefined;
     return JSON.stringify(this.#newCluster.report);
+  }
+
+  /** Permits this process to create a cluster, as `--initial-cluster-state new` would. */
+  permitBootstrap(): void {
+    this.#bootstrap = 'permitted';
   }
 
   /**
@@ -200,7 +208,11 @@ export class Rejoin {
   /** One survey, and the decision that the file header describes. */
   async #tryEmptyStart(initial: InitialCluster, newCluster: NewCluster): Promise<Step> {
     const survey = await this.#survey(initial);
-    const step = newCluster.decide(survey, this.#isNew);
+    const step = newCluster.decide(survey, this.#isNew || this.#bootstrap === 'permitted');
+    if (step === NEEDS_BOOTSTRAP && this.#bootstrap === 'unasked') {
+      this.#bootstrap = 'needed';
+      this.#ports.onBootstrapNeeded();
+    }
     if (step !== undefined) return step;
     const autoJoins = mayJoin(
       urlTexts(initial.own.peerUrls),

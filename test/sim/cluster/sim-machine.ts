@@ -417,6 +417,7 @@ export class SimMachine {
       scheduler: host.time,
       logger: this.#logger(),
       clock: host.time,
+      onBootstrapNeeded: () => undefined,
       random: this.#ports.random.fork(),
       disks: {
         hasWal: () => this.hasWal,

@@ -38,10 +38,12 @@ export const CLIENT_FLAGS: readonly CommandFlag[] = [
   },
 ];
 
-export async function withSession(
-  { flags, environment, logger }: CommandCall,
-  use: (session: Session) => Promise<void>,
-): Promise<void> {
+/** Reads {@link CLIENT_FLAGS}. */
+export async function clientOptions({
+  flags,
+  environment,
+  logger,
+}: CommandCall): Promise<Session['options']> {
   const text = (name: string): string =>
     (flags.isGiven(name) ? undefined : environment[`ETCDCTL_${name.toUpperCase()}`]) ??
     flags.text(name);
@@ -50,13 +52,20 @@ export async function withSession(
     throw new CommandError('--cert and --key must be given together', ExitCode.badArguments);
   const shown = certFile === '' ? undefined : { certFile, keyFile };
   const tls = { shown, trustedCaFile, serverName: '', verifiesServer: true };
-  const session = new Session({
+  return {
     endpoints: text('endpoints').split(','),
     tls: trustedCaFile + certFile === '' ? undefined : await clientDialTls(tls, logger),
     user: userOf(text('user'), text('password')),
     dialTimeoutMs: flags.ms('dial-timeout'),
     timeoutMs: flags.ms('command-timeout'),
-  });
+  };
+}
+
+export async function withSession(
+  call: CommandCall,
+  use: (session: Session) => Promise<void>,
+): Promise<void> {
+  const session = new Session(await clientOptions(call));
   await use(session).finally(() => session.close());
 }
 

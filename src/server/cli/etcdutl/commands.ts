@@ -3,6 +3,7 @@
 import { CLUSTER_VERSION, ETCD_VERSION } from '../../cluster/release.ts';
 import type { CommandFlag } from '../cobra/flag.ts';
 import { backupCommand } from './backup.ts';
+import { bootstrapCommand } from './bootstrap.ts';
 import { checkCommand } from './check.ts';
 import type { Command } from './command.ts';
 import { completionCommand } from './completion.ts';
@@ -77,6 +78,7 @@ export const ROOT: Command = {
   flags: [],
   commands: [
     backupCommand,
+    bootstrapCommand,
     checkCommand,
     completion,
     defragCommand,

@@ -91,6 +91,7 @@ async function start(scene: Scene) {
     scheduler,
     logger: { debug: log, info: log, warn: log, error: log, fatal: log },
     clock: scheduler,
+    onBootstrapNeeded: () => assert.fail('c is not the creator'),
     random: new SeededRandom(1),
     names: {
       address: (host) => Promise.resolve(host),

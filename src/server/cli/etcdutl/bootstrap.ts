@@ -1,0 +1,50 @@
+/** `etcdutl-ts bootstrap`: the one-time permission for empty members to create a cluster. */
+import { messageOf } from '../../../base/error-text.ts';
+import { PeerAgents } from '../../client/peer-agents.ts';
+import { requestPeer } from '../../client/peer-request.ts';
+import { hintOnError } from '../../config/errors.ts';
+import { parseMemberUrl } from '../../config/member-url.ts';
+import { urlsHint } from '../../config/value-hints.ts';
+import { EXTENSION_PREFIX } from '../../peer/rpc/extension-rpc-client.ts';
+import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
+import { type Command, type CommandCall, exactly } from './command.ts';
+
+const RETRY_MS = 500;
+
+export const bootstrapCommand: Command = {
+  name: 'bootstrap',
+  takes: ' --endpoints {client URL of the member whose name sorts first} [flags]',
+  about: 'Let members that all wait without data create a cluster, and wait until it serves',
+  flags: CLIENT_FLAGS,
+  commands: [],
+  refuses: exactly(0),
+  run,
+};
+
+async function run(call: CommandCall): Promise<void> {
+  const { ports, logger, print } = call;
+  const { endpoints, tls, timeoutMs } = await clientOptions(call);
+  const [endpoint = '', ...more] = endpoints;
+  if (more.length > 0)
+    throw new CommandError('--endpoints must name one member', ExitCode.badArguments);
+  const url = endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
+  const peerURL = hintOnError(urlsHint(url), () => parseMemberUrl(url).text);
+  const agents = new PeerAgents(tls);
+  const statusOf = (method: 'GET' | 'POST', path: string): Promise<number | string> =>
+    requestPeer({ peerURL, method, path, timeoutMs }, agents).then(
+      ({ status }) => status,
+      messageOf,
+    );
+  for (let logged: unknown; ; await ports.pause(RETRY_MS)) {
+    const status = await statusOf('GET', '/version');
+    if (status === 200) return print(`${peerURL} serves clients.\n`);
+    // Repeated, since a member that restarts forgets the permission.
+    const response =
+      status === 503 ? await statusOf('POST', `${EXTENSION_PREFIX}bootstrap`) : status;
+    if (response === logged) continue;
+    logged = response;
+    if (response === 200) logger.info('permitted the member to create a cluster');
+    else logger.warn('waiting for the member; its log says what it waits for', { response });
+  }
+}
