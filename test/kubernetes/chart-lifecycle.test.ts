@@ -246,7 +246,7 @@ describe('a cluster of the Helm chart', { skip }, () => {
     assert.equal(Number(await metric(set.pod(0), 'etcd_server_quota_backend_bytes')), 3e9);
   });
 
-  it('all volumes are lost -> a new release restores every write that reached the backup', async () => {
+  it('all volumes are lost -> the pods wait, and a new release restores every write that reached the backup', async () => {
     await writers.stop();
     const revision = await KV.revision(clients[0]);
     const pod = await leader();
@@ -254,6 +254,12 @@ describe('a cluster of the Helm chart', { skip }, () => {
       () => `the backup has all writes:\n${pod.log.slice(-8000)}`,
       async () => (await metric(pod, 'etcd_ts_backup_unsaved_seconds')) === '0',
     );
+    await Promise.all(set.pods.map((one) => one.stop('SIGKILL')));
+    for (const [ordinal, one] of set.pods.entries()) {
+      set.wipe(ordinal);
+      await one.start();
+    }
+    await until('the pods wait', () => set.pod(0).log.includes('no member has data, and'));
     await set.dispose();
 
     values = { ...values, restore: { url: backupUrl } };

@@ -7,11 +7,10 @@ import { after, before, describe, it } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { load } from '../support/config-sources.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
-import { CHART, NAMESPACE, Tools } from '../support/kubernetes/helm.ts';
+import { CHART, markSucceeded, NAMESPACE, pendingJobs, Tools } from '../support/kubernetes/helm.ts';
 import type { PodSpec } from '../support/kubernetes/pod.ts';
 import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
 import { MemberProcess, ROOT } from '../support/processes.ts';
-import { until } from '../support/until.ts';
 
 const AUTH = { enabled: true, secretName: 'root' };
 const RECIPIENT = `age1${'q'.repeat(58)}`;
@@ -28,6 +27,7 @@ const VARIANTS: Record<string, object> = {
     restore: { url: 's3://b/p', toRevision: 12_345_678, ageIdentitySecret: 'age' },
   },
   'all options': {
+    bootstrap: true,
     fullnameOverride: 'x'.repeat(50),
     tls: { source: 'secret', secretName: 'own' },
     auth: AUTH,
@@ -44,7 +44,10 @@ const VARIANTS: Record<string, object> = {
     priorityClassName: 'system-cluster-critical',
     podAnnotations: { note: 'true' },
     extraArgs: ['--auto-compaction-retention=1h'],
-    extraEnv: [{ name: 'AWS_CA_BUNDLE', value: '/ca/ca.crt' }],
+    extraEnv: [
+      { name: 'ETCD_INITIAL_CLUSTER_STATE', value: 'existing' },
+      { name: 'AWS_CA_BUNDLE', value: '/ca/ca.crt' },
+    ],
     extraVolumes: [{ name: 'ca', configMap: { name: 'ca' } }],
     extraVolumeMounts: [{ name: 'ca', mountPath: '/ca' }],
   },
@@ -110,13 +113,25 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       const { template } = find(resources, 'StatefulSet').spec;
       const { status, body } = await createPod(template);
       assert.equal(status, 201, body);
-      const [, ...argv] = template.spec.containers[0].command;
+      const { command, env = [] } = template.spec.containers[0];
+      const [, ...argv] = command;
       await load({
         argv: argv.map((flag) => flag.replaceAll('$(POD_NAME)', 'db-0')),
-        env: find(resources, 'ConfigMap').data,
+        env: {
+          ...find(resources, 'ConfigMap').data,
+          ...Object.fromEntries(env.map(({ name, value = '' }) => [name, value])),
+        },
       });
     });
   }
+
+  it('helm template -> a bootstrap Job only on request, with a pod that is accepted', async () => {
+    const values = { tls: { source: 'secret', secretName: 'own' } };
+    assert.ok((await render(values)).every(({ kind }) => kind !== 'Job'));
+    const { template } = find(await render({ ...values, bootstrap: true }), 'Job').spec;
+    const { status, body } = await createPod(template);
+    assert.equal(status, 201, body);
+  });
 
   it('a pod that may run as root -> rejected, so the level is enforced', async () => {
     const values = { tls: { source: 'none' }, podSecurityContext: { runAsNonRoot: false } };
@@ -173,12 +188,11 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       return result.code === 0 ? '' : result.stderr;
     }
 
-    async function addClaim(pod: string): Promise<number> {
+    async function addClaim(pod: string): Promise<void> {
       const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
       const claim = { metadata: { name: `data-${pod}` }, spec };
       const { status, body } = await api.request('POST', `${CORE}/persistentvolumeclaims`, claim);
       assert.equal(status, 201, body);
-      return Date.parse(JSON.parse(body).metadata.creationTimestamp as string);
     }
 
     /** Creates the object of a pod, with the status that a kubelet would report. */
@@ -208,27 +222,38 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       assert.match(await deploy('etcd-a', 'fullnameOverride=b'), /would start an empty cluster/);
     });
 
+    it('before the bootstrap has succeeded -> repeats it, and may correct the peer URLs; after it, neither', async () => {
+      assert.equal(await deploy('etcd-f', 'clusterDomain=wrong'), '');
+      await addClaim('etcd-f-0');
+      assert.equal(await deploy('etcd-f'), '');
+      const job = (await pendingJobs(api, 'etcd-f')).find(({ metadata }) =>
+        metadata.name.endsWith('-2'),
+      );
+      await markSucceeded(api, job ?? assert.fail('no Job'));
+      assert.match(await deploy('etcd-f', 'clusterDomain=x'), /peer URLs .* cannot be changed/);
+      for (const revision of [3, 4]) {
+        assert.equal(await deploy('etcd-f'), '');
+        assert.deepEqual(await pendingJobs(api, 'etcd-f'), [], `revision ${revision}`);
+      }
+    });
+
     it('that would start the volumes of another cluster -> rejected', async () => {
       assert.equal(await deploy('etcd-b', 'replicas=1'), '');
-      const createdMs = await addClaim('etcd-b-1');
-      await until('the next second of a timestamp', () => Date.now() >= createdMs + 1000);
-      await addClaim('etcd-b-0');
-      await addReadyPod('etcd-b-0');
-      assert.match(await deploy('etcd-b'), /data-etcd-b-1 is older than those of all running/);
-
+      await addClaim('etcd-b-1');
       await tools.run('helm', ['uninstall', 'etcd-b']);
       assert.match(await deploy('etcd-b', 'replicas=1'), /belongs to a larger cluster/);
       assert.match(await deploy('etcd-b', 'clusterDomain=x'), /peer URLs .* cannot be changed/);
-      assert.equal(await deploy('etcd-b'), '');
+      assert.equal(await deploy('etcd-b', 'clusterDomain=x', 'confirmRevision=1'), '');
     });
 
     it('that would skip a restore or ignore its target -> rejected', async () => {
       const restore = (revision: number) =>
         deploy('etcd-c', 'replicas=1', 'restore.url=s3://b', `restore.toRevision=${revision}`);
       assert.equal(await restore(1), '');
+      assert.deepEqual(await pendingJobs(api, 'etcd-c'), []);
       await addClaim('etcd-c-0');
       assert.equal(await restore(2), '');
-      assert.match(await deploy('etcd-c'), /would start an empty cluster/);
+      assert.match(await deploy('etcd-c'), /its restore would be abandoned/);
       await addReadyPod('etcd-c-0');
       assert.match(await restore(3), /the restore has completed/);
       assert.equal(await restore(2), '');

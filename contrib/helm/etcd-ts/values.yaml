@@ -2,6 +2,9 @@
 replicas: 3
 # Confirms one upgrade that puts the quorum at risk, such as a scale-down. The rejection prints the value.
 confirmRevision: 0
+# Creates the cluster, as `helm install` does by itself. Tools that run `helm template`, such as Argo CD,
+# need it for the first install. Remove it once the members are ready.
+bootstrap: false
 
 image:
   # No image is published: build the Dockerfile, and push it to your registry.
@@ -114,7 +117,7 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# Further flags of the server, such as --auto-compaction-retention=1h. They override the chart's.
+# Further flags of the server, such as --auto-compaction-retention=24h. They override the chart's.
 extraArgs: []
 # These also apply to the restore container.
 extraEnv: []

@@ -3,10 +3,37 @@ import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { ROOT, type RunResult, run } from '../processes.ts';
 import type { ApiServer } from './api-server.ts';
+import type { PodSpec } from './pod.ts';
 
 export const CHART = join(ROOT, 'contrib/helm/etcd-ts');
 export const NAMESPACE = 'store';
 const COMMAND_MS_MAX = 180_000;
+
+interface Job {
+  readonly metadata: { readonly name: string };
+  readonly spec: { readonly template: { readonly spec: PodSpec } };
+  readonly status: { readonly succeeded?: number };
+}
+
+const JOBS = `/apis/batch/v1/namespaces/${NAMESPACE}/jobs`;
+
+/** The Jobs of a release that have not succeeded. */
+export async function pendingJobs(api: ApiServer, release: string): Promise<Job[]> {
+  const { body } = await api.request(
+    'GET',
+    `${JOBS}?labelSelector=app.kubernetes.io/instance=${release}`,
+  );
+  return (JSON.parse(body) as { items: Job[] }).items.filter(
+    ({ status }) => status.succeeded === undefined,
+  );
+}
+
+/** Reports what the Job controller would. */
+export async function markSucceeded(api: ApiServer, job: Job): Promise<void> {
+  const path = `${JOBS}/${job.metadata.name}/status`;
+  const { status, body } = await api.request('PUT', path, { ...job, status: { succeeded: 1 } });
+  assert.equal(status, 200, body);
+}
 
 export class Tools {
   readonly #env: Record<string, string>;

@@ -17,9 +17,9 @@ interface Probe {
 
 export interface Container {
   readonly command: readonly string[];
-  readonly envFrom: readonly { configMapRef?: { name: string }; secretRef?: { name: string } }[];
-  readonly env: readonly { name: string; value?: string; valueFrom?: { fieldRef: object } }[];
-  readonly volumeMounts: readonly { name: string; mountPath: string; readOnly?: boolean }[];
+  readonly envFrom?: readonly { configMapRef?: { name: string }; secretRef?: { name: string } }[];
+  readonly env?: readonly { name: string; value?: string; valueFrom?: { fieldRef: object } }[];
+  readonly volumeMounts?: readonly { name: string; mountPath: string; readOnly?: boolean }[];
   readonly ports: readonly { name: string; containerPort: number }[];
   readonly startupProbe: Probe;
   readonly livenessProbe: Probe;
@@ -105,6 +105,13 @@ export class Pod {
     }
   }
 
+  /** Runs the pod of a Job, which must succeed. */
+  async complete(): Promise<void> {
+    await this.#writeVolumes();
+    const { code, stderr } = await this.exec(...this.spec.containers[0].command);
+    assert.equal(code, 0, stderr);
+  }
+
   /** As `kubectl exec`. */
   exec(...command: string[]): Promise<RunResult> {
     return this.#run(this.spec.containers[0], command);
@@ -152,11 +159,11 @@ export class Pod {
     const env: Record<string, string> = { PATH: '/image' };
     const expand = (text: string): string =>
       text.replaceAll(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? assert.fail(all));
-    for (const { configMapRef, secretRef } of container.envFrom) {
+    for (const { configMapRef, secretRef } of container.envFrom ?? []) {
       const kind = configMapRef === undefined ? 'secrets' : 'configmaps';
       Object.assign(env, await read(kind, (configMapRef ?? secretRef)?.name ?? ''));
     }
-    for (const { name, value, valueFrom } of container.env) {
+    for (const { name, value, valueFrom } of container.env ?? []) {
       if (valueFrom !== undefined) assert.match(JSON.stringify(valueFrom), /"metadata\.name"/);
       env[name] = value === undefined ? this.name : expand(value);
     }
@@ -185,7 +192,7 @@ export class Pod {
     return root;
   }
 
-  #mounts({ volumeMounts }: Container, root: string): string[] {
+  #mounts({ volumeMounts = [] }: Container, root: string): string[] {
     const { claim, directory, hostsFile } = this.#options;
     const image = ['/usr', '/bin', '/lib', '/lib64', '/dev', ROOT].filter(existsSync);
     const tools = [dirname(dirname(process.execPath)), dirname(programs().etcdctl)];

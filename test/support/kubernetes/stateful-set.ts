@@ -1,11 +1,11 @@
-/** Stands in for the StatefulSet controller, volume provisioning and cluster DNS, when a test asks. */
+/** Stands in for the StatefulSet and Job controllers, volume provisioning and cluster DNS, when a test asks. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Place, temporaryFolder } from '../processes.ts';
 import type { ApiServer } from './api-server.ts';
-import { NAMESPACE } from './helm.ts';
+import { markSucceeded, NAMESPACE, pendingJobs } from './helm.ts';
 import { Pod, type PodOptions, type PodSpec } from './pod.ts';
 
 interface Spec {
@@ -47,6 +47,7 @@ export class StatefulSet {
       .map(({ address }, ordinal) => `${address} ${this.#name}-${ordinal}.${domain}\n`);
     writeFileSync(this.#hostsFile, `127.0.0.1 localhost\n${records.join('')}`);
     while (this.pods.length < spec.replicas) await this.#create(this.pods.length, spec);
+    await this.#runJobs();
     await Promise.all(this.pods.map((pod) => pod.untilReady()));
     for (let ordinal = spec.replicas - 1; ordinal >= 0; ordinal--) {
       if (isDeepStrictEqual(this.pod(ordinal).spec, spec.template.spec)) continue;
@@ -65,6 +66,7 @@ export class StatefulSet {
   /** Destroys the data of a stopped pod. The claim stays, as if its volume had been replaced. */
   wipe(ordinal: number): void {
     rmSync(this.#claim(ordinal), { recursive: true });
+    mkdirSync(this.#claim(ordinal));
   }
 
   readonly read: PodOptions['read'] = async (kind, name) => {
@@ -76,6 +78,23 @@ export class StatefulSet {
   async dispose(): Promise<void> {
     await Promise.all(this.pods.splice(0).map((pod) => pod.stop('SIGKILL')));
     rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  /** In the last place, whose address is not that of a pod of the first install. */
+  async #runJobs(): Promise<void> {
+    for (const job of await pendingJobs(this.#api, this.#name)) {
+      const directory = mkdtempSync(join(this.#directory, 'job-'));
+      await new Pod({
+        name: job.metadata.name,
+        spec: job.spec.template.spec,
+        place: this.#places.at(-1) ?? assert.fail('too few places'),
+        directory,
+        claim: directory,
+        hostsFile: this.#hostsFile,
+        read: this.read,
+      }).complete();
+      await markSucceeded(this.#api, job);
+    }
   }
 
   async #create(ordinal: number, { template, volumeClaimTemplates }: Spec): Promise<void> {

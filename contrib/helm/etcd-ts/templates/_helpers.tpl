@@ -64,6 +64,65 @@ that scaling changes no certificate. A wildcard would make peers depend on rever
 kubectl --namespace {{ .Release.Namespace }} exec -it {{ include "etcd-ts.fullname" . }}-0 -- etcdctl{{ if .Values.auth.enabled }} --user root{{ end }}
 {{- end }}
 
+{{/* Not empty if the previous revision's bootstrap Job exists and has not succeeded. */}}
+{{- define "etcd-ts.isBootstrapping" -}}
+{{- $settings := lookup "v1" "ConfigMap" .Release.Namespace (include "etcd-ts.fullname" .) -}}
+{{- with dig "metadata" "annotations" "etcd-ts/bootstrap" "" $settings -}}
+  {{- with lookup "batch/v1" "Job" $.Release.Namespace . -}}
+    {{- if not (dig "status" "succeeded" 0 .) }}true{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+The suffix of the bootstrap Job's name, or nothing if this revision must not create a cluster.
+`helm template` takes every run for an install; there, even the lookup of a list is empty.
+*/}}
+{{- define "etcd-ts.bootstrapSuffix" -}}
+{{- $isInstall := and .Release.IsInstall (lookup "apps/v1" "StatefulSet" .Release.Namespace "") -}}
+{{- if and (not .Values.restore.url) (or .Values.bootstrap $isInstall (include "etcd-ts.isBootstrapping" .)) -}}
+-init-{{ .Release.Revision }}
+{{- end -}}
+{{- end }}
+
+{{/* Not those of the members, or the Services and the disruption budget would select the Job's pod. */}}
+{{- define "etcd-ts.bootstrapSelector" -}}
+app.kubernetes.io/name: etcd-ts-bootstrap
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* What the pods of the members and of the bootstrap Job have in common. */}}
+{{- define "etcd-ts.podSpec" -}}
+serviceAccountName: {{ include "etcd-ts.fullname" . }}
+# A Service named etcd would otherwise set variables such as ETCD_PORT.
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* What all containers have in common. */}}
+{{- define "etcd-ts.image" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
+
 {{/* Identifies the state that a restore produces. */}}
 {{- define "etcd-ts.restoreTarget" -}}
 {{ omit .Values.restore "ageIdentitySecret" | toJson }}

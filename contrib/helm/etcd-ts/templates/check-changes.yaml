@@ -6,13 +6,13 @@
 {{- $before := dig "spec" "replicas" 0 $running | int -}}
 {{- $isConfirmed := eq (int .Values.confirmRevision) .Release.Revision -}}
 
-{{- /* By pod name: when its claim was created, and whether it is ready. */ -}}
+{{- /* By pod name: whether it has a claim, and whether it is ready. */ -}}
 {{- $claims := dict -}}
 {{- $ready := dict -}}
 {{- range until 5 }}
   {{- $pod := print $name "-" . }}
-  {{- with lookup "v1" "PersistentVolumeClaim" $namespace (print "data-" $pod) }}
-    {{- $_ := set $claims $pod .metadata.creationTimestamp }}
+  {{- if lookup "v1" "PersistentVolumeClaim" $namespace (print "data-" $pod) }}
+    {{- $_ := set $claims $pod true }}
   {{- end }}
   {{- range dig "status" "containerStatuses" (list) (lookup "v1" "Pod" $namespace $pod) }}
     {{- if and (eq .name "etcd") .ready }}{{ $_ := set $ready $pod true }}{{ end }}
@@ -28,8 +28,9 @@
 {{- /* Peer URLs are part of the membership, so pods with other URLs could not reach each other. */ -}}
 {{- $settings := lookup "v1" "ConfigMap" $namespace $name }}
 {{- $url := include "etcd-ts.peerUrl" (list . 0) }}
-{{- if and $claims $settings (not (contains $url (dig "data" "ETCD_INITIAL_CLUSTER" $url $settings))) }}
-  {{- fail (printf "the peer URLs of an existing cluster cannot be changed (to %s); keep TLS on or off, and keep clusterDomain, or restore a backup into a new release" $url) }}
+{{- $mayBeUnused := and (not $ready) (or $isConfirmed (include "etcd-ts.isBootstrapping" .)) }}
+{{- if and $claims $settings (not $mayBeUnused) (not (contains $url (dig "data" "ETCD_INITIAL_CLUSTER" $url $settings))) }}
+  {{- fail (printf "the peer URLs of an existing cluster cannot be changed (to %s); keep TLS on or off, and keep clusterDomain, or restore a backup into a new release. If no pod was ever ready, add --set confirmRevision=%d" $url .Release.Revision) }}
 {{- end }}
 
 {{- $persistence := toJson .Values.persistence }}
@@ -47,7 +48,7 @@
     {{- fail (printf "the restore has completed, so a new target would be ignored; to restore again, uninstall the release and delete the claim data-%s-0" $name) }}
   {{- end }}
 {{- else if and $restoring (not $ready) (not $isConfirmed) }}
-  {{- fail (printf "%s-0 is not ready, and without restore.url it would start an empty cluster if its restore has not completed; wait for it, or read its log. If the restore has completed, add --set confirmRevision=%d" $name .Release.Revision) }}
+  {{- fail (printf "%s-0 is not ready, and without restore.url its restore would be abandoned if it has not completed; wait for it, or read its log. If the restore has completed, add --set confirmRevision=%d" $name .Release.Revision) }}
 {{- end }}
 
 {{- if not $running }}
@@ -83,14 +84,5 @@
   {{- $last := print $name "-" (sub $before 1) }}
   {{- if and (gt $before 1) (hasKey $ready $last) (le (len $ready) (div $before 2 | add1)) }}
     {{- fail (printf "only %d of %d members are ready, so restarting %s would lose the quorum; wait for the others. If this upgrade restarts no pod, or to accept an outage, add --set confirmRevision=%d" (len $ready) $before $last .Release.Revision) }}
-  {{- end }}
-  {{- /* If all running pods got new volumes while others were scaled away, they have bootstrapped again. */ -}}
-  {{- $oldest := list }}
-  {{- range until $before }}{{ $oldest = append $oldest (get $claims (print $name "-" .)) }}{{ end }}
-  {{- range untilStep $before $replicas 1 }}
-    {{- $created := get $claims (print $name "-" .) }}
-    {{- if and $created (lt $created (sortAlpha $oldest | first)) }}
-      {{- fail (printf "the claim data-%s-%d is older than those of all running members, so it may belong to another cluster. Either delete the claims of the stopped pods, or uninstall, delete those of the running pods, and install with the old number of replicas. If it is the same cluster, add --set confirmRevision=%d" $name . $.Release.Revision) }}
-    {{- end }}
   {{- end }}
 {{- end }}

@@ -10,5 +10,8 @@ metadata:
   annotations:
     # The volumes outlive the release. A reinstall checks that it keeps their peer URLs.
     helm.sh/resource-policy: keep
+    {{- with include "etcd-ts.bootstrapSuffix" . }}
+    etcd-ts/bootstrap: {{ include "etcd-ts.fullname" $ }}{{ . }}
+    {{- end }}
 data:
   ETCD_INITIAL_CLUSTER: {{ join "," $members | quote }}

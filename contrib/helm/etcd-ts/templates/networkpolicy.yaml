@@ -18,6 +18,9 @@ spec:
       {{- with .Values.networkPolicy.clients }}
       from:
         {{- toYaml . | nindent 8 }}
+        - podSelector:
+            matchLabels:
+              {{- include "etcd-ts.bootstrapSelector" $ | nindent 14 }}
       {{- end }}
     - ports: [{ port: 2381 }]
 {{- end }}

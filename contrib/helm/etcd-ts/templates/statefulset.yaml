@@ -2,20 +2,15 @@
 {{- $scheme := include "etcd-ts.scheme" . }}
 {{- $hasTls := ne .Values.tls.source "none" }}
 {{- $url := printf "%s://$(POD_NAME).%s" $scheme (include "etcd-ts.domain" .) }}
+{{- /* The server rejects a setting that is given both as a flag and as a variable. */}}
+{{- $overrides := toJson (list .Values.extraArgs .Values.extraEnv) }}
 {{- $joinUrls := list }}
 {{- range until 5 }}{{ $joinUrls = append $joinUrls (include "etcd-ts.peerUrl" (list $ .)) }}{{ end }}
 
 {{- /* What the server and the restore have in common. It ends with `env`, which the server extends. */ -}}
 {{- define "etcd-ts.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{ include "etcd-ts.image" . }}
 resources: {{ toJson .Values.resources }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities:
-    drop: [ALL]
-terminationMessagePolicy: FallbackToLogsOnError
 envFrom:
   - configMapRef:
       name: {{ include "etcd-ts.fullname" . }}
@@ -61,24 +56,9 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ $name }}
-      # A Service named etcd would otherwise set variables such as ETCD_PORT.
-      enableServiceLinks: false
+      {{- include "etcd-ts.podSpec" . | nindent 6 }}
       # The member transfers leadership, completes its requests and uploads its last writes.
       terminationGracePeriodSeconds: 60
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ quote . }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{ toJson . }}
-      {{- end }}
       {{- $members := dict "matchLabels" (include "etcd-ts.selector" . | fromYaml) }}
       {{- $sameNode := dict "labelSelector" $members "topologyKey" "kubernetes.io/hostname" }}
       affinity:
@@ -153,11 +133,16 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --quota-backend-bytes={{ int64 .Values.quotaBackendBytes }}
             - --log-level={{ .Values.logLevel }}
-            # With these, a pod without data decides by itself whether to bootstrap, rejoin or join.
-            - --auto-repair-interval=1h
+            # A pod without data joins or waits. Only the Job in bootstrap.yaml creates a cluster.
+            {{- if not (regexMatch "(?i)initial.cluster.state" $overrides) }}
+            - --initial-cluster-state=existing
+            {{- end }}
+            - --auto-rejoin
             - --auto-join-urls={{ join "," $joinUrls }}
             - --auto-promote-learners
-            - --auto-reclaim-space
+            {{- if not (regexMatch "(?i)auto.compaction" $overrides) }}
+            - --auto-compaction-retention=1h
+            {{- end }}
             - --absent-member-time=5m
             {{- if $hasTls }}
             - --client-cert-auth
