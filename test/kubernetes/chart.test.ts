@@ -11,6 +11,7 @@ import { CHART, markSucceeded, NAMESPACE, pendingJobs, Tools } from '../support/
 import type { PodSpec } from '../support/kubernetes/pod.ts';
 import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
 import { MemberProcess, ROOT } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const AUTH = { enabled: true, secretName: 'root' };
 const RECIPIENT = `age1${'q'.repeat(58)}`;
@@ -196,7 +197,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     }
 
     /** Creates the object of a pod, with the status that a kubelet would report. */
-    async function addReadyPod(name: string): Promise<void> {
+    async function addReadyPod(name: string, labels = {}): Promise<void> {
       const securityContext = {
         runAsNonRoot: true,
         allowPrivilegeEscalation: false,
@@ -204,9 +205,13 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
         seccompProfile: { type: 'RuntimeDefault' },
       };
       const spec = { containers: [{ name: 'etcd', image: 'etcd-ts', securityContext }] };
-      const { body } = await api.request('POST', `${CORE}/pods`, { metadata: { name }, spec });
+      const { body } = await api.request('POST', `${CORE}/pods`, {
+        metadata: { name, labels },
+        spec,
+      });
       const pod = JSON.parse(body);
       pod.status.containerStatuses = [{ name: 'etcd', ready: true }];
+      pod.status.conditions = [{ type: 'Ready', status: 'True' }];
       const updated = await api.request('PUT', `${CORE}/pods/${name}/status`, pod);
       assert.equal(updated.status, 200, updated.body);
     }
@@ -220,6 +225,33 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       assert.match(await deploy('etcd-a', 'replicas=1', 'confirmRevision=3'), /still a member/);
       assert.equal(await deploy('etcd-a', 'confirmRevision=3'), '');
       assert.match(await deploy('etcd-a', 'fullnameOverride=b'), /would start an empty cluster/);
+    });
+
+    it('with quorumGuard -> the API server keeps the ready pods that the quorum needs', async () => {
+      assert.equal(await deploy('etcd-g', 'quorumGuard=true'), '');
+      const labels = {
+        'app.kubernetes.io/name': 'etcd-ts',
+        'app.kubernetes.io/instance': 'etcd-g',
+      };
+      for (const pod of ['etcd-g-1', 'etcd-g-2', 'etcd-g-3']) await addReadyPod(pod, labels);
+      const patch = (object: string, status: object) =>
+        tools.run('kubectl', [
+          'patch',
+          object,
+          '--subresource=status',
+          '--type=merge',
+          `--patch=${JSON.stringify({ status })}`,
+        ]);
+      const deletion = (pod: string) => api.request('DELETE', `${CORE}/pods/${pod}?dryRun=All`);
+      await patch('statefulset/etcd-g', { replicas: 3, readyReplicas: 2 });
+      await until('the policy applies', async () =>
+        (await deletion('etcd-g-2')).body.includes('would lose the quorum'),
+      );
+      assert.equal((await deletion('etcd-g-3')).status, 200, 'a pod that is scaled away');
+      await patch('pod/etcd-g-1', { conditions: [{ type: 'Ready', status: 'False' }] });
+      assert.equal((await deletion('etcd-g-1')).status, 200, 'a pod that is not ready');
+      await patch('statefulset/etcd-g', { readyReplicas: 3 });
+      await until('a pod may go', async () => (await deletion('etcd-g-2')).status === 200);
     });
 
     it('before the bootstrap has succeeded -> repeats it, and may correct the peer URLs; after it, neither', async () => {
