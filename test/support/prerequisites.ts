@@ -12,6 +12,7 @@ export type Prerequisite =
   | 'h2spec'
   | 'grpcio'
   | 'curl'
+  | 'promtool'
   | 'kubernetes';
 
 /**

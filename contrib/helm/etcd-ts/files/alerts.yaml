@@ -22,15 +22,15 @@ groups:
         annotations:
           summary: No member is writing the backup.
           description: Cluster {{ $labels.job }} has no leader, or its leader does not run etcd-ts with --backup-url.
-      # Twice the default --backup-interval. The timestamp is 0 until the first snapshot is complete.
+      # Twice the default --backup-interval; the chart inserts its own. The timestamp is 0 until the first snapshot is complete.
       - alert: EtcdTsBackupSnapshotOld
-        expr: time() - etcd_ts_backup_snapshot_timestamp_seconds > 12 * 3600
+        expr: time() - etcd_ts_backup_snapshot_timestamp_seconds > 2 * 6 * 3600
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: The backup has no recent snapshot.
-          description: The backup that {{ $labels.instance }} writes has no snapshot from the last 12 hours.
+          description: The backup that {{ $labels.instance }} writes has no snapshot from the last two backup intervals.
       - alert: EtcdTsBackupFailed
         expr: increase(etcd_ts_backup_failures_total[1h]) > 0
         labels:
