@@ -196,7 +196,7 @@ export class RangeReader {
       }
       return answer;
     } finally {
-      if (isCancelled(query)) query.spool?.close();
+      closeUnwantedSpool(query);
       budget.leave(ticket);
       this.#open.delete(query);
       await pinned.close();
@@ -243,4 +243,8 @@ export class RangeReader {
 
 function isCancelled({ caller }: RangeQuery): boolean {
   return caller?.cancelled === true;
+}
+
+function closeUnwantedSpool(query: RangeQuery): void {
+  if (isCancelled(query)) query.spool?.close();
 }
