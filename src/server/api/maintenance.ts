@@ -47,14 +47,16 @@ export function maintenanceService(member: MemberView, callers: Callers): Servic
     unary('/etcdserverpb.Maintenance/Hash', HashRequest, (call) =>
       settle(
         { call, member },
-        meters.stateHashes.measured(() => member.store.hashState()),
+        meters.stateHashes.measured(() => onNewestStore(member, (store) => store.hashState())),
         (hash) => HashResponse.encode(HashResponse.create({ header: fullHeader(member), hash })),
       ),
     ),
     unary('/etcdserverpb.Maintenance/HashKV', HashKVRequest, (call, { revision }) =>
       settle(
         { call, member },
-        meters.revisionHashes.measured(() => member.store.hashKv(revision)),
+        meters.revisionHashes.measured(() =>
+          onNewestStore(member, (store) => store.hashKv(revision)),
+        ),
         (hashed) =>
           HashKVResponse.encode({
             header: fullHeader(member, hashed.currentRevision),
@@ -77,6 +79,19 @@ export function maintenanceService(member: MemberView, callers: Callers): Servic
       downgrade(call, request, member),
     ),
   ];
+}
+
+/** Runs `read` again if a snapshot replaces the store meanwhile, which ends the store's reads. */
+export async function onNewestStore<T>(
+  member: Pick<MemberView, 'store'>,
+  read: (store: MemberView['store']) => Promise<OrMvccError<T>>,
+): Promise<OrMvccError<T>> {
+  for (;;) {
+    const { store } = member;
+    const result = await read(store);
+    const isClosed = result instanceof MvccError && result.code === 'MVCC_CLOSED';
+    if (!isClosed || member.store === store) return result;
+  }
 }
 
 /** Answers a call when its work in the background has ended. */

@@ -13,7 +13,10 @@ import {
   StatusRequest,
   StatusResponse,
 } from '../../../../src/pb/index.ts';
+import { onNewestStore } from '../../../../src/server/api/maintenance.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import { codeOf, ok } from '../../../support/mvcc/requests.ts';
+import { StoreHarness } from '../../../support/mvcc/store-harness.ts';
 import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 
@@ -107,6 +110,19 @@ describe('maintenance: hashes', () => {
       message: 'etcdserver: mvcc: required revision is a future revision',
     });
     await sim.stop();
+  });
+
+  it('a snapshot replaces the store during a hash -> the hash of the new store', async () => {
+    const [old, installed] = [await StoreHarness.open({}), await StoreHarness.open({})];
+    installed.put('a', '1');
+    const member = { store: old.store };
+    const hash = () => onNewestStore(member, (store) => store.hashKv(0));
+    const interrupted = hash();
+    member.store = installed.store;
+    await old.store.close();
+    assert.equal(ok(await interrupted).revision, 2);
+    await installed.store.close();
+    assert.equal(codeOf(await hash()), 'MVCC_CLOSED');
   });
 
   it('Hash -> changes with the state, and is there again after a restart', async () => {
