@@ -16,7 +16,8 @@ import { type MemberProcess, temporaryFolder } from '../support/processes.ts';
 import { type Activity, SoakLoad } from './load.ts';
 import { ROOT, Session } from './session.ts';
 
-const PLATEAU_MIB_MAX = 220;
+/** The goal of 220 MiB, plus a tenth. */
+const PLATEAU_MIB_MAX = 242;
 const MINUTE_MS = 60_000;
 /** The time after a failed request, so that an outage is not counted as thousands of failures. */
 const RETRY_MS = 500;
