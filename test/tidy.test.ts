@@ -51,16 +51,16 @@ const SERVER_PACKAGES: readonly string[] = [
   'member',
   'authn',
   'api',
-  'backup/archive',
+  'backup',
   'self-healing',
   'v2',
   'platform',
-  'backup/stores',
+  'backup-stores',
   'backend',
   'net',
   'client',
   'offline',
-  'backup/restore',
+  'restore',
   'member-replace',
   'http',
   'peer',
@@ -74,8 +74,8 @@ const SERVER_PACKAGES: readonly string[] = [
   'cli',
 ].map((name) => `src/server/${name}`);
 
-/** Packages up to this one reach the machine through injected interfaces, so that simulations can run them. */
-const LAST_SIMULATED_PACKAGE = 'src/server/v2';
+/** These packages reach the machine through injected interfaces, so that simulations can run them. */
+const SIMULATED_PACKAGES = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf('src/server/platform'));
 
 /** Layers from the bottom up; a module imports only from itself and from lower layers. */
 const RANKS: readonly (readonly string[])[] = [
@@ -157,9 +157,8 @@ const MACHINE =
 
 /** Imports of the machine by packages that are to get it through ports. */
 function machineImports(files: readonly SourceFile[]): string[] {
-  const packages = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf(LAST_SIMULATED_PACKAGE) + 1);
   return files
-    .filter((file) => packages.some((name) => file.path.startsWith(`${name}/`)))
+    .filter((file) => SIMULATED_PACKAGES.some((name) => file.path.startsWith(`${name}/`)))
     .flatMap((file) =>
       importsOf(file)
         .filter((target) => MACHINE.test(target))
@@ -275,6 +274,16 @@ describe('tidy: the tree', () => {
 
   it('packages of the server up to v2 reach the machine through ports alone', () => {
     assert.deepEqual(machineImports(SOURCES), []);
+  });
+
+  it('the platform knows nothing of backup or self-healing', () => {
+    const imports = SOURCES.filter(({ path }) => path.startsWith('src/server/platform/')).flatMap(
+      importsOf,
+    );
+    assert.deepEqual(
+      imports.filter((target) => /\/(backup|self-healing)\//.test(target)),
+      [],
+    );
   });
 
   it('every file of the server is in a listed package', () => {

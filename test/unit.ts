@@ -19,7 +19,7 @@ const SLOW = [
   'server/backend/level-files',
   'server/backend/rows/packed-backend',
   'server/backend/snapshot-thread',
-  'server/backup/stores/stores',
+  'server/backup-stores/stores',
   'server/cli/etcdutl/data-dir-commands',
   'server/member/crash',
   'server/member/failure',

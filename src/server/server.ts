@@ -12,8 +12,8 @@ import { leftoverLogs } from './backend/leftover-logs.ts';
 import { PackedBackend } from './backend/rows/packed-backend.ts';
 import { takeSnapshotInThread } from './backend/snapshot-thread.ts';
 import { keptStates, type OpenBackend, openStateDir, stageState } from './backend/state-dir.ts';
-import { checkRecipients } from './backup/archive/encryption.ts';
-import { entriesBeforeSnapshot } from './backup/archive/stored-entries.ts';
+import { checkRecipients } from './backup/encryption.ts';
+import { entriesBeforeSnapshot } from './backup/stored-entries.ts';
 import type { DialTls } from './client/peer-agents.ts';
 import { hexId } from './cluster/member.ts';
 import {
@@ -59,7 +59,6 @@ import { openLiveSettings } from './reload/live-settings.ts';
 import type { Reloadable } from './reload/reloader.ts';
 import { checkDisk } from './self-healing/disk-check.ts';
 import { Provenance } from './self-healing/provenance.ts';
-import { isDamagedData } from './self-healing/quarantine.ts';
 import { Rejoin } from './self-healing/rejoin.ts';
 import { checkStart } from './self-healing/start-check.ts';
 import { Serving } from './serving.ts';
@@ -72,6 +71,7 @@ import {
 import { DatabaseFile } from './storage/database-file.ts';
 import { forceNewCluster } from './storage/force-new-cluster.ts';
 import { type OpenedStorage, openStorage } from './storage/open-storage.ts';
+import { isDamagedData } from './storage/quarantine.ts';
 import { setV2BackupGuard, type V2GuardPorts } from './storage/v2-backup-guard.ts';
 
 /** How long running calls may go on when the server stops. */
@@ -185,7 +185,7 @@ export class Server {
 
   async #start(config: Config): Promise<void> {
     this.#writeDbAtStopTimeoutMs = config.writeDbAtStopTimeoutMs;
-    await checkRecipients(config.selfHealing.backup?.recipients ?? []);
+    await checkRecipients(config.backup?.recipients ?? []);
     this.#peerTls = await PeerTls.open(config.peerTls, this.#logger);
     const settings = await openLiveSettings(config, this.#logger);
     if (config.enablePprof) this.#profiler = await MainThreadProfiler.open();
@@ -197,8 +197,7 @@ export class Server {
     }
     const storage = await this.#openStorage(config);
     const disk = { files: new NodeFileSystem(), logger: this.#logger.named('care') };
-    const older =
-      config.selfHealing.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
+    const older = config.backup === undefined ? [] : entriesBeforeSnapshot(storage, disk);
     this.#extensionRpc = new ExtensionRpcClient(
       storage.cluster,
       electionTimeoutMs(config),
@@ -225,8 +224,8 @@ export class Server {
       pendingV2Rows: storage.pendingV2Rows,
       logger: this.#logger,
     });
-    const { handlers, selfHealing } = this.#serving;
-    selfHealing.backups?.log.remember([...older.splice(0), ...storage.entries]);
+    const { handlers, selfHealing, backups } = this.#serving;
+    backups?.log.remember([...older.splice(0), ...storage.entries]);
     // Callbacks keep the storage alive. Raft has its own list, from which it drops old entries.
     storage.entries.length = 0;
     this.#ports.servePeers(handlers);
@@ -236,6 +235,7 @@ export class Server {
     if (!awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#member.published;
     await selfHealing.start();
+    backups?.start();
     if (config.rootPasswordFile !== '') await this.#serving.enableAuth();
     if (awaitsAuth) await this.#serving.openConsole(this.#ports);
     await this.#ports.serveClients(handlers);

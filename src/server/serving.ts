@@ -14,8 +14,9 @@ import { serviceTable } from './api/service-table.ts';
 import { KnownPasswords } from './authn/passwords.ts';
 import { enableAuth } from './authn/root-password.ts';
 import { NO_LOGINS, type SignedTokens } from './authn/signed-tokens.ts';
-import { openStore } from './backup/stores/open-store.ts';
-import { readRestoredFrom } from './backup/stores/restored-from.ts';
+import { Backups } from './backup/backups.ts';
+import { openStore } from './backup-stores/open-store.ts';
+import { readRestoredFrom } from './backup-stores/restored-from.ts';
 import { type Config, electionTimeoutMs } from './config/config.ts';
 import { MemberStatusHandler } from './console/member-status-handler.ts';
 import type { WebConsole } from './console/web-console.ts';
@@ -29,14 +30,11 @@ import { type OpenedV2, openV2 } from './http/v2/open-v2.ts';
 import { V2Refusal } from './http/v2/v2-refusal.ts';
 import type { AskPeers } from './member/corruption/peer-hashes.ts';
 import type { Member } from './member/member.ts';
+import { backupSeries } from './metrics/backup-series.ts';
 import type { DiskMeters } from './metrics/disk-series.ts';
 import { memberMetrics } from './metrics/member-metrics.ts';
-import {
-  limitSeries,
-  type ReloadMeters,
-  reloadSeries,
-  selfHealingSeries,
-} from './metrics/self-healing-series.ts';
+import { limitSeries, type ReloadMeters, reloadSeries } from './metrics/reload-series.ts';
+import { selfHealingSeries } from './metrics/self-healing-series.ts';
 import { v2Series } from './metrics/v2-series.ts';
 import type { MemberListeners, PortHandlers } from './net/member-listeners.ts';
 import type { HttpPeerTransport } from './peer/http-peer-transport.ts';
@@ -74,6 +72,7 @@ export class Serving implements Reloadable {
   settings: LiveSettings;
   readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
   readonly selfHealing: SelfHealing;
+  readonly backups: Backups | undefined;
   readonly handlers: PortHandlers;
   readonly #config: Config;
   readonly #parts: ServingParts;
@@ -143,6 +142,7 @@ export class Serving implements Reloadable {
     );
     this.#v2 = this.#openV2(parts.pendingV2Rows);
     this.selfHealing = this.#openSelfHealing();
+    this.backups = this.#openBackups();
     this.handlers = this.#handlers();
   }
 
@@ -178,9 +178,6 @@ export class Serving implements Reloadable {
       ...this.#parts.origin,
       member,
       askPeers,
-      openStore,
-      random: realRandom,
-      restoredFrom: () => readRestoredFrom(this.#config.dataDir),
       peers: transport,
       callPeer: extensionRpc.askText,
       syncs: disk.wal.syncSeconds,
@@ -196,8 +193,26 @@ export class Serving implements Reloadable {
     });
   }
 
+  #openBackups(): Backups | undefined {
+    const { backup, dataDir } = this.#config;
+    const { member, extensionRpc, logger } = this.#parts;
+    const ports = {
+      member,
+      openStore,
+      random: realRandom,
+      restoredFrom: () => readRestoredFrom(dataDir),
+      peers: this.#parts.transport,
+      callPeer: extensionRpc.askText,
+      scheduler: realScheduler,
+      logger: logger.named('care'),
+    };
+    return backup && new Backups(backup, ports, this.selfHealing.repair);
+  }
+
   async #answerOwn(name: string, body: Uint8Array): Promise<Uint8Array | undefined> {
-    const text = await this.selfHealing.serve(name, Buffer.from(body).toString());
+    const request = Buffer.from(body).toString();
+    const text =
+      this.backups?.serve(name, request) ?? (await this.selfHealing.serve(name, request));
     return text === undefined ? this.#openStatusHandler().answer(name, body) : Buffer.from(text);
   }
 
@@ -219,7 +234,7 @@ export class Serving implements Reloadable {
       callers: this.#callers,
       calls: this.#calls,
       peers: this.#parts.transport,
-      backups: this.selfHealing.backups,
+      backups: this.backups,
       statusHandler: this.#openStatusHandler(),
       connections: () => ports.connections + this.#threads.connections,
       collect: () => this.#threads.collect(),
@@ -243,8 +258,9 @@ export class Serving implements Reloadable {
   /** To be called when the ports are closed; resolves when all records are written. */
   async close(): Promise<void> {
     this.#console?.close();
+    this.selfHealing.stop();
     await Promise.all([
-      this.selfHealing.stop(),
+      this.backups?.close(),
       this.#records.close(),
       this.#audit?.close(),
       this.#passwords.close(),
@@ -270,6 +286,7 @@ export class Serving implements Reloadable {
         more: [
           threads.metrics,
           { series: v2Series(() => this.#v2?.tree.replica) },
+          { series: backupSeries(this.backups) },
           { series: selfHealingSeries(this.selfHealing) },
           {
             series: readsFilesAgain(config)
@@ -342,8 +359,8 @@ export class Serving implements Reloadable {
   };
 }
 
-function readsFilesAgain({ selfHealing }: Config): boolean {
-  return selfHealing.autoReload || selfHealing.limitsFile !== '';
+function readsFilesAgain({ autoReload, limitsFile }: Config): boolean {
+  return autoReload || limitsFile !== '';
 }
 
 function serviceOptions(config: Config, signedTokens: SignedTokens | undefined): ServiceOptions {

@@ -1,13 +1,13 @@
 /** A simulated member whose backup runs when a test says so. */
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { Backups } from '../../src/server/backup/archive/backups.ts';
-import type { Manifest } from '../../src/server/backup/archive/manifest.ts';
-import type { StateWitness } from '../../src/server/backup/archive/snapshot-archive.ts';
-import type { BackupStore } from '../../src/server/backup/archive/store.ts';
-import { entriesBeforeSnapshot } from '../../src/server/backup/archive/stored-entries.ts';
+import { Backups } from '../../src/server/backup/backups.ts';
+import type { Manifest } from '../../src/server/backup/manifest.ts';
+import type { StateWitness } from '../../src/server/backup/snapshot-archive.ts';
+import type { BackupStore } from '../../src/server/backup/store.ts';
+import { entriesBeforeSnapshot } from '../../src/server/backup/stored-entries.ts';
 import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
-import type { BackupConfig } from '../../src/server/config/self-healing-config.ts';
+import type { BackupConfig } from '../../src/server/config/backup-config.ts';
 import type { BeginLog } from '../sim/member-process.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimMember } from '../sim/sim-member.ts';

@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/archive/catalog.ts';
-import { historyOf } from '../../src/server/backup/archive/history.ts';
-import { decodeManifest, loadCatalog } from '../../src/server/backup/archive/manifest.ts';
-import { rangeOf } from '../../src/server/backup/restore/differences.ts';
-import { PointInTimeState } from '../../src/server/backup/restore/point-in-time-state.ts';
+import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/catalog.ts';
+import { historyOf } from '../../src/server/backup/history.ts';
+import { decodeManifest, loadCatalog } from '../../src/server/backup/manifest.ts';
+import type { Member } from '../../src/server/member/member.ts';
+import type { MemberState } from '../../src/server/member/state/member-state.ts';
+import { rangeOf } from '../../src/server/restore/differences.ts';
+import { PointInTimeState } from '../../src/server/restore/point-in-time-state.ts';
 import {
   planRestore,
   type RestorePlan,
   type Target,
-} from '../../src/server/backup/restore/restore-plan.ts';
-import type { Member } from '../../src/server/member/member.ts';
-import type { MemberState } from '../../src/server/member/state/member-state.ts';
+} from '../../src/server/restore/restore-plan.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimDisks } from '../sim/sim-disks.ts';
 import { RecordingLogger } from './recording-logger.ts';

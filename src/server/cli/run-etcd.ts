@@ -70,7 +70,7 @@ async function run(
     return { code: 1 };
   }
   const reloader = new Reloader(invocation, () => loadConfig(host), logger);
-  if (config.selfHealing.autoReload) host.onHangup(() => reloader.reload('SIGHUP'));
+  if (config.autoReload) host.onHangup(() => reloader.reload('SIGHUP'));
   const start = async (): Promise<RunningServer> => {
     for (const { level, message, fields } of notices) logger[level](message, fields);
     logStart(logger, config, settings);

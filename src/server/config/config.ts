@@ -1,6 +1,7 @@
 /** The configuration of one member, which the rest of the server reads. */
 
 import type { CheckpointMode } from '../../lease/index.ts';
+import { type BackupConfig, backupConfig } from './backup-config.ts';
 import { autoCompactionRetention, type CompactionRetention } from './compaction-retention.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery-config.ts';
 import {
@@ -9,7 +10,7 @@ import {
   gatedFeatures,
   gateEnabled,
 } from './feature-gates.ts';
-import { FLAGS, type FlagName, type FlagValues } from './flag-table.ts';
+import { FLAGS, type FlagValues } from './flag-table.ts';
 import { CONSOLE_URL } from './flags/console.ts';
 import { checkLogOptions, type LogLevel } from './log-options.ts';
 import type { LogRotation } from './log-rotation.ts';
@@ -75,7 +76,6 @@ export interface Config {
   readonly forceNewCluster: boolean;
 
   readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
   /** Heartbeats in an election timeout, rounded down; at least 5. */
   readonly electionTicks: number;
   readonly initialElectionTickAdvance: boolean;
@@ -158,6 +158,10 @@ export interface Config {
   /** Whether the API is served as JSON, too. */
   readonly enableGrpcGateway: boolean;
   readonly selfHealing: SelfHealingConfig;
+  readonly backup: BackupConfig | undefined;
+  /** The file with the rate limits; empty for none. */
+  readonly limitsFile: string;
+  readonly autoReload: boolean;
   readonly console: {
     /** Empty for no console. */
     readonly urls: readonly MemberUrl[];
@@ -189,9 +193,6 @@ export interface Config {
   readonly tracing: TracingConfig | undefined;
   /** The file with a line about each call; undefined for none. */
   readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
-
-  /** Names of the flags that arguments, environment or file gave, sorted. */
-  readonly flagsSet: readonly FlagName[];
 }
 
 /** Time that a request may take at most: 5 s for the work itself, and two elections. */
@@ -237,7 +238,7 @@ export function buildConfig(
   defaultHost: string | undefined,
   memory: MemoryPlan,
 ): BuiltConfig {
-  const { values, given } = settings;
+  const { values } = settings;
   const peerUrls = advertised(settings, 'peer', defaultHost);
   const clientUrls = advertised(settings, 'client', defaultHost);
   const dataDir = values['data-dir'] || `${values.name}.etcd`;
@@ -267,9 +268,11 @@ export function buildConfig(
     memory,
     ...web(values),
     ...checkLogOptions(values),
+    backup: backupConfig(values),
     selfHealing: selfHealingConfig(values),
+    limitsFile: values['limits-file'],
+    autoReload: values['auto-reload'],
     tracing: tracingConfig(values),
-    flagsSet: [...given].sort(),
   };
   return { config, notices: noticesOf(settings, config, defaultHost) };
 }
@@ -287,7 +290,6 @@ function discovery(values: FlagValues) {
 function timing(values: FlagValues) {
   return {
     heartbeatIntervalMs: values['heartbeat-interval'],
-    electionTimeoutMs: values['election-timeout'],
     electionTicks: Math.floor(values['election-timeout'] / values['heartbeat-interval']),
     initialElectionTickAdvance: values['initial-election-tick-advance'],
     preVote: values['pre-vote'],

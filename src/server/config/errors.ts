@@ -37,3 +37,8 @@ export function hintOnError<T>(hint: string, read: () => T): T {
     throw error instanceof ConfigError ? error.withHint(hint) : error;
   }
 }
+
+export function checkMinimumMs(flag: string, valueMs: number, minimumMs: number): void {
+  if (valueMs < minimumMs)
+    throw new ConfigError('CONFIG_INVALID', `--${flag} must be at least ${minimumMs}ms`);
+}

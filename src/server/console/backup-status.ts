@@ -6,12 +6,12 @@ import { resolve } from 'node:path';
 import { messageOf } from '../../base/error-text.ts';
 import { BackupResponse, ConsoleService, type Moment } from '../../pb/generated/console.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
-import type { Backups } from '../backup/archive/backups.ts';
-import { endOf, intactBase, isEncrypted, type RestorePoint } from '../backup/archive/catalog.ts';
-import { type History, historiesOf } from '../backup/archive/history.ts';
-import { loadCatalog } from '../backup/archive/manifest.ts';
-import { HEAD_REQUEST, parseHead } from '../backup/archive/open-series.ts';
-import { openStore } from '../backup/stores/open-store.ts';
+import type { Backups } from '../backup/backups.ts';
+import { endOf, intactBase, isEncrypted, type RestorePoint } from '../backup/catalog.ts';
+import { type History, historiesOf } from '../backup/history.ts';
+import { loadCatalog } from '../backup/manifest.ts';
+import { HEAD_REQUEST, parseHead } from '../backup/open-series.ts';
+import { openStore } from '../backup-stores/open-store.ts';
 import { hexId } from '../cluster/member.ts';
 import type { BackupLocation } from '../config/backup-url.ts';
 import type { Config } from '../config/config.ts';
@@ -26,7 +26,7 @@ export interface BackupStatusPorts {
 }
 
 export function backupMethod(ports: BackupStatusPorts, { forRoot }: ConsoleMethods): ServiceEntry {
-  const location = ports.config.selfHealing.backup?.place;
+  const location = ports.config.backup?.place;
   const { Backup } = ConsoleService.methods;
   if (location === undefined) return forRoot(Backup, () => BackupResponse.create());
   const url = urlOf(location);

@@ -86,3 +86,15 @@ export function histogram(name: string, help: string, observed: Histogram): Hist
 function single(value: number | undefined): readonly Sample[] {
   return value === undefined ? [] : [{ labels: NO_LABELS, value }];
 }
+
+/** A counter with one series for each key of `counts`; none while that is undefined. */
+export function counterByLabel(
+  name: string,
+  help: string,
+  label: string,
+  counts: () => Readonly<Record<string, number>> | undefined,
+): NumberSeries {
+  const read = () =>
+    Object.entries(counts() ?? {}).map(([text, value]) => ({ labels: { [label]: text }, value }));
+  return { type: 'counter', name, help, read };
+}

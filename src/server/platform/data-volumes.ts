@@ -3,14 +3,13 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { SEGMENT_BYTES, walExists } from '../../wal/index.ts';
 import type { Config } from '../config/config.ts';
-import { probeDirectory, quarantine, rehearseQuarantine } from '../self-healing/quarantine.ts';
-import type { LocalDisks } from '../self-healing/rejoin.ts';
+import { probeDirectory, quarantine, rehearseQuarantine } from '../storage/quarantine.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /** Files in the format of fstab: what is mounted, and what is to be. */
 const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
 
-export class DataVolumes implements LocalDisks {
+export class DataVolumes {
   readonly #files = new NodeFileSystem();
   readonly #directories: readonly string[];
   readonly #wal: string;

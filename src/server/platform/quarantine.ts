@@ -1,8 +1,8 @@
 /** Saves a diverged state in the data directory before it is replaced. */
 import { open, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { appendChecksum } from '../backup/archive/store.ts';
 import type { Config } from '../config/config.ts';
+import { appendChecksum } from '../snapshot/append-checksum.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { freePath } from '../storage/free-path.ts';
 import { NodeFileSystem } from './node-file-system.ts';

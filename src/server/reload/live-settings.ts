@@ -27,7 +27,7 @@ export async function openLiveSettings(config: Config, logger: NamedLogger): Pro
   };
 }
 
-export async function limitsOf({ selfHealing: { limitsFile } }: Config): Promise<LimitRule[]> {
+export async function limitsOf({ limitsFile }: Config): Promise<LimitRule[]> {
   try {
     return limitsFile === '' ? [] : await readLimits(await readFile(limitsFile));
   } catch (error) {
@@ -37,7 +37,7 @@ export async function limitsOf({ selfHealing: { limitsFile } }: Config): Promise
 
 /** The configuration of the start, with all of `next` that can change. */
 export function liveConfig(first: Config, next: Config): Config {
-  const { logLevel, quotaBackendBytes, auditLog } = next;
+  const { logLevel, quotaBackendBytes, auditLog, limitsFile } = next;
   const tokens = next.tokens.kind === first.tokens.kind ? next.tokens : first.tokens;
   return {
     ...first,
@@ -45,7 +45,7 @@ export function liveConfig(first: Config, next: Config): Config {
     quotaBackendBytes,
     auditLog,
     tokens,
-    selfHealing: { ...first.selfHealing, limitsFile: next.selfHealing.limitsFile },
+    limitsFile,
   };
 }
 

@@ -6,7 +6,7 @@
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { ConfigError } from '../config/errors.ts';
 import type { Invocation, RunInvocation } from '../config/load-config.ts';
-import type { ReloadMeters } from '../metrics/self-healing-series.ts';
+import type { ReloadMeters } from '../metrics/reload-series.ts';
 import { stampOf } from '../platform/file-stamp.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realScheduler } from '../platform/real-ports.ts';
@@ -73,11 +73,11 @@ export class Reloader {
   }
 
   #stamp(): string {
-    const { tokens, selfHealing } = this.#last.config;
+    const { tokens, limitsFile } = this.#last.config;
     const keys = tokens.kind === 'jwt' ? [tokens.jwt.publicKeyPath, tokens.jwt.privateKeyPath] : [];
     const paths = [
-      selfHealing.limitsFile,
-      ...(this.#first.config.selfHealing.autoReload ? [this.#first.file, ...keys] : []),
+      limitsFile,
+      ...(this.#first.config.autoReload ? [this.#first.file, ...keys] : []),
     ];
     return paths
       .filter((path) => path !== '')
@@ -94,10 +94,10 @@ export class Reloader {
 
   async #reload(target: Reloadable, cause: string): Promise<void> {
     const first = this.#first;
-    const { autoReload } = first.config.selfHealing;
+    const { autoReload } = first.config;
     const next = autoReload ? await this.#load() : first;
     if (next.asks !== 'run') return;
-    if (next.config.selfHealing.autoReload !== autoReload) {
+    if (next.config.autoReload !== autoReload) {
       // So a file that is empty, or half written, does not bring back all defaults.
       throw new ConfigError(
         'CONFIG_FILE',

@@ -1,5 +1,4 @@
-/** Starts the backup and self-healing tasks that the flags enable, and serves their peer requests. */
-import { type BackupPorts, Backups } from '../backup/archive/backups.ts';
+/** Starts the self-healing tasks that the flags enable, and serves their peer requests. */
 import type { SelfHealingConfig } from '../config/self-healing-config.ts';
 import { PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
 import type { ExtensionRpc } from '../member/tasks/task-ports.ts';
@@ -12,10 +11,9 @@ import { SlowDisk, type SlowDiskPorts } from './slow-disk.ts';
 import { SpaceReclaim } from './space-reclaim.ts';
 import { StateRepair, type StateRepairPorts } from './state-repair.ts';
 
-export type SelfHealingPorts = BackupPorts & IntroductionsPorts & SlowDiskPorts & StateRepairPorts;
+export type SelfHealingPorts = IntroductionsPorts & SlowDiskPorts & StateRepairPorts;
 
 export class SelfHealing {
-  readonly backups: Backups | undefined;
   readonly space: SpaceReclaim | undefined;
   readonly learners: LearnerPromotion | undefined;
   readonly absences: AbsentMembers | undefined;
@@ -26,10 +24,8 @@ export class SelfHealing {
   readonly #ports: SelfHealingPorts;
   readonly #periodic: PeriodicTasks;
 
-  /** Must be created before the member applies its first entry, which the backup has to see. */
   constructor(config: SelfHealingConfig, ports: SelfHealingPorts) {
     const {
-      backup,
       autoReclaimRetentionMs,
       absentMemberTimeMs,
       autoRepairIntervalMs,
@@ -48,7 +44,6 @@ export class SelfHealing {
     if (absentMemberTimeMs > 0) this.absences = new AbsentMembers(absentMemberTimeMs, ports);
     if (config.autoRejoin) this.#introductions = new Introductions(ports);
     if (autoRepairIntervalMs > 0) this.repair = new StateRepair(autoRepairIntervalMs, ports);
-    if (backup !== undefined) this.backups = new Backups(backup, ports, this.repair);
     if (autoRepairIntervalMs > 0)
       ports.member.reconfiguration.checkLearner = (id) => checkLearnerState(id, ports);
     if (slowDiskThresholdMs > 0) this.disk = new SlowDisk(slowDiskThresholdMs, ports);
@@ -61,21 +56,13 @@ export class SelfHealing {
   async start(): Promise<void> {
     if (this.#introductions !== undefined) void this.#periodic.withFixedDelay(this.#introductions);
     if (this.repair !== undefined) await this.#periodic.withFixedDelay(this.repair);
-    for (const task of [
-      ...(this.backups?.tasks ?? []),
-      this.space,
-      this.learners,
-      this.absences,
-      this.disk,
-    ]) {
+    for (const task of [this.space, this.learners, this.absences, this.disk]) {
       if (task !== undefined) void this.#periodic.withFixedDelay(task);
     }
   }
 
-  /** Resolves when the last writes are in the backup, or after a timeout. */
-  async stop(): Promise<void> {
+  stop(): void {
     this.#periodic.stop();
-    await this.backups?.close();
   }
 
   /** Serves a peer request. Undefined if it is unknown, or its task is not enabled on this member. */
@@ -83,8 +70,6 @@ export class SelfHealing {
     switch (rpc as ExtensionRpc) {
       case 'sync-ms':
         return this.disk?.worstMs.toString();
-      case 'archived':
-        return this.backups?.log.describe(text);
       case 'send-state':
         return this.repair?.sendState(text);
       case 'report':

@@ -31,10 +31,6 @@ export function fullRole(role: string): Role {
   return { role, permissions: { kv: { read: ALL_KEYS, write: ALL_KEYS } } };
 }
 
-export function emptyRole(role: string): Role {
-  return { role, permissions: { kv: { read: null, write: null } } };
-}
-
 /** The value of a node for a user or role. */
 export function recordText(record: User | Role): string {
   return latin1(utf8Bytes(JSON.stringify(record)));

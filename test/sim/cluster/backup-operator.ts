@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { concatBytes, copyBytes } from '../../../src/base/bytes.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
-import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
-import { decodeManifest, RESTORED_FROM } from '../../../src/server/backup/archive/manifest.ts';
-import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
-import { writeRestoredMember } from '../../../src/server/backup/restore/restored-member.ts';
+import { BackupError } from '../../../src/server/backup/backup-error.ts';
+import { decodeManifest, RESTORED_FROM } from '../../../src/server/backup/manifest.ts';
+import type { BackupStore } from '../../../src/server/backup/store.ts';
+import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
 import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import type { BackupConfig } from '../../../src/server/config/self-healing-config.ts';
+import { writeRestoredMember } from '../../../src/server/restore/restored-member.ts';
 import { forceNewCluster } from '../../../src/server/storage/force-new-cluster.ts';
 import { BackedUpMember, type BackupSettings, type Files } from '../../support/backed-up-member.ts';
 import { RecordingLogger } from '../../support/recording-logger.ts';
@@ -178,9 +178,9 @@ export class BackupOperator {
       this.#hasLostFiles ? backupIntervalMs + 35 * backupLogIntervalMs : 3 * backupLogIntervalMs,
     );
     const isSaved = (): boolean =>
-      cluster.leaders[0]?.selfHealing?.backups?.log.series?.base !== undefined &&
+      cluster.leaders[0]?.host.backups?.log.series?.base !== undefined &&
       cluster.leaders[0].member?.conditions.backup === undefined &&
-      cluster.leaders[0].selfHealing.backups.log.unsavedMs() === 0;
+      cluster.leaders[0].host.backups.log.unsavedMs() === 0;
     await cluster.run(isSaved, 120_000, 'a backup of the last write');
     const last = this.#ownSpans(this.files).findLast(({ to }) => to === newest);
     assert.deepEqual(

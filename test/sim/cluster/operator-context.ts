@@ -2,7 +2,7 @@
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { PutRequest } from '../../../src/pb/index.ts';
-import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
+import { BackupError } from '../../../src/server/backup/backup-error.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import { propose } from '../../../src/server/member/tasks/async-calls.ts';
@@ -23,7 +23,6 @@ const BACKUP = {
   backupRetentionMs: 15_000,
 };
 const SELF_HEALING: SelfHealingConfig = {
-  backup: BACKUP,
   autoReclaimRetentionMs: undefined,
   autoPromoteLearners: true,
   autoRejoin: true,
@@ -31,8 +30,6 @@ const SELF_HEALING: SelfHealingConfig = {
   absentMemberTimeMs: 0,
   autoRepairIntervalMs: 4000,
   slowDiskThresholdMs: 0,
-  limitsFile: '',
-  autoReload: false,
 };
 const HEALED_MS = 120_000;
 
@@ -67,6 +64,7 @@ export class OperatorContext {
     this.repairs = seed % 4 !== 0;
     const selfHealing = {
       config: this.repairs ? SELF_HEALING : { ...SELF_HEALING, autoRepairIntervalMs: 0 },
+      backup: BACKUP,
       openStore: (time: ProcessTime) => this.backup.openStore(time),
     };
     const events = {

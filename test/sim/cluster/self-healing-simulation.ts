@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { AlarmType, PutRequest } from '../../../src/pb/index.ts';
-import { BackupError } from '../../../src/server/backup/archive/backup-error.ts';
-import { catalogOf, endOf } from '../../../src/server/backup/archive/catalog.ts';
+import { BackupError } from '../../../src/server/backup/backup-error.ts';
+import { catalogOf, endOf } from '../../../src/server/backup/catalog.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { propose, reconfigure } from '../../../src/server/member/tasks/async-calls.ts';
 import { alterBackend } from '../../support/altered-state.ts';
@@ -23,14 +23,14 @@ import { SimCluster } from './sim-cluster.ts';
 import type { SimMachine } from './sim-machine.ts';
 import type { SimulationOptions, SimulationReport } from './simulation.ts';
 
+const BACKUP = {
+  place: { folder: '' },
+  recipients: [],
+  backupIntervalMs: 8000,
+  backupLogIntervalMs: 500,
+  backupRetentionMs: 30_000,
+};
 const SELF_HEALING: SelfHealingConfig = {
-  backup: {
-    place: { folder: '' },
-    recipients: [],
-    backupIntervalMs: 8000,
-    backupLogIntervalMs: 500,
-    backupRetentionMs: 30_000,
-  },
   autoReclaimRetentionMs: 2000,
   autoPromoteLearners: true,
   autoRejoin: true,
@@ -38,8 +38,6 @@ const SELF_HEALING: SelfHealingConfig = {
   absentMemberTimeMs: 2000,
   autoRepairIntervalMs: 4000,
   slowDiskThresholdMs: 100,
-  limitsFile: '',
-  autoReload: false,
 };
 const HEALED_MS = 120_000;
 const NO_SKEW = { rate: 1, wallOffsetMs: 0 };
@@ -77,6 +75,7 @@ class SelfHealingSimulation {
     };
     const selfHealing = {
       config: SELF_HEALING,
+      backup: BACKUP,
       openStore: (time: ProcessTime) => memoryStore(this.#backup, () => this.#storeStep(time)),
     };
     const events = {

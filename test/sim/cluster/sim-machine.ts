@@ -8,9 +8,11 @@ import { CodedError } from '../../../src/base/coded-error.ts';
 import { FileError, type FileErrorCode } from '../../../src/base/ports/file-system.ts';
 import type { Logger } from '../../../src/base/ports/logger.ts';
 import type { Entry, Message } from '../../../src/pb/index.ts';
-import type { BackupStore } from '../../../src/server/backup/archive/store.ts';
-import { entriesBeforeSnapshot } from '../../../src/server/backup/archive/stored-entries.ts';
+import { Backups } from '../../../src/server/backup/backups.ts';
+import type { BackupStore } from '../../../src/server/backup/store.ts';
+import { entriesBeforeSnapshot } from '../../../src/server/backup/stored-entries.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
+import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
 import type { Config } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
@@ -66,6 +68,7 @@ export interface MachineEvents {
 /** For members that look after themselves. */
 export interface SimSelfHealing {
   readonly config: SelfHealingConfig;
+  readonly backup: BackupConfig;
   readonly openStore: (time: ProcessTime) => BackupStore;
 }
 
@@ -201,7 +204,8 @@ export class SimMachine {
     const stopping = async (): Promise<void> => {
       await member.handOver();
       process.calls.endAll();
-      if (this.selfHealing !== undefined) await this.selfHealing.stop();
+      this.selfHealing?.stop();
+      if (this.host.backups !== undefined) await this.host.backups.close();
       await this.host.transport?.stop();
       await member.stop();
     };
@@ -305,16 +309,17 @@ export class SimMachine {
         return member.cluster.storageVersion;
       },
     });
-    host.selfHealing = this.#selfHealingOf(process, questions, origin);
+    this.#openSelfHealing(process, questions, origin);
     await this.#serve(process, [...older, ...storage.entries]);
   }
 
   async #serve(process: MemberProcess, entries: readonly Entry[]): Promise<void> {
     const { host } = this;
     const { member } = process;
-    host.selfHealing?.backups?.log.remember(entries);
+    host.backups?.log.remember(entries);
     await member.published;
     if (host.selfHealing !== undefined) await host.selfHealing.start();
+    host.backups?.start();
     this.#isPublished = true;
     this.#note('serves');
     const onHandlerError = (error: unknown): void => member.fatal(error);
@@ -345,30 +350,30 @@ export class SimMachine {
     return { inspect, guard };
   }
 
-  #selfHealingOf(
+  #openSelfHealing(
     { member, log, calls }: MemberProcess,
     questions: PeerRpc,
     origin: Origin,
-  ): SelfHealing | undefined {
+  ): void {
     const { selfHealing, host } = this.#ports;
+    if (selfHealing === undefined) return;
     const logger = this.#logger();
-    return (
-      selfHealing &&
-      new SelfHealing(selfHealing.config, {
-        ...origin,
-        member,
-        logger,
-        peers: defined(host.transport, 'it is connected'),
-        askPeers: askPeersOver(questions, logger),
-        scheduler: host.time,
-        syncs: log.syncs,
-        openStore: () => selfHealing.openStore(host.time),
-        random: this.#ports.random.fork(),
-        restoredFrom: () => undefined,
-        putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
-        onServing: () => calls.endAll(),
-      })
-    );
+    const ports = {
+      ...origin,
+      member,
+      logger,
+      peers: defined(host.transport, 'it is connected'),
+      askPeers: askPeersOver(questions, logger),
+      scheduler: host.time,
+      syncs: log.syncs,
+      openStore: () => selfHealing.openStore(host.time),
+      random: this.#ports.random.fork(),
+      restoredFrom: () => undefined,
+      putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
+      onServing: () => calls.endAll(),
+    };
+    host.selfHealing = new SelfHealing(selfHealing.config, ports);
+    host.backups = new Backups(selfHealing.backup, ports, host.selfHealing.repair);
   }
 
   #connect(process: MemberProcess, opened: OpenedStorage, ends: PeerEnds): SimPeerTransport {

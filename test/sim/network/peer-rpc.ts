@@ -91,13 +91,14 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   askIn(cluster: ClusterId, networkMs = 1000): CallPeer {
     return ({ peerURLs }, question, text) =>
       this.#askHost(peerURLs, 2000 + networkMs, async (host) => {
-        const { services, selfHealing, rejoin, transport } = host;
+        const { services, selfHealing, backups, rejoin, transport } = host;
         if (services === undefined)
           return (
             (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable())
           );
         if (transport?.clusterId !== cluster) throw unusable();
-        const response = await selfHealing?.serve(question, text);
+        const response =
+          backups?.serve(question, text) ?? (await selfHealing?.serve(question, text));
         return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
       });
   }

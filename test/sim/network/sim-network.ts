@@ -4,6 +4,7 @@
  * later, one that has ended never.
  */
 
+import type { Backups } from '../../../src/server/backup/backups.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
 import type { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
@@ -22,6 +23,7 @@ export class Host {
   /** Undefined while nothing listens. */
   transport: SimPeerTransport | undefined;
   services: PeerServices | undefined;
+  backups: Backups | undefined;
   selfHealing: SelfHealing | undefined;
   /** With auto-rejoin: responds to peers until the member runs. */
   rejoin: Rejoin | undefined;
@@ -38,6 +40,7 @@ export class Host {
     this.transport = undefined;
     this.services = undefined;
     this.selfHealing = undefined;
+    this.backups = undefined;
     this.rejoin = undefined;
     this.serving = undefined;
   }

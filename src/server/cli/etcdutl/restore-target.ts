@@ -1,7 +1,7 @@
 /** Reads `--to-revision` and `--to-time`. */
 
-import type { Target } from '../../backup/restore/restore-plan.ts';
 import { nanosecondsToMs, readDuration } from '../../config/go-values.ts';
+import type { Target } from '../../restore/restore-plan.ts';
 import { CommandError, type CommandFlagValues, ExitCode } from '../cobra/flag.ts';
 
 /** As RFC 3339, `date` and the log write it; without a zone it is local time. */

@@ -2,11 +2,17 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MvccError } from '../../../mvcc/index.ts';
-import { endOf, type RestorePoint } from '../../backup/archive/catalog.ts';
-import { parseIdentities } from '../../backup/archive/encryption.ts';
-import { loadCatalog } from '../../backup/archive/manifest.ts';
-import { keysUnder } from '../../backup/restore/differences.ts';
-import { PointInTimeState } from '../../backup/restore/point-in-time-state.ts';
+import { endOf, type RestorePoint } from '../../backup/catalog.ts';
+import { parseIdentities } from '../../backup/encryption.ts';
+import { loadCatalog } from '../../backup/manifest.ts';
+import { openStore } from '../../backup-stores/open-store.ts';
+import { backupLocation } from '../../config/backup-url.ts';
+import { ownHash } from '../../member/corruption/peer-hashes.ts';
+import type { MemberState } from '../../member/state/member-state.ts';
+import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
+import { checkFree } from '../../offline/write-data-dir.ts';
+import { keysUnder } from '../../restore/differences.ts';
+import { PointInTimeState } from '../../restore/point-in-time-state.ts';
 import {
   historyText,
   laterHistories,
@@ -14,15 +20,9 @@ import {
   type RestorePlan,
   restorePointText,
   selectHistories,
-} from '../../backup/restore/restore-plan.ts';
-import { warnOfPlan } from '../../backup/restore/restore-warnings.ts';
-import { writeRestoredMember } from '../../backup/restore/restored-member.ts';
-import { openStore } from '../../backup/stores/open-store.ts';
-import { backupLocation } from '../../config/backup-url.ts';
-import { ownHash } from '../../member/corruption/peer-hashes.ts';
-import type { MemberState } from '../../member/state/member-state.ts';
-import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
-import { checkFree } from '../../offline/write-data-dir.ts';
+} from '../../restore/restore-plan.ts';
+import { warnOfPlan } from '../../restore/restore-warnings.ts';
+import { writeRestoredMember } from '../../restore/restored-member.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { shellQuote } from '../shell-quote.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';

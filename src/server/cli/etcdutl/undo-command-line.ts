@@ -1,5 +1,5 @@
 /** Builds the command line that applies exactly the undo that was shown. */
-import type { RevisionRange } from '../../backup/restore/undo.ts';
+import type { RevisionRange } from '../../restore/undo.ts';
 import { shellQuote } from '../shell-quote.ts';
 import { CLIENT_FLAGS } from './client-flags.ts';
 import type { CommandCall } from './command.ts';

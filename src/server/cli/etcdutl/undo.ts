@@ -1,10 +1,10 @@
 import { messageOf } from '../../../base/error-text.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
-import { historyOf, type ReadHistory } from '../../backup/restore/key-history.ts';
-import { type Change, lastChanges } from '../../backup/restore/last-changes.ts';
-import { retryRateLimited, withRateLimitRetry } from '../../backup/restore/rate-limit-retry.ts';
-import { type RevisionRange, Undo } from '../../backup/restore/undo.ts';
 import type { Session } from '../../client/session.ts';
+import { historyOf, type ReadHistory } from '../../restore/key-history.ts';
+import { type Change, lastChanges } from '../../restore/last-changes.ts';
+import { retryRateLimited, withRateLimitRetry } from '../../restore/rate-limit-retry.ts';
+import { type RevisionRange, Undo } from '../../restore/undo.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';

@@ -178,7 +178,6 @@ describe('config-file: precedence', () => {
     });
     assert.equal(config.name, 'of-file');
     assert.equal(config.maxTxnOps, 128);
-    assert.deepEqual(config.flagsSet, ['name']);
     assert.equal(notices[0]?.level, 'warn');
     assert.deepEqual(notices[0]?.fields, {
       path: 'etcd.yaml',

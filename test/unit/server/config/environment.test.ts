@@ -8,7 +8,6 @@ describe('environment', () => {
   it('a variable sets its flag and is logged', async () => {
     const { config, notices } = await load({ env: { ETCD_HEARTBEAT_INTERVAL: '150', HOME: '/' } });
     assert.equal(config.heartbeatIntervalMs, 150);
-    assert.deepEqual(config.flagsSet, ['heartbeat-interval']);
     assert.deepEqual(notices[0], {
       level: 'info',
       message: 'recognized and used environment variable',

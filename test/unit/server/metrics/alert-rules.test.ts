@@ -4,11 +4,9 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import type { RateLimiter } from '../../../../src/server/api/rate-limit/rate-limiter.ts';
-import {
-  limitSeries,
-  reloadSeries,
-  selfHealingSeries,
-} from '../../../../src/server/metrics/self-healing-series.ts';
+import { backupSeries } from '../../../../src/server/metrics/backup-series.ts';
+import { limitSeries, reloadSeries } from '../../../../src/server/metrics/reload-series.ts';
+import { selfHealingSeries } from '../../../../src/server/metrics/self-healing-series.ts';
 import type { SelfHealing } from '../../../../src/server/self-healing/self-healing.ts';
 import { OWN, SERVED } from '../../../support/metrics/expected-metrics.ts';
 
@@ -26,6 +24,7 @@ const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFi
 
 /** The series that depend on a flag. Only their names are used, so they need no sources. */
 const OPTIONAL = [
+  ...backupSeries(undefined),
   ...selfHealingSeries({} as SelfHealing),
   limitSeries({} as RateLimiter),
   ...reloadSeries({ results: { applied: 0, failed: 0 }, waiting: [] }),

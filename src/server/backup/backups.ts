@@ -1,0 +1,124 @@
+/**
+ * The three backup tasks of a member: log archiving, snapshots and retention. Each backs off after
+ * a failure, and reports it as the health condition `backup`.
+ */
+import { messageOf } from '../../base/error-text.ts';
+import type { BackupConfig } from '../config/backup-config.ts';
+import type { BackupLocation } from '../config/backup-url.ts';
+import { type PeriodicTask, PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
+import type { ExtensionRpc, TaskPorts } from '../member/tasks/task-ports.ts';
+import { LogArchive } from './log-archive.ts';
+import type { OpenSeriesPorts } from './open-series.ts';
+import { Pruning } from './pruning.ts';
+import { SnapshotArchive, type StateWitness } from './snapshot-archive.ts';
+import type { BackupStore } from './store.ts';
+
+const CHECK_INTERVAL_MS = 100;
+/** Upper bounds of the backoff. Retention waits longest, since each attempt reads a whole snapshot. */
+const RETRY_MS = { log: 5000, snapshot: 60_000, retention: 3_600_000 };
+/** How long a stopping member waits for the upload of its last segment. */
+const CLOSING_MS = 3000;
+
+type Part = keyof typeof RETRY_MS;
+
+export interface BackupPorts extends Omit<OpenSeriesPorts, 'store' | 'recipients'> {
+  readonly openStore: (place: BackupLocation) => BackupStore;
+}
+
+export class Backups {
+  readonly log: LogArchive;
+  /** Separate tasks, so that a slow snapshot does not delay the log, nor a deletion a snapshot. */
+  readonly tasks: readonly PeriodicTask[];
+  readonly failures = { log: 0, snapshot: 0, retention: 0 };
+  readonly #snapshots: SnapshotArchive;
+  readonly #pruning: Pruning;
+  readonly #store: BackupStore;
+  readonly #ports: TaskPorts;
+  readonly #periodic: PeriodicTasks;
+  readonly #errors = new Map<Part, string>();
+
+  /**
+   * Must be created before the member applies its first entry. `witness` is given when auto-repair
+   * is on.
+   */
+  constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
+    const store = ports.openStore(config.place);
+    const log = new LogArchive(config.backupLogIntervalMs, {
+      ...ports,
+      store,
+      recipients: config.recipients,
+    });
+    this.#ports = ports;
+    this.#periodic = new PeriodicTasks({
+      ...ports,
+      clock: ports.member.clock,
+      currentStore: () => ports.member.store,
+    });
+    this.#store = store;
+    this.log = log;
+    this.#snapshots = new SnapshotArchive(config, { ...ports, store, log, witness });
+    this.#pruning = new Pruning(config.backupRetentionMs, { ...ports, store, log, witness });
+    this.tasks = [
+      this.#task('log', log),
+      this.#task('snapshot', this.#snapshots),
+      ...(config.backupRetentionMs > 0 ? [this.#task('retention', this.#pruning)] : []),
+    ];
+  }
+
+  /** Call once the member is published, and self-healing has started. */
+  start(): void {
+    for (const task of this.tasks) void this.#periodic.withFixedDelay(task);
+  }
+
+  /** Serves a peer request; undefined if it is not about the backup. */
+  serve(rpc: string, text: string): string | undefined {
+    return rpc === ('archived' satisfies ExtensionRpc) ? this.log.describe(text) : undefined;
+  }
+
+  /** Resolves when the last writes are in the backup, or after a timeout. */
+  async close(): Promise<void> {
+    const { scheduler, logger } = this.#ports;
+    this.#periodic.stop();
+    this.#snapshots.close();
+    this.#pruning.close();
+    await new Promise<void>((resolve, reject) => {
+      const timer = scheduler.after(CLOSING_MS, () => {
+        logger.warn('timed out uploading the last writes to the backup; stopping without them', {
+          'waited-ms': CLOSING_MS,
+        });
+        resolve();
+      });
+      this.log
+        .close()
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
+    }).catch((error: unknown) => logger.warn('failed to back up the raft log', { error }));
+    this.#store.close();
+  }
+
+  #task(part: Part, work: { run(): Promise<void> }): PeriodicTask {
+    const isRetention = part === 'retention';
+    const subject = isRetention
+      ? 'the removal of expired backup files'
+      : `the backup of the ${part}`;
+    const task = {
+      purpose: isRetention ? 'remove expired backup files' : `back up the ${part}`,
+      intervalMs: CHECK_INTERVAL_MS,
+      run: async (): Promise<void> => {
+        try {
+          await work.run();
+          this.#errors.delete(part);
+          task.intervalMs = CHECK_INTERVAL_MS;
+        } catch (error) {
+          this.failures[part]++;
+          this.#errors.set(part, `${subject} is failing: ${messageOf(error)}`);
+          task.intervalMs = Math.min((isRetention ? 8 : 2) * task.intervalMs, RETRY_MS[part]);
+          throw error;
+        } finally {
+          this.#ports.member.conditions.backup = [...this.#errors.values()][0];
+        }
+      },
+    };
+    return task;
+  }
+}

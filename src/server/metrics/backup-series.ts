@@ -1,0 +1,25 @@
+/** The metrics of continuous backup, which are exported only with `--backup-url`. */
+import type { Backups } from '../backup/backups.ts';
+import { counterByLabel, gauge, type Series } from './series.ts';
+
+export function backupSeries(backups: Backups | undefined): Series[] {
+  const log = backups?.log;
+  return [
+    gauge(
+      'etcd_ts_backup_unsaved_seconds',
+      'Age of the oldest write that is not yet in the continuous backup. Only the leader exports it.',
+      () => (log?.isInCharge === true ? log.unsavedMs() / 1000 : undefined),
+    ),
+    gauge(
+      'etcd_ts_backup_snapshot_timestamp_seconds',
+      'Unix time of the newest snapshot in the continuous backup. Only the leader exports it.',
+      () => log?.series && (log.series.base?.atMs ?? 0) / 1000,
+    ),
+    counterByLabel(
+      'etcd_ts_backup_failures_total',
+      'Total number of failed backup operations, by part: log, snapshot or retention.',
+      'part',
+      () => backups?.failures,
+    ),
+  ];
+}

@@ -1,0 +1,53 @@
+/**
+ * Writes the data directory of one member of a restored cluster, by exporting the restored state as
+ * a snapshot file and passing that to the code of `snapshot restore`.
+ */
+
+import { endOf, type RestorePoint } from '../backup/catalog.ts';
+import { descendantOf } from '../backup/choose-series.ts';
+import { encodeManifest, RESTORED_FROM } from '../backup/manifest.ts';
+import type { MemberState } from '../member/state/member-state.ts';
+import { writeSnapshotFile } from '../offline/export/save-snapshot.ts';
+import { type RestoreOptions, restoreSnapshot } from '../offline/restore-snapshot.ts';
+import type { DataDirPorts } from '../offline/write-data-dir.ts';
+import type { RestorePlan } from './restore-plan.ts';
+import { chooseBump } from './revision-bump.ts';
+
+export interface RestoredState {
+  readonly state: MemberState;
+  readonly plan: RestorePlan;
+  readonly point: RestorePoint;
+}
+
+/**
+ * Also leaves `restored-from.json`, from which the new cluster's series learns its ancestor. The
+ * source series, the restored index and the revision bump go into the cluster ID, so members that
+ * were restored to different states reject each other's messages (BACKUP-I10).
+ *
+ * `options.path` is used as a scratch file. Rejects as {@link restoreSnapshot} does.
+ */
+export async function writeRestoredMember(
+  { state, plan, point }: RestoredState,
+  options: RestoreOptions,
+  ports: DataDirPorts,
+): Promise<void> {
+  const { chain, tip } = plan.history;
+  const manifest = descendantOf(tip, 'restore', point.revision);
+  const memberFiles = new Map([[RESTORED_FROM, encodeManifest(manifest)]]);
+  // Use the first series that reaches the index, not the tip. If the old cluster restarts between
+  // the restores of two members, the tip changes, and their cluster IDs would differ.
+  const source = chain.find((series) => (endOf(series)?.index ?? 0) >= point.index) ?? tip;
+  const { revision } = point;
+  const memberCount = options.cluster.members.length;
+  const request = { revision, given: options.bumpsRevision, memberCount };
+  const bumpsRevision = chooseBump(request, plan.all, ports.logger);
+  const stateId = [source.name, point.index, bumpsRevision].join();
+  await writeSnapshotFile(state.backend, options.path, ports.files);
+  await restoreSnapshot({ ...options, bumpsRevision, stateId, memberFiles }, ports);
+  if (memberCount > 1 && plan.target.revision === Infinity) {
+    ports.logger.warn(
+      'members form a cluster only if they are restored to the same revision; ' +
+        `stop the old cluster, and give --to-revision ${revision} or one absolute --to-time for all`,
+    );
+  }
+}

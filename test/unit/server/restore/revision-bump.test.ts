@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { catalogOf, markName, seriesName } from '../../../../src/server/backup/catalog.ts';
+import { descendantOf } from '../../../../src/server/backup/choose-series.ts';
+import type { Series } from '../../../../src/server/backup/manifest.ts';
+import { chooseBump } from '../../../../src/server/restore/revision-bump.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+const BILLION = 1_000_000_000;
+
+function seriesUpTo(cluster: string, revision: number): Series {
+  const name = seriesName(cluster, 1, 0, 0);
+  const mark = markName(name, { index: 1, revision, atMs: 0, uptimeMs: 0 });
+  return { ...(catalogOf([mark])[0] ?? assert.fail()), origin: name, ancestor: undefined };
+}
+
+const original = seriesUpTo('a', 50);
+/** Restored to revision 40 with a bump of a billion, and then restarted. */
+const restored = [
+  { ...seriesUpTo('b', BILLION + 90), ...descendantOf(original, 'restore', 40) },
+  seriesUpTo('b', BILLION + 140),
+];
+
+function choose(all: Series[], revision: number, given: number, memberCount = 1) {
+  const logger = new RecordingLogger();
+  const bump = chooseBump({ revision, given, memberCount }, all, logger);
+  return { bump, log: logger.lines.map(({ message }) => message).join() };
+}
+
+describe('the revision bump of a restore', () => {
+  it('a first restore -> as given, without a warning', () => {
+    assert.deepEqual(choose([original], 40, BILLION), { bump: BILLION, log: '' });
+  });
+
+  it('BACKUP-I14: a second restore, to any point -> above the revisions of the first', () => {
+    for (const revision of [20, 40, 50]) {
+      const { bump, log } = choose([original, ...restored], revision, BILLION);
+      assert.equal(bump, 2 * BILLION);
+      assert.match(log, /^raised --bump-revision to 2000000000[^;]*$/);
+    }
+    assert.equal(choose([original, ...restored], 20, BILLION, 3).bump, 2 * BILLION);
+  });
+
+  it('BACKUP-I14: a bump that is too small -> a multiple of it', () => {
+    assert.equal(choose([original], 20, 7).bump, 35);
+  });
+
+  it('BACKUP-I14: a member that is restored after its peers started -> their bump, and a warning', () => {
+    const { bump, log } = choose([original, ...restored], 40, BILLION, 3);
+    assert.equal(bump, BILLION);
+    assert.match(log, /may go back.*--bump-revision 2000000000 /);
+  });
+
+  it('no bump -> none, and the advice covers every history', () => {
+    const { bump, log } = choose([original, ...restored], 20, 0);
+    assert.equal(bump, 0);
+    assert.match(log, /may go back.*--bump-revision 2000000000 /);
+  });
+});
