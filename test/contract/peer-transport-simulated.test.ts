@@ -8,7 +8,7 @@ import { MemorySnapshots, RecordedEvents } from '../support/peer/recorded-events
 import type { ConnectedMember } from './peer-transport-suite.ts';
 import { peerTransportSuite } from './peer-transport-suite.ts';
 
-/** More steps than any of these tests takes. */
+/** An upper bound on the steps that any of these tests needs. */
 const STEPS_MAX = 10_000;
 
 peerTransportSuite('simulated', () => {
@@ -31,8 +31,8 @@ peerTransportSuite('simulated', () => {
   };
   return {
     start: () => Promise.resolve([start(1n), start(2n)]),
-    async until(isSo) {
-      for (let steps = 0; !isSo(); steps++) {
+    async until(condition) {
+      for (let steps = 0; !condition(); steps++) {
         if (steps === STEPS_MAX) throw new TypeError('it never came true');
         await time.step();
       }

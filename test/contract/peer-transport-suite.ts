@@ -1,4 +1,4 @@
-/** The contract of the peer transport, on which members rely, whatever carries the messages. */
+/** The contract of `PeerTransport`, which the HTTP and the simulated transport must both meet. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { PeerTransport } from '../../src/base/ports/peer-transport.ts';
@@ -16,14 +16,14 @@ export interface ConnectedMember {
 export interface Network {
   /** Two members that do not know each other yet. */
   start(): Promise<readonly [ConnectedMember, ConnectedMember]>;
-  /** Lets what is under way arrive, until `isSo` holds; rejects when it never does. */
-  until(isSo: () => boolean): Promise<void>;
-  /** Lets some turns pass, in which nothing need happen. */
+  /** Delivers in-flight messages until `condition` holds; rejects if it never does. */
+  until(condition: () => boolean): Promise<void>;
+  /** Runs a few event loop turns, without waiting for any condition. */
   settle(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** Defines the tests of the contract for one implementation; `makeNetwork` is called once a test. */
+/** Defines the contract tests for one implementation. `makeNetwork` is called for each test. */
 export function peerTransportSuite(name: string, makeNetwork: () => Network): void {
   describe(`peer transport (${name})`, () => {
     let network: Network;
@@ -42,7 +42,7 @@ export function peerTransportSuite(name: string, makeNetwork: () => Network): vo
     const message = (type: MessageType, fields: Partial<Message> = {}): Message =>
       Message.create({ type, from: a.id, to: b.id, term: 1, ...fields });
 
-    it('messages -> arrive whole, at the member they are for', async () => {
+    it('a message -> arrives intact, and only at its receiver', async () => {
       const entries = [Entry.create({ index: 4, term: 1, data: Uint8Array.of(1, 2) })];
       const sent = message(MessageType.MsgApp, { index: 3, logTerm: 1, commit: 2, entries });
       a.transport.send([sent]);
@@ -51,15 +51,15 @@ export function peerTransportSuite(name: string, makeNetwork: () => Network): vo
       assert.deepEqual(a.events.messages, []);
     });
 
-    it('several append answers at once -> the last one', async () => {
-      const answers = [1, 2].map((index) => message(MessageType.MsgAppResp, { index }));
-      a.transport.send(answers);
+    it('several MsgAppResp in one send -> only the last is delivered', async () => {
+      const responses = [1, 2].map((index) => message(MessageType.MsgAppResp, { index }));
+      a.transport.send(responses);
       await network.until(() => b.events.messages.length > 0);
       await network.settle();
-      assert.deepEqual(b.events.messages, answers.slice(1));
+      assert.deepEqual(b.events.messages, responses.slice(1));
     });
 
-    it('to nobody that was named -> dropped; a snapshot is reported lost', async () => {
+    it('an unknown receiver -> messages are dropped, and a snapshot is reported lost', async () => {
       const snapshot = Snapshot.create({
         metadata: SnapshotMetadata.create({ index: 1, term: 1 }),
       });
@@ -72,7 +72,7 @@ export function peerTransportSuite(name: string, makeNetwork: () => Network): vo
       assert.deepEqual(b.events.messages, []);
     });
 
-    it('a snapshot -> saved, then delivered, then reported', async () => {
+    it('a snapshot -> saved, then delivered to raft, then reported as sent', async () => {
       const snapshot = Snapshot.create({
         metadata: SnapshotMetadata.create({ index: 7, term: 1 }),
       });
@@ -89,13 +89,13 @@ export function peerTransportSuite(name: string, makeNetwork: () => Network): vo
       assert.equal(a.snapshots.closed, 1);
     });
 
-    it('becoming reachable is told, and since when is known', async () => {
+    it('a peer connects -> becameActive is emitted, and activeSince is set', async () => {
       await network.until(() => a.events.others.includes(`active ${b.id}`));
       assert.equal(typeof a.transport.activeSince(b.id), 'number');
       assert.equal(a.transport.activeSince(99n), undefined);
     });
 
-    it('a peer that is removed -> gets nothing, is not reachable', async () => {
+    it('a removed peer -> receives nothing, and is not active', async () => {
       a.transport.removePeer(b.id);
       a.transport.send([message(MessageType.MsgVote)]);
       await network.settle();
@@ -103,7 +103,7 @@ export function peerTransportSuite(name: string, makeNetwork: () => Network): vo
       assert.equal(a.transport.activePeers, 0);
     });
 
-    it('stopped -> nothing is sent or told any more', async () => {
+    it('after stop -> no messages are sent and no events are emitted', async () => {
       a.events.others.length = 0;
       await a.transport.stop();
       a.transport.send([message(MessageType.MsgVote), message(MessageType.MsgVote, { to: 99n })]);

@@ -10,11 +10,11 @@ peerTransportSuite('HTTP', () => {
       members.push(await TestMember.start(0xan, { time }), await TestMember.start(0xbn, { time }));
       return members as [TestMember, TestMember];
     },
-    async until(isSo) {
+    async until(condition) {
       await until(() => {
-        // For streams that were dialled before the other one knew us.
+        // Lets streams redial that were rejected before the other member had added this peer.
         time.advance(1);
-        return isSo();
+        return condition();
       }, 'what the contract says');
     },
     async settle() {

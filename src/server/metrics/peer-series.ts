@@ -117,8 +117,8 @@ function snapshotRows(
   by: Row['by'],
   of: (peer: PeerCounters) => SnapshotCounters,
 ): NumberRow[] {
-  const hasBegun = ({ done, failed, underWay }: SnapshotCounters): boolean =>
-    done + failed + underWay > 0;
+  const hasBegun = ({ done, failed, inFlight }: SnapshotCounters): boolean =>
+    done + failed + inFlight > 0;
   return [
     {
       type: 'counter',
@@ -139,7 +139,7 @@ function snapshotRows(
       name: `snapshot_${way}_inflights_total`,
       help: `Total number of inflight snapshot ${way}s`,
       by,
-      read: (peer) => (hasBegun(of(peer)) ? of(peer).underWay : undefined),
+      read: (peer) => (hasBegun(of(peer)) ? of(peer).inFlight : undefined),
     },
   ];
 }

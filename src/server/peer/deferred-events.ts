@@ -1,7 +1,6 @@
 /**
- * Tells the member about its peers in a turn of its own: a `send` that loses messages returns
- * first, and the receiver is reported unreachable after that, once, however many messages were
- * lost.
+ * Delivers transport events to the member in a later turn, so that `send` never calls back into
+ * raft. A peer is reported unreachable once per turn, however many of its messages were dropped.
  */
 import type { MemberId } from '../../base/ids.ts';
 import type { PeerEvents } from '../../base/ports/peer-transport.ts';
@@ -38,12 +37,12 @@ export class DeferredEvents {
     this.#defer(() => this.#events.becameActive(id));
   }
 
-  /** Passed on at once: messages come from a socket, so no call of the member is under way. */
+  /** Not deferred: messages come from a socket, so the member is not on the call stack. */
   received(messages: readonly Message[]): void {
     if (!this.#isStopped) this.#events.received(messages);
   }
 
-  /** From now on, the member is told nothing. */
+  /** Discards pending and future events. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -67,6 +66,6 @@ export class DeferredEvents {
     this.#others = [];
     if (this.#isStopped) return;
     for (const id of unreachable) this.#events.unreachable(id);
-    for (const tell of others) tell();
+    for (const emit of others) emit();
   }
 }

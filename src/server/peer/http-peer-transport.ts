@@ -1,4 +1,4 @@
-/** etcd's transport between members, rafthttp: streams, posts and snapshots over HTTP/1.1. */
+/** etcd's peer transport, rafthttp: streams, pipeline POSTs and snapshots over HTTP/1.1. */
 import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
@@ -23,10 +23,12 @@ import type { PeerContext, PeerIdentity, PeerView } from './peer-context.ts';
 import { type PeerCounters, PeerMeters } from './peer-meters.ts';
 import { PeerStatus } from './peer-status.ts';
 import type { StreamSink } from './stream-writer.ts';
-import { EntryRuns } from './wire/entry-runs.ts';
+import { EncodedEntriesCache } from './wire/encoded-entries-cache.ts';
 import type { StreamKind } from './wire/stream-codec.ts';
 
-/** Remotes that are kept; further ones are ignored, since anybody on the network can name one. */
+/**
+ * Maximum number of remotes. Others are ignored, since any request to the peer port can add one.
+ */
 export const REMOTES_MAX = 64;
 
 export interface PeerTransportOptions extends PeerIdentity, PeerClientOptions {}
@@ -37,7 +39,7 @@ export interface PeerTransportPorts {
   readonly logger: Logger;
   readonly events: PeerEvents<Message>;
   readonly snapshots: SnapshotExchange<Message>;
-  /** Whether a member with that id was removed from the cluster. */
+  /** Whether the member with this ID was removed from the cluster. */
   readonly isRemoved: (id: MemberId) => boolean;
 }
 
@@ -45,16 +47,16 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   readonly identity: PeerIdentity;
   readonly meters = new PeerMeters();
   readonly inbox: Inbox;
-  /** The log for lines that requests of strangers cause, which could be very many. */
-  readonly quietLog: BoundedLog;
+  /** Rate-limits the log lines that unauthenticated requests can trigger. */
+  readonly boundedLog: BoundedLog;
   readonly #ports: PeerTransportPorts;
   readonly #client: PeerClient;
   readonly #events: DeferredEvents;
-  readonly #entryRuns = new EntryRuns();
+  readonly #entriesCache = new EncodedEntriesCache();
   readonly #context: PeerContext;
   readonly #peers = new Map<MemberId, Peer>();
   readonly #remotes = new Map<MemberId, Remote>();
-  /** The ends of removed peers: each promise stays until that peer has nothing under way. */
+  /** One promise for each removed peer that is still stopping. */
   readonly #stopping = new Set<Promise<void>>();
   #isStopped = false;
 
@@ -65,9 +67,9 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     this.#ports = ports;
     this.#client = new PeerClient({ dialTimeoutMs, tls }, scheduler);
     this.#events = new DeferredEvents(ports.events, scheduler);
-    this.quietLog = new BoundedLog(logger, this.#ports, 1);
+    this.boundedLog = new BoundedLog(logger, this.#ports, 1);
     this.inbox = new Inbox(memberId, {
-      quietLog: this.quietLog,
+      boundedLog: this.boundedLog,
       isRemoved: ports.isRemoved,
       received: (messages) => {
         for (const { type } of messages) {
@@ -84,7 +86,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
       client: this.#client,
       events: this.#events,
       snapshots: ports.snapshots,
-      entryRuns: this.#entryRuns,
+      entriesCache: this.#entriesCache,
       receive: (messages) => this.inbox.receive(messages),
     };
   }
@@ -100,41 +102,41 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   }
 
   send(messages: readonly Message[]): void {
-    const lastAnswers = lastAppendAnswers(messages);
+    const lastResponses = lastAppendResponses(messages);
     for (const message of messages) {
       const { to, type } = message;
-      if (type === MessageType.MsgAppResp && lastAnswers.get(to) !== message) continue;
+      if (type === MessageType.MsgAppResp && lastResponses.get(to) !== message) continue;
       if (type === MessageType.MsgApp) this.meters.appendsSent++;
       const peer = this.#peers.get(to);
-      if (peer === undefined) this.#sendElsewhere(message);
+      if (peer === undefined) this.#sendToRemote(message);
       else peer.send(message);
     }
     for (const peer of this.#peers.values()) peer.flush();
-    this.#entryRuns.clear();
+    this.#entriesCache.clear();
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || this.#peers.has(id) || id === this.identity.memberId) return;
-    const parsed = this.#parsed(id, urls);
+    const parsed = this.#parseUrls(id, urls);
     if (parsed === undefined) return;
     this.#remotes.get(id)?.stop();
     this.#remotes.delete(id);
     this.#peers.set(id, new Peer(this.#viewOf(id), parsed, this.#context));
-    this.#say('added remote peer', id, urls);
+    this.#logPeerAdded('added remote peer', id, urls);
   }
 
   addRemote(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || id === this.identity.memberId || this.#ports.isRemoved(id)) return;
     if (this.hasPeer(id) || this.#remotes.has(id) || this.#remotes.size >= REMOTES_MAX) return;
-    const parsed = this.#parsed(id, urls);
+    const parsed = this.#parseUrls(id, urls);
     if (parsed === undefined) return;
     this.#remotes.set(id, new Remote(this.#viewOf(id), parsed, this.#context));
-    this.#say('added new remote peer', id, urls);
+    this.#logPeerAdded('added new remote peer', id, urls);
   }
 
   updatePeer(id: MemberId, urls: readonly string[]): void {
     const peer = this.#peers.get(id);
-    const parsed = this.#parsed(id, urls);
+    const parsed = this.#parseUrls(id, urls);
     if (peer === undefined || parsed === undefined) return;
     peer.update(parsed);
     this.#ports.logger.info('updated remote peer', {
@@ -168,15 +170,13 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return this.#ports.isRemoved(id);
   }
 
-  /**
-   * The counters for a sender that says it is `id`. All senders that we do not know share theirs.
-   */
+  /** The counters for a sender that claims to be `id`. All unknown senders share one set. */
   countersOf(id: MemberId): PeerCounters {
     const isKnown = this.#peers.has(id) || this.#remotes.has(id);
     return isKnown ? this.meters.of(id) : this.meters.unknownSender;
   }
 
-  /** Takes over a stream that a peer has dialled: our messages to it are written to `sink`. */
+  /** Attaches a stream that peer `id` has dialled. Messages to that peer are written to `sink`. */
   attach(id: MemberId, kind: StreamKind, sink: StreamSink): void {
     const peer = this.#peers.get(id);
     assert(peer !== undefined, 'only a peer has streams');
@@ -190,7 +190,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     this.#remotes.clear();
     this.removeAllPeers();
     await Promise.all(this.#stopping);
-    this.quietLog.flush();
+    this.boundedLog.flush();
     await this.#client.close();
   }
 
@@ -200,7 +200,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     assert(this.#remotes.size <= REMOTES_MAX, 'remotes are bounded');
   }
 
-  #sendElsewhere(message: Message): void {
+  #sendToRemote(message: Message): void {
     const remote = this.#remotes.get(message.to);
     if (remote !== undefined) {
       remote.send(message);
@@ -216,14 +216,14 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   #viewOf(id: MemberId): PeerView {
     const { clock, logger } = this.#ports;
     const counters = this.meters.of(id);
-    const quietLog = new BoundedLog(logger, this.#ports, 1);
+    const boundedLog = new BoundedLog(logger, this.#ports, 1);
     const becameActive = (): void => this.#events.becameActive(id);
-    const status = new PeerStatus(id, counters, { clock, logger, quietLog, becameActive });
-    return { id, status, counters, quietLog };
+    const status = new PeerStatus(id, counters, { clock, logger, boundedLog, becameActive });
+    return { id, status, counters, boundedLog };
   }
 
-  /** The parsed URLs; undefined if they cannot be used. Those of a remote come from a stranger. */
-  #parsed(id: MemberId, urls: readonly string[]): readonly MemberUrl[] | undefined {
+  /** Returns undefined for invalid URLs, since those of a remote come from an untrusted header. */
+  #parseUrls(id: MemberId, urls: readonly string[]): readonly MemberUrl[] | undefined {
     try {
       const parsed = parsePeerUrls(urls);
       if (parsed.length > 0) return parsed;
@@ -237,7 +237,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return undefined;
   }
 
-  #say(message: string, id: MemberId, urls: readonly string[]): void {
+  #logPeerAdded(message: string, id: MemberId, urls: readonly string[]): void {
     this.#ports.logger.info(message, {
       'local-member-id': hexId(this.identity.memberId),
       'remote-peer-id': hexId(id),
@@ -246,11 +246,8 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   }
 }
 
-/**
- * The last append answer for each receiver. It says all that earlier ones do, so these are not
- * sent.
- */
-function lastAppendAnswers(messages: readonly Message[]): ReadonlyMap<MemberId, Message> {
+/** The last MsgAppResp for each receiver. It supersedes the earlier ones, which are not sent. */
+function lastAppendResponses(messages: readonly Message[]): ReadonlyMap<MemberId, Message> {
   const last = new Map<MemberId, Message>();
   for (const message of messages) {
     if (message.type === MessageType.MsgAppResp) last.set(message.to, message);

@@ -1,6 +1,4 @@
-/**
- * Notices that nothing has happened for too long. An event costs a look at the clock, no new timer.
- */
+/** An inactivity timeout. Resetting it costs one clock read instead of a new timer. */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 
@@ -11,9 +9,7 @@ export class IdleTimer {
   #touchedMs: number;
   #timer: Timer | undefined;
 
-  /**
-   * Starts the timer. `onIdle` is called once, when `limitMs` have passed without a {@link touch}.
-   */
+  /** Starts the timer. `onIdle` is called once, after `limitMs` without a {@link touch}. */
   constructor(
     ports: { readonly clock: Clock; readonly scheduler: Scheduler },
     limitMs: number,
@@ -26,7 +22,7 @@ export class IdleTimer {
     this.#arm(limitMs);
   }
 
-  /** Something has happened: the time starts again. */
+  /** Records activity, which restarts the timeout. */
   touch(): void {
     this.#touchedMs = this.#ports.clock.monotonicMs();
   }

@@ -1,6 +1,4 @@
-/**
- * Checks sender and receiver of every raft message that comes in, whether by a stream or a post.
- */
+/** Validates the sender and receiver of every incoming raft message, from a stream or a POST. */
 
 import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
@@ -8,13 +6,13 @@ import type { Message } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 
 export interface InboxPorts {
-  readonly quietLog: BoundedLog;
+  readonly boundedLog: BoundedLog;
   readonly isRemoved: (id: MemberId) => boolean;
   readonly received: (messages: readonly Message[]) => void;
 }
 
-/** The reasons to refuse a message, in etcd's words. */
-export type InboxRefusal =
+/** The reasons for rejecting a message. The texts are etcd's. */
+export type InboxRejection =
   | 'cannot process message from removed member'
   | 'cannot process message to mismatch member';
 
@@ -27,30 +25,30 @@ export class Inbox {
     this.#ports = ports;
   }
 
-  /** Takes messages of a stream, and leaves out those that must be refused. */
+  /** Delivers messages from a stream, and drops the rejected ones. */
   receive(messages: readonly Message[]): void {
-    const taken = messages.filter((message) => this.#refusal(message) === undefined);
-    if (taken.length > 0) this.#ports.received(taken);
+    const accepted = messages.filter((message) => this.#validate(message) === undefined);
+    if (accepted.length > 0) this.#ports.received(accepted);
   }
 
-  /** Takes a posted message; undefined when it was passed on, else why not. */
-  post(message: Message): InboxRefusal | undefined {
-    const refusal = this.#refusal(message);
-    if (refusal === undefined) this.#ports.received([message]);
-    return refusal;
+  /** Delivers a POSTed message. Returns the reason if it is rejected. */
+  post(message: Message): InboxRejection | undefined {
+    const rejection = this.#validate(message);
+    if (rejection === undefined) this.#ports.received([message]);
+    return rejection;
   }
 
-  #refusal({ from, to }: Message): InboxRefusal | undefined {
-    const { quietLog, isRemoved } = this.#ports;
+  #validate({ from, to }: Message): InboxRejection | undefined {
+    const { boundedLog, isRemoved } = this.#ports;
     if (isRemoved(from)) {
-      quietLog.warn('rejected Raft message from removed member', {
+      boundedLog.warn('rejected Raft message from removed member', {
         'local-member-id': hexId(this.#localId),
         'removed-member-id': hexId(from),
       });
       return 'cannot process message from removed member';
     }
     if (to !== this.#localId) {
-      quietLog.warn('rejected Raft message to mismatch member', {
+      boundedLog.warn('rejected Raft message to mismatch member', {
         'local-member-id': hexId(this.#localId),
         'mismatch-member-id': hexId(to),
       });

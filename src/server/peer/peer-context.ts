@@ -1,4 +1,4 @@
-/** The identity of our member, and what the parts of the transport share. */
+/** The local member's identity, and the state that the transport's components share. */
 
 import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { ClusterId, MemberId } from '../../base/ids.ts';
@@ -14,16 +14,16 @@ import type { PeerClient } from './dial/peer-client.ts';
 import type { PeerCounters } from './peer-meters.ts';
 import type { PeerStatus } from './peer-status.ts';
 import { PEER_CLUSTER_VERSION_MIN } from './versions.ts';
-import type { EntryRuns } from './wire/entry-runs.ts';
+import type { EncodedEntriesCache } from './wire/encoded-entries-cache.ts';
 
 export interface PeerIdentity {
   readonly memberId: MemberId;
   readonly clusterId: ClusterId;
-  /** Our advertised peer URLs. */
+  /** The local member's advertised peer URLs. */
   readonly peerURLs: readonly string[];
 }
 
-/** The ports and shared parts that the connections to all peers use. */
+/** The dependencies that the connections to all peers share. */
 export interface PeerContext {
   readonly identity: PeerIdentity;
   readonly clock: Clock;
@@ -32,23 +32,22 @@ export interface PeerContext {
   readonly client: PeerClient;
   readonly events: DeferredEvents;
   readonly snapshots: SnapshotExchange<Message>;
-  /** Encoded entries, which all followers get alike. */
-  readonly entryRuns: EntryRuns;
-  /** Takes the messages that a peer has sent on a stream. */
+  /** Lets the streams to all followers share one encoding of the same entries. */
+  readonly entriesCache: EncodedEntriesCache;
+  /** Delivers the messages that a peer has sent on a stream. */
   readonly receive: (messages: readonly Message[]) => void;
 }
 
-/** A peer, as the parts that talk to it see it. */
+/** The per-peer state that the streams, pipeline, prober and snapshot sender share. */
 export interface PeerView {
   readonly id: MemberId;
   readonly status: PeerStatus;
   readonly counters: PeerCounters;
-  readonly quietLog: BoundedLog;
+  readonly boundedLog: BoundedLog;
 }
 
 /**
- * The headers in which a member says who it is, in every request to a peer. Names as Go writes
- * them.
+ * The headers that identify the local member in raft requests, in Go's canonical capitalization.
  */
 export function requestHeaders(identity: PeerIdentity): Record<string, string | number> {
   return {

@@ -1,20 +1,20 @@
 import { CodedError } from '../../base/coded-error.ts';
 
 export type PeerErrorCode =
-  /** A peer sent bytes that are not a message. */
+  /** A peer sent bytes that cannot be decoded. */
   | 'PEER_MALFORMED'
-  /** A message, or part of one, says that it is longer than anything we accept. */
+  /** The declared length of a message, or of a part of it, exceeds the limit. */
   | 'PEER_TOO_LARGE'
-  /** A peer cannot be reached, has gone, or does not answer in time. */
+  /** A peer is unreachable, has disconnected, or did not respond in time. */
   | 'PEER_UNREACHABLE'
-  /** A peer answered with anything but success. */
+  /** A peer responded with an error status. */
   | 'PEER_REFUSED'
-  /** A peer says that we were removed from the cluster. */
+  /** A peer reports that the local member was removed from the cluster. */
   | 'PEER_REMOVED'
-  /** The transport was stopped while something was under way. */
+  /** The transport was stopped while an operation was in flight. */
   | 'PEER_STOPPED';
 
-/** Thrown, or told in the log, when a peer or the way to it fails. */
+/** Thrown or logged when a peer, or the connection to it, fails. */
 export class PeerError extends CodedError<PeerErrorCode> {
   override readonly name = 'PeerError';
 

@@ -1,6 +1,4 @@
-/**
- * Counters of the traffic with each peer. `metrics/peer-series.ts` shows them as `etcd_network_*`.
- */
+/** Per-peer traffic counters. `metrics/peer-series.ts` exports them as `etcd_network_*`. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
@@ -8,26 +6,26 @@ import { hexId } from '../cluster/member.ts';
 const ROUND_TRIP_BOUNDS = exponentialBounds(0.0001, 2, 16);
 const SNAPSHOT_BOUNDS = exponentialBounds(0.1, 2, 10);
 
-/** The counters behind the series `etcd_network_snapshot_send_…`, or `…_receive_…`. */
+/** The counters for `etcd_network_snapshot_send_…` or `etcd_network_snapshot_receive_…`. */
 export class SnapshotCounters {
   done = 0;
   failed = 0;
-  underWay = 0;
+  inFlight = 0;
   readonly seconds = new Histogram(SNAPSHOT_BOUNDS);
 }
 
-/** How long a peer took to answer, in milliseconds. */
-export class AnswerTimes {
+/** Statistics of a peer's probe round-trip times, for `/v2/stats/leader`. */
+export class LatencyStats {
   count = 0;
   lastMs = 0;
-  leastMs = 0;
-  mostMs = 0;
+  minMs = 0;
+  maxMs = 0;
   #sumMs = 0;
   #sumOfSquares = 0;
 
   observe(ms: number): void {
-    this.leastMs = this.count === 0 ? ms : Math.min(this.leastMs, ms);
-    this.mostMs = Math.max(this.mostMs, ms);
+    this.minMs = this.count === 0 ? ms : Math.min(this.minMs, ms);
+    this.maxMs = Math.max(this.maxMs, ms);
     this.lastMs = ms;
     this.#sumMs += ms;
     this.#sumOfSquares += ms * ms;
@@ -45,7 +43,7 @@ export class AnswerTimes {
 }
 
 export class PeerCounters {
-  /** `etcd_network_peer_sent_bytes_total`; the next three are the series of the same names. */
+  /** `etcd_network_peer_sent_bytes_total`. The next three map to metrics in the same way. */
   sentBytes = 0;
   sentFailures = 0;
   receivedBytes = 0;
@@ -56,19 +54,19 @@ export class PeerCounters {
   disconnected = 0;
   /** `etcd_network_peer_round_trip_time_seconds`. */
   readonly roundTripSeconds = new Histogram(ROUND_TRIP_BOUNDS);
-  readonly answerTimes = new AnswerTimes();
+  readonly latency = new LatencyStats();
   readonly snapshotsSent = new SnapshotCounters();
   readonly snapshotsReceived = new SnapshotCounters();
 }
 
-/** The counters of all peers, by label: the id in hex. As in etcd, removed members keep theirs. */
+/** The counters of all peers, by metric label (hex ID). As in etcd, they outlive a removal. */
 export class PeerMeters {
-  /** Append messages to all peers, and from them. */
+  /** MsgApp messages sent to and received from all peers. */
   appendsSent = 0;
   appendsReceived = 0;
   readonly #byLabel = new Map<string, PeerCounters>();
 
-  /** The counters of a member. They are kept for ever, so `id` must not be any stranger's claim. */
+  /** The counters of a member. They are never freed, so `id` must not come from untrusted input. */
   of(id: MemberId): PeerCounters {
     return this.#counters(hexId(id));
   }
@@ -78,11 +76,11 @@ export class PeerMeters {
     return this.#counters('UNKNOWN_SNAPSHOT_SENDER');
   }
 
-  /** The number of snapshots that are coming in now, from all senders. */
+  /** The number of snapshots that are being received, from all senders. */
   get snapshotsReceiving(): number {
-    let underWay = 0;
-    for (const counters of this.#byLabel.values()) underWay += counters.snapshotsReceived.underWay;
-    return underWay;
+    let inFlight = 0;
+    for (const counters of this.#byLabel.values()) inFlight += counters.snapshotsReceived.inFlight;
+    return inFlight;
   }
 
   get all(): ReadonlyMap<string, PeerCounters> {

@@ -1,4 +1,4 @@
-/** Keeps whether a peer is reachable, and since when. The last success or failure decides. */
+/** Tracks whether a peer is active, and since when, based on the latest success or failure. */
 
 import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
@@ -7,7 +7,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import { hexId } from '../cluster/member.ts';
 import type { PeerCounters } from './peer-meters.ts';
 
-/** A failure of the connection to a peer, in the words of etcd's log. */
+/** A failure of the connection to a peer. The fields make up etcd's log message. */
 export interface PeerFailure {
   readonly action: 'dial' | 'read' | 'write' | 'heartbeat' | 'post';
   /** The name of a stream, `pipeline` or `sendMsgSnap`. */
@@ -18,7 +18,7 @@ export interface PeerFailure {
 export interface PeerStatusPorts {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly quietLog: BoundedLog;
+  readonly boundedLog: BoundedLog;
   readonly becameActive: (id: MemberId) => void;
 }
 
@@ -34,7 +34,7 @@ export class PeerStatus {
     this.#ports = ports;
   }
 
-  /** The time of the monotonic clock when the peer became active; undefined while it is not. */
+  /** The monotonic time at which the peer became active; undefined while it is inactive. */
   get activeSinceMs(): number | undefined {
     return this.#activeSinceMs;
   }
@@ -47,7 +47,7 @@ export class PeerStatus {
     if (this.isActive) return;
     this.#activeSinceMs = this.#ports.clock.monotonicMs();
     this.#counters.isActive = true;
-    this.#ports.quietLog.info('peer became active', { 'peer-id': hexId(this.#id) });
+    this.#ports.boundedLog.info('peer became active', { 'peer-id': hexId(this.#id) });
     this.#ports.becameActive(this.#id);
   }
 
@@ -64,10 +64,10 @@ export class PeerStatus {
     this.#activeSinceMs = undefined;
     this.#counters.isActive = false;
     this.#counters.disconnected++;
-    this.#ports.quietLog.warn('peer became inactive (message send to peer failed)', fields);
+    this.#ports.boundedLog.warn('peer became inactive (message send to peer failed)', fields);
   }
 
-  /** Called when the peer leaves the cluster: it is inactive then, which is no failure. */
+  /** Marks a removed peer as inactive, without counting or logging a failure. */
   forget(): void {
     this.#activeSinceMs = undefined;
     this.#counters.isActive = false;

@@ -1,4 +1,4 @@
-/** One other member: its connections, and the choice among them for each message. */
+/** The connections to one other member, and the choice of a connection for each message. */
 import type { MemberId } from '../../base/ids.ts';
 import { type Message, MessageType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
@@ -13,7 +13,7 @@ import type { PeerStatus } from './peer-status.ts';
 import { type StreamSink, StreamWriter } from './stream-writer.ts';
 import { STREAM_KINDS, type StreamKind } from './wire/stream-codec.ts';
 
-/** A member of the cluster, with streams in both directions, and posts for when there are none. */
+/** A cluster member, with streams in both directions and the pipeline as a fallback. */
 export class Peer {
   readonly #view: PeerView;
   readonly #context: PeerContext;
@@ -24,7 +24,7 @@ export class Peer {
   readonly #snapshots: SnapshotSender;
   readonly #prober: Prober;
 
-  /** Dials both streams at once. */
+  /** Starts dialling both streams immediately. */
   constructor(view: PeerView, urls: readonly MemberUrl[], context: PeerContext) {
     this.#view = view;
     this.#context = context;
@@ -48,7 +48,9 @@ export class Peer {
     return this.#view.status;
   }
 
-  /** Queues a message, or drops it when there is no room; {@link flush} sends what is queued. */
+  /**
+   * Queues a message, or drops it if the queue is full. {@link flush} sends the queued messages.
+   */
   send(message: Message): void {
     if (message.type === MessageType.MsgSnap) {
       this.#snapshots.send(message);
@@ -56,7 +58,7 @@ export class Peer {
     }
     const writer = this.#writerFor(message.type);
     const isQueued = writer === undefined ? this.#pipeline.send(message) : writer.queue(message);
-    if (!isQueued) this.#dropped(message);
+    if (!isQueued) this.#reportDropped(message);
   }
 
   flush(): void {
@@ -64,7 +66,7 @@ export class Peer {
     this.#writers.message.flush();
   }
 
-  /** Takes over a stream that the peer has dialled: our messages to it are written to `sink`. */
+  /** Attaches a stream that the peer has dialled. Messages to the peer are written to `sink`. */
   attach(kind: StreamKind, sink: StreamSink): void {
     this.#writers[kind].attach(sink);
   }
@@ -80,7 +82,7 @@ export class Peer {
     this.#prober.stop();
     this.#pipeline.stop();
     this.#view.status.forget();
-    this.#view.quietLog.flush();
+    this.#view.boundedLog.flush();
     await this.#snapshots.stop();
   }
 
@@ -88,18 +90,18 @@ export class Peer {
     for (const writer of Object.values(this.#writers)) writer.checkInvariants();
   }
 
-  /** The stream for a message of this type; undefined while the peer has dialled none. */
+  /** The stream for a message of this type; undefined if no suitable stream is attached. */
   #writerFor(type: MessageType): StreamWriter | undefined {
     const { msgapp, message } = this.#writers;
     if (type === MessageType.MsgApp && msgapp.isWorking) return msgapp;
     return message.isWorking ? message : undefined;
   }
 
-  #dropped({ type, from }: Message): void {
-    const { id, status, counters, quietLog } = this.#view;
+  #reportDropped({ type, from }: Message): void {
+    const { id, status, counters, boundedLog } = this.#view;
     counters.sentFailures++;
     this.#context.events.unreachable(id);
-    quietLog.warn('dropped internal Raft message since sending buffer is full', {
+    boundedLog.warn('dropped internal Raft message since sending buffer is full', {
       'message-type': messageTypeName(type),
       'local-member-id': hexId(this.#context.identity.memberId),
       from: hexId(from),
@@ -110,8 +112,8 @@ export class Peer {
 }
 
 /**
- * Somebody who is not a member as far as we know, since our log lags behind. It only gets answers
- * to what it posts, so that it can help us to catch up.
+ * A sender that is not in the local membership, possibly because the local raft log lags. It is
+ * reached only through the pipeline, which is enough for it to help this member catch up.
  */
 export class Remote {
   readonly #view: PeerView;
@@ -125,12 +127,12 @@ export class Remote {
   }
 
   send(message: Message): void {
-    // A stranger must not get the database.
+    // Never send the database to a non-member.
     if (message.type === MessageType.MsgSnap) {
       this.#context.events.snapshotSent(this.#view.id, false);
     } else if (!this.#pipeline.send(message)) {
       this.#view.counters.sentFailures++;
-      this.#view.quietLog.warn(
+      this.#view.boundedLog.warn(
         'dropped Raft message since sending buffer is full (overloaded network)',
         {
           'message-type': messageTypeName(message.type),
@@ -152,7 +154,7 @@ const TYPE_NAMES = new Map<MessageType, string>(
   Object.entries(MessageType).map(([name, type]) => [type, name]),
 );
 
-/** The name of a message type for the log, for example `MsgApp`; its number if it has none. */
+/** The name of a message type for logging, such as `MsgApp`, or its number if it is unknown. */
 export function messageTypeName(type: MessageType): string {
   return TYPE_NAMES.get(type) ?? String(type);
 }

@@ -1,6 +1,6 @@
 /**
- * Writes one stream of messages to one peer, as the endless answer to a GET of that peer. The
- * messages of one turn leave in one write; while the connection is full they wait here.
+ * Writes one message stream to one peer, as the long-lived response to that peer's GET. The
+ * messages of one turn are sent in one write. Under backpressure they are queued here.
  */
 import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
@@ -13,30 +13,25 @@ import { FrameBuffer } from './wire/frame-buffer.ts';
 import { messageEncoder } from './wire/message-stream.ts';
 import { STREAM_NAME, type StreamEncoder, type StreamKind } from './wire/stream-codec.ts';
 
-/** Messages that wait for the connection; further ones are dropped. */
+/** Maximum number of queued messages. Further messages are dropped. */
 export const STREAM_QUEUE_MAX = 4096;
 /**
- * Bytes of entries that wait for the connection; at so many, further messages are dropped. The
- * number of messages alone does not bound memory: an append can have 1 MiB.
+ * Further messages are dropped once the queued entries reach this size. The message count alone
+ * does not bound memory, since one MsgApp can carry 1 MiB.
  */
 export const STREAM_QUEUE_BYTES_MAX: number = 64 * 1024 * 1024;
-/**
- * Messages are encoded until so many bytes wait for the connection; the others wait as messages.
- */
+/** Encoding pauses once the sink buffers this many bytes. The remaining messages stay queued. */
 const WRITE_AHEAD_BYTES = 1024 * 1024;
-/**
- * Time between two heartbeats: three fit into the 5 s after which a reader gives up a silent
- * stream.
- */
+/** The link heartbeat interval: a third of the reader's 5 s read timeout. */
 export const HEARTBEAT_PERIOD_MS = 5000 / 3;
-/** A connection that takes nothing for so long counts as broken. */
+/** A connection that stays blocked for this long is considered broken. */
 export const STREAM_WRITE_TIMEOUT_MS = 5000;
 
-/** The destination of a stream's bytes; the response to the peer's GET is one. */
+/** The destination of a stream's bytes, normally the response to the peer's GET. */
 export interface StreamSink {
-  /** Bytes that wait for the connection. */
+  /** Bytes that are buffered and not yet sent. */
   readonly writableLength: number;
-  /** False when the next bytes should wait for `drain`. */
+  /** Returns false if the caller should wait for `drain` before it writes more. */
   write(bytes: Uint8Array): boolean;
   end(): unknown;
   destroy(): unknown;
@@ -44,23 +39,23 @@ export interface StreamSink {
   on(event: 'error', listener: (error: Error) => void): unknown;
 }
 
-/** A connection that the peer has made, with what belongs to it alone. */
-interface Attached {
+/** A connection that the peer has dialled, and its per-connection state. */
+interface OutgoingConnection {
   readonly sink: StreamSink;
   readonly encoder: StreamEncoder;
   readonly heartbeat: Timer;
-  /** The monotonic time since which the connection is full; undefined while it takes bytes. */
-  blockedMs: number | undefined;
+  /** The monotonic time at which backpressure began; undefined while the sink accepts writes. */
+  blockedSinceMs: number | undefined;
 }
 
 export class StreamWriter {
   readonly #kind: StreamKind;
   readonly #peer: PeerView;
   readonly #context: PeerContext;
-  /** A log of its own, since the other streams of the peer write lines with the same texts. */
+  /** Rate-limited per stream, since the peer's other streams log the same messages. */
   readonly #log: BoundedLog;
   readonly #frames = new FrameBuffer();
-  #attached: Attached | undefined;
+  #connection: OutgoingConnection | undefined;
   #queue: Message[] = [];
   #queuedBytes = 0;
 
@@ -77,34 +72,34 @@ export class StreamWriter {
 
   /** Whether there is a connection to write to. */
   get isWorking(): boolean {
-    return this.#attached !== undefined;
+    return this.#connection !== undefined;
   }
 
-  /** Writes to this connection from now on, and ends the one before, if there is one. */
+  /** Switches to a new connection, and closes the previous one, if any. */
   attach(sink: StreamSink): void {
-    if (this.#letGo('end')) {
-      this.#say('closed TCP streaming connection with remote peer');
+    if (this.#detach('end')) {
+      this.#warn('closed TCP streaming connection with remote peer');
     }
     const { scheduler } = this.#context;
-    const attached: Attached = {
+    const connection: OutgoingConnection = {
       sink,
       encoder:
-        this.#kind === 'msgapp' ? new AppendEncoder(this.#context.entryRuns) : messageEncoder,
-      heartbeat: scheduler.every(HEARTBEAT_PERIOD_MS, () => this.#beat(attached)),
-      blockedMs: undefined,
+        this.#kind === 'msgapp' ? new AppendEncoder(this.#context.entriesCache) : messageEncoder,
+      heartbeat: scheduler.every(HEARTBEAT_PERIOD_MS, () => this.#sendHeartbeat(connection)),
+      blockedSinceMs: undefined,
     };
-    this.#attached = attached;
+    this.#connection = connection;
     sink.on('drain', () => {
-      attached.blockedMs = undefined;
-      if (this.#attached === attached) this.flush();
+      connection.blockedSinceMs = undefined;
+      if (this.#connection === connection) this.flush();
     });
-    sink.on('error', (error) => this.#lost(attached, error.message));
-    sink.on('close', () => this.#lost(attached, 'connection closed'));
+    sink.on('error', (error) => this.#onConnectionLost(connection, error.message));
+    sink.on('close', () => this.#onConnectionLost(connection, 'connection closed'));
     this.#peer.status.activate();
     this.#log.info('established TCP streaming connection with remote peer', this.#fields());
   }
 
-  /** Queues a message until {@link flush}; false when there is no room for it. */
+  /** Queues a message until {@link flush}. Returns false if the queue is full. */
   queue(message: Message): boolean {
     assert(this.isWorking, 'a stream that works is written to');
     if (this.#queue.length >= STREAM_QUEUE_MAX || this.#queuedBytes >= STREAM_QUEUE_BYTES_MAX) {
@@ -115,24 +110,24 @@ export class StreamWriter {
     return true;
   }
 
-  /** Writes the queued messages, as many as the connection has room for. */
+  /** Writes queued messages until the sink buffers `WRITE_AHEAD_BYTES`. */
   flush(): void {
-    const attached = this.#attached;
-    if (attached === undefined || this.#queue.length === 0) return;
-    const room = WRITE_AHEAD_BYTES - attached.sink.writableLength;
+    const connection = this.#connection;
+    if (connection === undefined || this.#queue.length === 0) return;
+    const capacity = WRITE_AHEAD_BYTES - connection.sink.writableLength;
     let taken = 0;
-    while (taken < this.#queue.length && this.#frames.length < room) {
+    while (taken < this.#queue.length && this.#frames.length < capacity) {
       const message = this.#queue[taken++] as Message;
       this.#queuedBytes -= bytesOf(message);
-      attached.encoder.encode(message, this.#frames);
+      connection.encoder.encode(message, this.#frames);
     }
     if (taken === this.#queue.length) this.#queue = [];
     else this.#queue.splice(0, taken);
-    this.#write(attached);
+    this.#write(connection);
   }
 
   stop(): void {
-    if (this.#letGo('end')) this.#say('closed TCP streaming connection with remote peer');
+    if (this.#detach('end')) this.#warn('closed TCP streaming connection with remote peer');
     this.#log.flush();
     this.#context.logger.info('stopped TCP streaming connection with remote peer', this.#fields());
   }
@@ -144,50 +139,50 @@ export class StreamWriter {
     assert(this.#frames.length === 0, 'what is encoded is written');
   }
 
-  #write(attached: Attached): void {
+  #write(connection: OutgoingConnection): void {
     if (this.#frames.length === 0) return;
     const bytes = this.#frames.take();
     this.#peer.counters.sentBytes += bytes.length;
-    if (attached.sink.write(bytes)) return;
-    attached.blockedMs ??= this.#context.clock.monotonicMs();
+    if (connection.sink.write(bytes)) return;
+    connection.blockedSinceMs ??= this.#context.clock.monotonicMs();
   }
 
-  #beat(attached: Attached): void {
-    const { blockedMs } = attached;
-    if (blockedMs === undefined) {
-      attached.encoder.heartbeat(this.#frames);
-      this.#write(attached);
-    } else if (this.#context.clock.monotonicMs() - blockedMs >= STREAM_WRITE_TIMEOUT_MS) {
-      this.#lost(attached, 'write timed out');
+  #sendHeartbeat(connection: OutgoingConnection): void {
+    const { blockedSinceMs } = connection;
+    if (blockedSinceMs === undefined) {
+      connection.encoder.heartbeat(this.#frames);
+      this.#write(connection);
+    } else if (this.#context.clock.monotonicMs() - blockedSinceMs >= STREAM_WRITE_TIMEOUT_MS) {
+      this.#onConnectionLost(connection, 'write timed out');
     }
   }
 
-  #lost(attached: Attached, reason: string): void {
-    if (this.#attached !== attached) return;
+  #onConnectionLost(connection: OutgoingConnection, reason: string): void {
+    if (this.#connection !== connection) return;
     const { status, counters } = this.#peer;
-    this.#letGo('destroy');
+    this.#detach('destroy');
     counters.sentFailures++;
     status.deactivate({ action: 'write', source: STREAM_NAME[this.#kind], reason });
-    this.#say('lost TCP streaming connection with remote peer');
+    this.#warn('lost TCP streaming connection with remote peer');
   }
 
-  /** Ends or breaks the connection, and drops what waits for it. False when there was none. */
-  #letGo(how: 'end' | 'destroy'): boolean {
-    const attached = this.#attached;
-    if (attached === undefined) return false;
-    this.#attached = undefined;
-    attached.heartbeat.cancel();
-    // Raft would otherwise wait for answers to messages that the peer never gets.
-    const isPending = this.#queue.length > 0 || attached.sink.writableLength > 0;
+  /** Closes or destroys the connection, and drops the queue. Returns false if none was attached. */
+  #detach(how: 'end' | 'destroy'): boolean {
+    const connection = this.#connection;
+    if (connection === undefined) return false;
+    this.#connection = undefined;
+    connection.heartbeat.cancel();
+    // Raft would otherwise wait for responses to messages that the peer never receives.
+    const isPending = this.#queue.length > 0 || connection.sink.writableLength > 0;
     if (isPending) this.#context.events.unreachable(this.#peer.id);
     this.#queue = [];
     this.#queuedBytes = 0;
-    if (how === 'end') attached.sink.end();
-    else attached.sink.destroy();
+    if (how === 'end') connection.sink.end();
+    else connection.sink.destroy();
     return true;
   }
 
-  #say(message: string): void {
+  #warn(message: string): void {
     this.#log.warn(message, this.#fields());
   }
 

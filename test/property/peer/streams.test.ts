@@ -93,7 +93,7 @@ describe(`peer streams (SEED=${SEED})`, () => {
   for (const { kind, message, encoder, decoder } of KINDS) {
     const item = fc.option<Message>(message, { freq: 5 });
 
-    it(`${kind}: any messages, cut anywhere -> the same messages (PEER-I1)`, () => {
+    it(`${kind}: any messages, split anywhere -> decoded unchanged (PEER-I1)`, () => {
       fc.assert(
         fc.property(
           fc.array(item, { maxLength: 12 }),
@@ -110,7 +110,7 @@ describe(`peer streams (SEED=${SEED})`, () => {
       );
     });
 
-    it(`${kind}: anything at all -> messages or PeerError, the same however cut (PEER-I1)`, () => {
+    it(`${kind}: arbitrary bytes -> the same messages or PeerError for any split (PEER-I1)`, () => {
       const damaged = fc
         .tuple(fc.array(item, { maxLength: 5 }), fc.array(fc.tuple(fc.nat(), fc.nat(255))))
         .map(([items, flips]) => {

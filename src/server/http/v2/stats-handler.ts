@@ -19,13 +19,13 @@ export interface PeerTraffic {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly sentFailures: number;
-  readonly answerTimes: {
+  readonly latency: {
     readonly count: number;
     readonly lastMs: number;
     readonly averageMs: number;
     readonly deviationMs: number;
-    readonly leastMs: number;
-    readonly mostMs: number;
+    readonly minMs: number;
+    readonly maxMs: number;
   };
 }
 
@@ -48,7 +48,7 @@ const NO_TRAFFIC: PeerTraffic = {
   sentBytes: 0,
   receivedBytes: 0,
   sentFailures: 0,
-  answerTimes: { count: 0, lastMs: 0, averageMs: 0, deviationMs: 0, leastMs: 0, mostMs: 0 },
+  latency: { count: 0, lastMs: 0, averageMs: 0, deviationMs: 0, minMs: 0, maxMs: 0 },
 };
 
 interface Totals {
@@ -172,15 +172,15 @@ function rate(perPeriod: number): number | undefined {
   return perPeriod === 0 ? undefined : (perPeriod * 1000) / RATE_MS;
 }
 
-function followerOf({ answerTimes, sentFailures }: PeerTraffic = NO_TRAFFIC): object {
+function followerOf({ latency, sentFailures }: PeerTraffic = NO_TRAFFIC): object {
   return {
     latency: {
-      current: answerTimes.lastMs,
-      average: answerTimes.averageMs,
-      standardDeviation: answerTimes.deviationMs,
-      minimum: answerTimes.leastMs,
-      maximum: answerTimes.mostMs,
+      current: latency.lastMs,
+      average: latency.averageMs,
+      standardDeviation: latency.deviationMs,
+      minimum: latency.minMs,
+      maximum: latency.maxMs,
     },
-    counts: { fail: sentFailures, success: answerTimes.count },
+    counts: { fail: sentFailures, success: latency.count },
   };
 }

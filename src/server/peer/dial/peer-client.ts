@@ -1,4 +1,4 @@
-/** Makes HTTP/1.1 requests to peers: keeps their connections, and limits the time to connect. */
+/** The HTTP/1.1 client for raft traffic, with connection pooling and a dial timeout. */
 import { type ClientRequest, request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -9,7 +9,7 @@ import type { MemberUrl } from '../../config/member-url.ts';
 import { PeerError } from '../peer-error.ts';
 
 export interface PeerClientOptions {
-  /** The time to connect, TLS handshake included. */
+  /** The timeout for connecting, including the TLS handshake. */
   readonly dialTimeoutMs: number;
   readonly tls?: DialTls | undefined;
 }
@@ -19,16 +19,16 @@ export interface PeerRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly headers: Readonly<Record<string, string | number>>;
-  /** `stream`: a connection of its own. `pooled`: one that is kept for the next request. */
+  /** `stream`: a dedicated connection. `pooled`: a keep-alive connection that is reused. */
   readonly connection: 'stream' | 'pooled';
 }
 
 /**
- * Idle connections are closed after this time. A member closes them after 5 s; a request that is
- * sent at that very moment would fail.
+ * Idle connections are closed after this time. It is below the server's 5 s, since a request that
+ * is sent just as the server closes the connection would fail.
  */
 const IDLE_CONNECTION_MS = 4500;
-/** Silence on a connection after which the system sends TCP keep-alives; Go's default. */
+/** Idle time after which the kernel sends TCP keep-alive probes; Go's default. */
 const TCP_KEEPALIVE_MS = 30_000;
 
 export class PeerClient {
@@ -49,16 +49,16 @@ export class PeerClient {
   /**
    * Starts a request. The caller writes its body and ends it, and must listen to its `error` event.
    */
-  open(asked: PeerRequest): ClientRequest {
-    const { url, method, path, headers, connection } = asked;
+  open(options: PeerRequest): ClientRequest {
+    const { url, method, path, headers, connection } = options;
     const request = startRequest({ ...this.#agents[connection].to(url), method, path, headers });
     this.#open.add(request);
     request.once('close', () => this.#open.delete(request));
-    this.#limitDial(request, isSecure(url) ? 'secureConnect' : 'connect');
+    this.#setDialTimeout(request, isSecure(url) ? 'secureConnect' : 'connect');
     return request;
   }
 
-  /** Ends all connections; resolves when no request is open any more. */
+  /** Closes all connections, and resolves when all requests have closed. */
   async close(): Promise<void> {
     const closed = [...this.#open].map(
       async (request) => new Promise<void>((resolve) => void request.once('close', resolve)),
@@ -68,7 +68,7 @@ export class PeerClient {
     for (const agents of Object.values(this.#agents)) agents.destroy();
   }
 
-  #limitDial(request: ClientRequest, connected: 'secureConnect' | 'connect'): void {
+  #setDialTimeout(request: ClientRequest, connected: 'secureConnect' | 'connect'): void {
     const timer = this.#scheduler.after(this.#options.dialTimeoutMs, () => {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'dial timed out'));
     });

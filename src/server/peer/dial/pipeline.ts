@@ -1,25 +1,25 @@
-/** Posts messages one by one to a peer to which there is no stream. */
+/** rafthttp's pipeline: sends each message in its own POST, to a peer that has no open stream. */
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
-import { posted } from './answer.ts';
+import { awaitPostAccepted } from './response.ts';
 import type { UrlPicker } from './url-picker.ts';
 
-/** Posts to one peer that can be under way at a time; further messages wait. */
+/** Maximum number of concurrent POSTs to one peer. Further messages are queued. */
 export const PIPELINE_POSTS_MAX = 4;
-/** Messages that wait for a post; further ones are dropped. */
+/** Maximum number of queued messages. Further messages are dropped. */
 export const PIPELINE_QUEUE_MAX = 64;
-/** A post that has no answer by then has failed. */
+/** A POST fails if it has no response after this time. */
 export const POST_TIMEOUT_MS = 30_000;
 
 export class Pipeline {
   readonly #peer: PeerView;
   readonly #picker: UrlPicker;
   readonly #context: PeerContext;
-  #waiting: Message[] = [];
+  #queue: Message[] = [];
   readonly #posts = new Set<ClientRequest>();
   #isStopped = false;
 
@@ -30,17 +30,17 @@ export class Pipeline {
     context.logger.info('started HTTP pipelining with remote peer', this.#fields());
   }
 
-  /** Posts a message, now or when another post has ended; false when there is no room for it. */
+  /** Sends a message, or queues it until another POST completes. False if the queue is full. */
   send(message: Message): boolean {
     if (this.#posts.size < PIPELINE_POSTS_MAX) this.#post(message);
-    else if (this.#waiting.length < PIPELINE_QUEUE_MAX) this.#waiting.push(message);
+    else if (this.#queue.length < PIPELINE_QUEUE_MAX) this.#queue.push(message);
     else return false;
     return true;
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#waiting = [];
+    this.#queue = [];
     for (const post of this.#posts) post.destroy();
     this.#context.logger.info('stopped HTTP pipelining with remote peer', this.#fields());
   }
@@ -64,33 +64,33 @@ export class Pipeline {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'post timed out'));
     });
     this.#posts.add(request);
-    posted(request)
-      .then(() => this.#succeeded(bytes.length))
+    awaitPostAccepted(request)
+      .then(() => this.#onSuccess(bytes.length))
       .catch((error: unknown) => {
         this.#picker.unreachable(url);
-        this.#failed(error);
+        this.#onFailure(error);
       })
       .finally(() => {
         timer.cancel();
         this.#posts.delete(request);
-        this.#next();
+        this.#postNext();
       });
     request.end(bytes);
   }
 
-  #next(): void {
+  #postNext(): void {
     if (this.#isStopped) return;
-    const message = this.#waiting.shift();
+    const message = this.#queue.shift();
     if (message !== undefined) this.#post(message);
   }
 
-  #succeeded(bytes: number): void {
+  #onSuccess(bytes: number): void {
     if (this.#isStopped) return;
     this.#peer.status.activate();
     this.#peer.counters.sentBytes += bytes;
   }
 
-  #failed(error: unknown): void {
+  #onFailure(error: unknown): void {
     if (this.#isStopped) return;
     const { id, status, counters } = this.#peer;
     const { events } = this.#context;

@@ -1,6 +1,4 @@
-/**
- * Posts snapshots to one peer: the body is a raft message behind its length, and then the database.
- */
+/** Sends snapshots to one peer. The POST body is a length-prefixed MsgSnap, then the database. */
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
@@ -14,13 +12,13 @@ import { PeerError } from '../peer-error.ts';
 import { FrameBuffer } from '../wire/frame-buffer.ts';
 import { messageEncoder } from '../wire/message-stream.ts';
 import { SNAPSHOT_PATH } from '../wire/snapshot-paths.ts';
-import { posted, responseStatus } from './answer.ts';
 import type { PeerRequest } from './peer-client.ts';
+import { awaitPostAccepted, responseStatus } from './response.ts';
 import type { UrlPicker } from './url-picker.ts';
 
-/** Snapshots on the way to one peer; a further one counts as lost. Raft sends one at a time. */
+/** Concurrent snapshots to one peer; another is reported lost. Raft sends one at a time. */
 export const SNAPSHOTS_SENDING_MAX = 2;
-/** A snapshot is given up when the peer has read nothing of its body for so long. */
+/** A transfer is aborted when the peer has read nothing for this long. */
 export const SNAPSHOT_STALL_MS = 30_000;
 const NEGOTIATION_TIMEOUT_MS = 5000;
 
@@ -28,7 +26,7 @@ export class SnapshotSender {
   readonly #peer: PeerView;
   readonly #picker: UrlPicker;
   readonly #context: PeerContext;
-  /** The snapshots that are under way, each with the controller that gives it up. */
+  /** The transfers in flight, each with its abort controller. */
   readonly #sending = new Map<Promise<void>, AbortController>();
 
   constructor(peer: PeerView, picker: UrlPicker, context: PeerContext) {
@@ -39,7 +37,10 @@ export class SnapshotSender {
 
   send(message: Message): void {
     if (this.#sending.size >= SNAPSHOTS_SENDING_MAX) {
-      this.#failed(message, new PeerError('PEER_REFUSED', 'too many snapshots are being sent'));
+      this.#reportFailure(
+        message,
+        new PeerError('PEER_REFUSED', 'too many snapshots are being sent'),
+      );
       return;
     }
     const stop = new AbortController();
@@ -49,21 +50,19 @@ export class SnapshotSender {
     this.#sending.set(sent, stop);
   }
 
-  /**
-   * Gives up the snapshots that are under way; resolves when the databases behind them are closed.
-   */
+  /** Aborts the transfers in flight, and resolves when their snapshots are closed. */
   async stop(): Promise<void> {
     const sending = [...this.#sending];
     for (const [, stop] of sending) stop.abort();
     await Promise.all(sending.map(([sent]) => sent));
   }
 
-  async #send(asked: Message, stop: AbortSignal): Promise<void> {
+  async #send(message: Message, stop: AbortSignal): Promise<void> {
     const counters = this.#peer.counters.snapshotsSent;
     const startMs = this.#context.clock.monotonicMs();
-    counters.underWay++;
+    counters.inFlight++;
     try {
-      const bytes = await this.#transfer(asked, stop);
+      const bytes = await this.#transfer(message, stop);
       if (stop.aborted) return;
       counters.done++;
       counters.seconds.observe((this.#context.clock.monotonicMs() - startMs) / 1000);
@@ -71,17 +70,17 @@ export class SnapshotSender {
       this.#peer.status.activate();
       this.#context.events.snapshotSent(this.#peer.id, true);
     } catch (error) {
-      if (!stop.aborted) this.#failed(asked, error);
+      if (!stop.aborted) this.#reportFailure(message, error);
     } finally {
-      counters.underWay--;
+      counters.inFlight--;
     }
   }
 
   /** Sends one snapshot; resolves with the length of the body when the peer has saved it. */
-  async #transfer(asked: Message, stop: AbortSignal): Promise<number> {
+  async #transfer(message: Message, stop: AbortSignal): Promise<number> {
     const url = this.#picker.pick();
     const format = await this.#negotiate(url, stop);
-    const snapshot = await this.#context.snapshots.open(asked, format);
+    const snapshot = await this.#context.snapshots.open(message, format);
     try {
       const fields = this.#fields(snapshot.message);
       this.#context.logger.info('sending database snapshot', { ...fields, format });
@@ -126,21 +125,21 @@ export class SnapshotSender {
     stop: AbortSignal,
   ): Promise<number> {
     const request = this.#open({ url, method: 'POST', path: SNAPSHOT_PATH[format] }, stop);
-    const answered = posted(request);
+    const accepted = awaitPostAccepted(request);
     const written = this.#write(snapshot, request);
     try {
-      const [bytes] = await Promise.all([written, answered]);
+      const [bytes] = await Promise.all([written, accepted]);
       return bytes;
     } catch (error) {
       this.#picker.unreachable(url);
       throw error;
     } finally {
       request.destroy();
-      await Promise.allSettled([answered, written]);
+      await Promise.allSettled([accepted, written]);
     }
   }
 
-  /** Writes message and database; resolves with their length when the connection has taken them. */
+  /** Writes the message and the database, and resolves with the number of bytes written. */
   async #write(
     { message, body }: OutgoingSnapshot<Message>,
     request: ClientRequest,
@@ -151,33 +150,33 @@ export class SnapshotSender {
     request.write(head.take());
     for await (const chunk of body) {
       bytes += chunk.length;
-      if (!request.write(chunk)) await this.#drained(request);
+      if (!request.write(chunk)) await this.#waitForDrain(request);
     }
     request.end();
     return bytes;
   }
 
-  async #drained(request: ClientRequest): Promise<void> {
+  async #waitForDrain(request: ClientRequest): Promise<void> {
     if (request.destroyed) throw new PeerError('PEER_UNREACHABLE', 'connection closed');
     const stalled = new IdleTimer(this.#context, SNAPSHOT_STALL_MS, () => {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'write timed out'));
     });
     await new Promise<void>((resolve) => {
-      // A closed connection ends the wait, too; the next write then finds that out.
-      const goOn = (): void => {
-        request.off('drain', goOn).off('close', goOn);
+      // Also resume on `close`. The next write then detects the closed connection.
+      const resume = (): void => {
+        request.off('drain', resume).off('close', resume);
         resolve();
       };
-      request.on('drain', goOn).on('close', goOn);
+      request.on('drain', resume).on('close', resume);
     });
     stalled.cancel();
   }
 
-  #failed(message: Message, error: unknown): void {
+  #reportFailure(message: Message, error: unknown): void {
     const { id, status, counters } = this.#peer;
     const { events } = this.#context;
     const reason = reasonOf(error);
-    this.#peer.quietLog.warn('failed to send database snapshot', {
+    this.#peer.boundedLog.warn('failed to send database snapshot', {
       ...this.#fields(message),
       error: reason,
     });

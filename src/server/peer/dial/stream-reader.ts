@@ -1,6 +1,6 @@
 /**
- * Reads one stream of messages from one peer. The receiver dials: it sends a GET, and the peer
- * writes its messages into an answer that never ends. A stream that is lost is dialled again.
+ * Reads one message stream from one peer. The receiver dials: it sends a GET, and the peer writes
+ * its messages into the long-lived response. A lost stream is redialled.
  */
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { BoundedLog } from '../../../base/bounded-log.ts';
@@ -16,12 +16,12 @@ import { hasStreams, headerVersion } from '../versions.ts';
 import { AppendDecoder } from '../wire/append-stream.ts';
 import { MessageDecoder } from '../wire/message-stream.ts';
 import { STREAM_NAME, type StreamDecoder, type StreamKind } from '../wire/stream-codec.ts';
-import { answerText, preconditionError } from './answer.ts';
+import { preconditionError, readResponseText } from './response.ts';
 import type { UrlPicker } from './url-picker.ts';
 
-/** Least time from the start of one dial to the start of the next. */
+/** Minimum time between the starts of two dials. */
 export const DIAL_RETRY_MS = 100;
-/** A stream on which nothing comes for so long, not even a heartbeat, counts as broken. */
+/** A stream that receives nothing for this long, not even a heartbeat, is considered broken. */
 export const STREAM_READ_TIMEOUT_MS = 5000;
 
 export class StreamReader {
@@ -29,7 +29,7 @@ export class StreamReader {
   readonly #peer: PeerView;
   readonly #picker: UrlPicker;
   readonly #context: PeerContext;
-  /** A log of its own, since the other streams of the peer write lines with the same texts. */
+  /** Rate-limited per stream, since the peer's other streams log the same messages. */
   readonly #log: BoundedLog;
   #request: ClientRequest | undefined;
   #retry: Timer | undefined;
@@ -74,36 +74,36 @@ export class StreamReader {
     this.#request = request;
     request.once('socket', () => idle.touch());
     request.once('close', () => idle.cancel());
-    let isAnswered = false;
-    request.once('response', (answer) => {
-      isAnswered = true;
-      this.#answered(answer, url, idle);
+    let hasResponse = false;
+    request.once('response', (response) => {
+      hasResponse = true;
+      this.#onResponse(response, url, idle);
     });
-    // Once there is an answer, its reader gets the error, too.
+    // Once the response has arrived, it emits the error too, and its reader handles it.
     request.on('error', (error) => {
-      if (!isAnswered) this.#failed(url, error);
+      if (!hasResponse) this.#onDialFailed(url, error);
     });
     request.end();
   }
 
-  #answered(answer: IncomingMessage, url: MemberUrl, idle: IdleTimer): void {
-    const version = headerVersion(header(answer, 'x-server-version'));
+  #onResponse(response: IncomingMessage, url: MemberUrl, idle: IdleTimer): void {
+    const version = headerVersion(header(response, 'x-server-version'));
     if (version === undefined || !hasStreams(version)) {
-      answer.destroy();
-      answer.on('error', () => undefined);
-      this.#failed(url, undefined);
-    } else if (answer.statusCode === 200) {
-      this.#read(answer, idle);
+      response.destroy();
+      response.on('error', () => undefined);
+      this.#onDialFailed(url, undefined);
+    } else if (response.statusCode === 200) {
+      this.#read(response, idle);
     } else {
-      answerText(answer)
-        .then((text) => this.#failed(url, this.#refusal(answer, text)))
-        .catch((error: unknown) => this.#failed(url, error));
+      readResponseText(response)
+        .then((text) => this.#onDialFailed(url, this.#handleErrorStatus(response, text)))
+        .catch((error: unknown) => this.#onDialFailed(url, error));
     }
   }
 
-  #refusal(answer: IncomingMessage, text: string): PeerError {
+  #handleErrorStatus(response: IncomingMessage, text: string): PeerError {
     const { identity, events } = this.#context;
-    switch (answer.statusCode) {
+    switch (response.statusCode) {
       case 410:
         events.removed();
         return new PeerError(
@@ -117,36 +117,36 @@ export class StreamReader {
         );
       case 412: {
         const error = preconditionError(text);
-        this.#warnRefused(error, answer);
+        this.#warnRejected(error, response);
         return error;
       }
       default:
-        return new PeerError('PEER_REFUSED', `unhandled http status ${answer.statusCode ?? 0}`);
+        return new PeerError('PEER_REFUSED', `unhandled http status ${response.statusCode ?? 0}`);
     }
   }
 
-  #warnRefused(error: PeerError, answer: IncomingMessage): void {
+  #warnRejected(error: PeerError, response: IncomingMessage): void {
     const { clusterId } = this.#context.identity;
     const fields = { ...this.#fields(), error: error.message };
     if (error.message === 'incompatible version') {
-      this.#peer.quietLog.warn(
+      this.#peer.boundedLog.warn(
         'request sent was ignored by remote peer due to server version incompatibility',
         fields,
       );
     } else if (error.message === 'cluster ID mismatch') {
-      this.#peer.quietLog.warn(
+      this.#peer.boundedLog.warn(
         'request sent was ignored by remote peer due to cluster ID mismatch',
         {
           ...fields,
-          'remote-peer-cluster-id': header(answer, 'x-etcd-cluster-id') ?? '',
+          'remote-peer-cluster-id': header(response, 'x-etcd-cluster-id') ?? '',
           'local-member-cluster-id': hexId(clusterId),
         },
       );
     }
   }
 
-  /** Dials again. `error` is undefined for a peer too old to have streams, which is no failure. */
-  #failed(url: MemberUrl, error: unknown): void {
+  /** Redials. `error` is undefined if the peer is too old for streams, which is not a failure. */
+  #onDialFailed(url: MemberUrl, error: unknown): void {
     if (this.#isStopped) return;
     this.#picker.unreachable(url);
     if (error !== undefined) {
@@ -156,28 +156,28 @@ export class StreamReader {
     this.#dialLater();
   }
 
-  #read(answer: IncomingMessage, idle: IdleTimer): void {
+  #read(response: IncomingMessage, idle: IdleTimer): void {
     const { status, counters } = this.#peer;
     const decoder = this.#newDecoder();
     status.activate();
     this.#log.info('established TCP streaming connection with remote peer', this.#fields());
-    answer.on('data', (chunk: Buffer) => {
+    response.on('data', (chunk: Buffer) => {
       if (this.#isStopped) return;
       idle.touch();
-      // A post from before a partition healed can fail after the streams are back. Nothing else
-      // would activate the peer then, as no further stream is dialled.
+      // A POST sent during a partition can fail after the streams have reconnected. No further
+      // stream is dialled then, so nothing else would reactivate the peer.
       status.activate();
       counters.receivedBytes += chunk.length;
-      const messages = decoded(decoder, chunk);
-      if (messages instanceof PeerError) answer.destroy(messages);
+      const messages = tryDecode(decoder, chunk);
+      if (messages instanceof PeerError) response.destroy(messages);
       else if (messages.length > 0) this.#context.receive(messages);
     });
-    answer.once('error', (error) => this.#lost(error));
-    answer.once('end', () => this.#lost(undefined));
+    response.once('error', (error) => this.#onStreamLost(error));
+    response.once('end', () => this.#onStreamLost(undefined));
   }
 
-  /** Dials again. `error` is undefined when the peer has ended the stream properly. */
-  #lost(error: Error | undefined): void {
+  /** Redials. `error` is undefined if the peer closed the stream cleanly. */
+  #onStreamLost(error: Error | undefined): void {
     if (this.#isStopped) return;
     const fields = { ...this.#fields(), error: error?.message ?? 'EOF' };
     this.#log.warn('lost TCP streaming connection with remote peer', fields);
@@ -208,8 +208,8 @@ export class StreamReader {
   }
 }
 
-/** The messages that `chunk` completes, or the error for which the stream has to end. */
-function decoded(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerError {
+/** Returns the messages that `chunk` completes, or the error that must close the stream. */
+function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerError {
   try {
     return decoder.decode(chunk);
   } catch (error) {
@@ -218,7 +218,7 @@ function decoded(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerErr
   }
 }
 
-function header(answer: IncomingMessage, name: string): string | undefined {
-  const value = answer.headers[name];
+function header(response: IncomingMessage, name: string): string | undefined {
+  const value = response.headers[name];
   return Array.isArray(value) ? value.join() : value;
 }

@@ -1,4 +1,4 @@
-/** Chooses among the URLs of a peer: one until it fails, then the next. */
+/** Picks one of a peer's URLs, and keeps using it until it fails. */
 import { assert, defined } from '../../../base/assert.ts';
 import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
 
@@ -16,7 +16,7 @@ export class UrlPicker {
   }
 
   /**
-   * Moves on from a URL that has failed. A second failure of the same URL does not skip the next.
+   * Advances past a URL that has failed. A second failure of the same URL does not skip the next.
    */
   unreachable(url: MemberUrl): void {
     if (url === this.pick()) this.#picked = (this.#picked + 1) % this.#urls.length;
@@ -30,7 +30,7 @@ export class UrlPicker {
 }
 
 /**
- * Parses URLs and sorts them by text, which is the order in which they are tried. Throws
+ * Parses URLs and sorts them as strings, which is the order in which they are tried. Throws
  * CONFIG_VALUE.
  */
 export function parsePeerUrls(urls: readonly string[]): readonly MemberUrl[] {

@@ -8,16 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RESERVED_FILES_MAX } from '../../net/file-reserve.ts';
 import { type ProcessFacts, readProcessFacts } from '../../platform/process-facts.ts';
 
-/** So many requests start without waiting. */
+/** This many requests can be in flight without waiting. */
 export const CONNECTIONS_MIN = 8;
 /**
- * One for each of 15,000 clients: etcd holds the renewals of expired leases for seconds, and those of
- * live leases must not wait for them.
+ * Enough for one connection for each of 15,000 clients. etcd blocks the renewal of an expired lease
+ * for seconds, and renewals of live leases must not queue behind it.
  */
 export const CONNECTIONS_MAX = 16_384;
 /** The number of requests in flight doubles when others have waited for this long. */
 const GROWTH_MS = 50;
-/** Counting the open files takes milliseconds, so a count is used for this long. */
+/** Counting open file descriptors takes milliseconds, so the count is cached for this long. */
 const FILE_COUNT_MS = 1000;
 
 type ReadFiles = () => Promise<Pick<ProcessFacts, 'openFiles' | 'openFilesLimit'>>;
@@ -34,7 +34,7 @@ export class ConnectionSlots {
     this.#readFiles = readFiles;
   }
 
-  /** Runs `request` when it has a slot. Requests start in the order of their calls. */
+  /** Runs `request` when a slot is free. Requests start in FIFO order. */
   async run<T>(request: () => Promise<T>): Promise<T> {
     if (this.#inFlight < CONNECTIONS_MIN) {
       this.#inFlight++;

@@ -134,7 +134,7 @@ export class HttpLeaderRequests implements LeaderRequests {
     });
   }
 
-  /** Posts to one URL after the other, and resolves to the first response, whatever its status. */
+  /** Tries each URL in order, and resolves to the first response, whatever its status. */
   async #firstResponse(
     peerURLs: readonly string[],
     post: (to: Pick<PeerRequest, 'peerURL' | 'dialTimeoutMs'>) => Promise<PeerResponse>,

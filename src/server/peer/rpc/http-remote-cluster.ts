@@ -29,7 +29,9 @@ export class HttpRemoteCluster implements RemoteCluster {
     const members = parseMembers(body).sort((a, b) => (a.id < b.id ? -1 : 1));
     const id = headers['x-etcd-cluster-id'];
     if (members.length === 0 || typeof id !== 'string' || !/^[0-9a-f]{1,16}$/i.test(id)) {
-      throw unusable(`the response of ${peerURL}/members has no members or no valid cluster ID`);
+      throw invalidResponse(
+        `the response of ${peerURL}/members has no members or no valid cluster ID`,
+      );
     }
     return { id: BigInt(`0x${id}`), members };
   }
@@ -41,7 +43,7 @@ export class HttpRemoteCluster implements RemoteCluster {
       unknown
     >;
     if (typeof server !== 'string' || typeof cluster !== 'string') {
-      throw unusable(`the response of ${peerURL}/version has no server or cluster version`);
+      throw invalidResponse(`the response of ${peerURL}/version has no server or cluster version`);
     }
     return { server, cluster };
   }
@@ -49,11 +51,11 @@ export class HttpRemoteCluster implements RemoteCluster {
   async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
     const request = { peerURL, path, method: 'GET', timeoutMs } as const;
     const { status, headers, body } = await requestPeer(request, this.#agents);
-    if (status !== 200) throw unusable(`the peer responded with HTTP status ${status}`);
+    if (status !== 200) throw invalidResponse(`the peer responded with HTTP status ${status}`);
     return { body: body.toString(), headers };
   }
 }
 
-function unusable(message: string): ServerError {
+function invalidResponse(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
 }

@@ -9,8 +9,8 @@ import type { Socket } from 'node:net';
 import { PeerError } from '../peer-error.ts';
 
 /**
- * Further requests are sent as responses arrive. A server handles all that has arrived in one turn,
- * and the backlog of an outage must not keep a leader from its heartbeats.
+ * Maximum requests in flight; more are sent as responses arrive. The server handles everything it
+ * has received in one turn, so the backlog after an outage could delay the leader's heartbeats.
  */
 export const PIPELINE_DEPTH_MAX = 256;
 const RESPONSE_BYTES_MAX = 16 * 1024;
@@ -31,16 +31,16 @@ interface Pending {
 
 export interface PipelineTimeouts {
   readonly connectMs: number;
-  /** The longest wait for the response to a sent request, and the longest idle time. It may change. */
+  /** The response timeout of a sent request, and also the idle timeout. The owner may change it. */
   responseMs: number;
 }
 
 export class PipelinedConnection {
   readonly #socket: Socket;
   readonly #pending: Pending[] = [];
-  /** The last of the pending requests. */
+  /** The pending requests that are not sent yet: the tail of `#pending`. */
   readonly #unsent: Uint8Array[] = [];
-  /** When each of the other pending requests was sent. */
+  /** The send time of each request in flight: the head of `#pending`. */
   readonly #sentAtMs: number[] = [];
   #unread: Buffer = Buffer.alloc(0);
   #usedAtMs = performance.now();
@@ -57,7 +57,7 @@ export class PipelinedConnection {
       this.#closeWhenLate(() => timeouts.responseMs);
     });
     socket.on('data', (bytes: Buffer) => this.#read(bytes));
-    // 'close' follows, and the repeated request reports the cause.
+    // 'close' follows, and the caller's retry reports the cause.
     socket.on('error', () => undefined);
     socket.once('close', () => {
       clearTimeout(this.#timer);
@@ -121,7 +121,7 @@ export class PipelinedConnection {
     if (!this.isOpen) return;
     const leftMs = (this.#sentAtMs[0] ?? this.#usedAtMs) + limitMs() - performance.now();
     if (leftMs <= 0) return this.close();
-    // The socket is read once more before the check, since the delay may have been this process's.
+    // Poll the socket once more before the check, since this process may have been the one stalled.
     const check = (): void => void setImmediate(() => this.#closeWhenLate(limitMs));
     this.#timer = setTimeout(check, leftMs).unref();
   }

@@ -1,10 +1,11 @@
 /**
- * Sends lease renewals to the leader over a few pipelined connections, so that their rate depends
- * neither on the round trip nor on a socket for each. A rejected renewal can be sent again.
+ * Sends lease renewals to the leader over a few pipelined connections, so that throughput is not
+ * limited by the round-trip time and needs no socket per renewal. A failed renewal can be retried.
  *
- * Responses come in order, and etcd holds the renewal of an expired lease until it is revoked. So a
- * connection with a late response is closed early, and its renewals get connections of their own. An
- * etcd-ts leader holds no renewal: its delay means a stall, which more connections would prolong.
+ * Responses arrive in order, and etcd blocks the renewal of an expired lease until the lease is
+ * revoked. To avoid head-of-line blocking, a connection with a late response is closed early, and
+ * its renewals are retried on separate connections. An etcd-ts leader never blocks a renewal, so a
+ * delay means that it is stalled, and more connections would prolong the stall.
  */
 import type { PeerAgents } from '../../client/peer-agents.ts';
 import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
@@ -16,16 +17,19 @@ import {
 } from './pipelined-connection.ts';
 
 export const RENEW_PATH = '/leases';
-/** The response header of a leader that holds no renewal. */
+/** The response header by which a leader declares that it never blocks a renewal. */
 export const PIPELINING_HEADER = 'X-Etcd-Ts-Pipelining';
 /** etcd serves one request of a connection at a time, and each may wait for entries to be applied. */
 export const PIPELINES_MAX = 16;
-/** Any other leader must respond within this part of the request timeout: 1 s by default. */
+/**
+ * A leader without that header must respond within this fraction of the request timeout (1 s by
+ * default).
+ */
 const RESPONSE_SHARE = 1 / 7;
 
 export interface LeaderTimeouts {
   readonly requestMs: number;
-  /** Of connecting. It leaves a request the time to try another peer URL. */
+  /** The connect timeout. It leaves a request enough time to try another peer URL. */
   readonly dialMs: number;
 }
 
@@ -49,7 +53,7 @@ export class RenewalPipelines {
     this.#timeouts = timeouts;
   }
 
-  /** Puts the URLs that could not be reached last, so that not every request waits for them. */
+  /** Sorts unreachable URLs last, so that not every request waits for their dial timeout. */
   inOrder(peerURLs: readonly string[]): readonly string[] {
     const failedAtMs = (peerURL: string): number => this.#failedAtMs.get(peerURL) ?? 0;
     return peerURLs.toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
@@ -64,8 +68,8 @@ export class RenewalPipelines {
       if (isUnreachable) this.#failedAtMs.set(peerURL, performance.now());
       throw error;
     });
-    const holdsNothing = response.head.includes(PIPELINING_HEADER);
-    if (holdsNothing) leader.timeouts.responseMs = this.#timeouts.requestMs;
+    const neverBlocks = response.head.includes(PIPELINING_HEADER);
+    if (neverBlocks) leader.timeouts.responseMs = this.#timeouts.requestMs;
     return response;
   }
 

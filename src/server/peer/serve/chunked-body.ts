@@ -1,19 +1,17 @@
 /**
- * Writes the body of an answer that never ends, in HTTP's chunked encoding. Node would write the
- * length of a chunk, the chunk and the line ends one by one, in a later turn; here they are one
- * write, at once. The bytes are the same.
+ * Writes a long-lived response body in HTTP's chunked encoding. Node would write the chunk size,
+ * the data and the CRLFs separately, in a later turn. This produces the same bytes in one immediate
+ * write.
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { StreamSink } from '../stream-writer.ts';
 
-/**
- * Chunks up to this length are copied into one piece with their length; Node writes longer ones.
- */
+/** Chunks up to this size are copied into one buffer with their framing. Larger ones are not. */
 const COPIED_BYTES_MAX = 64 * 1024;
 const LINE_END = '\r\n';
 
-/** The body of an answer whose headers have been sent. */
+/** Returns a sink for the body of a response whose headers have been sent. */
 export function bodyOf(response: ServerResponse): StreamSink {
   const { socket, chunkedEncoding } = response;
   return socket === null || !chunkedEncoding ? response : new ChunkedBody(response, socket);
@@ -33,7 +31,7 @@ class ChunkedBody implements StreamSink {
   }
 
   write(bytes: Uint8Array): boolean {
-    // Node reports the error of a write to an answer that has ended or broken.
+    // Let Node report the error of writing to a finished or destroyed response.
     const isOpen = !this.#response.writableEnded && !this.#response.destroyed;
     if (!isOpen) return this.#response.write(bytes);
     const head = bytes.length.toString(16) + LINE_END;
@@ -45,7 +43,10 @@ class ChunkedBody implements StreamSink {
     return this.#socket.write(chunk);
   }
 
-  /** Not through the answer, which may write later: a short piece would overtake this one. */
+  /**
+   * Writes straight to the socket. `ServerResponse` may buffer, and a later small chunk, which also
+   * goes to the socket, would then overtake this one.
+   */
   #writeLong(head: string, bytes: Uint8Array): boolean {
     this.#socket.cork();
     this.#socket.write(head, 'latin1');
@@ -70,7 +71,7 @@ class ChunkedBody implements StreamSink {
     }
     const drained = listener as () => void;
     this.#socket.on('drain', drained);
-    // The connection may live longer than the answer.
+    // The socket may outlive the response.
     this.#response.once('close', () => this.#socket.off('drain', drained));
   }
 }

@@ -6,8 +6,8 @@ import { hexId } from '../../cluster/member.ts';
 import { allowMethod, sendText } from '../../http/answers.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 import type { PeerCall } from './peer-call.ts';
-import { wholeBody } from './request-body.ts';
-import { field } from './request-checks.ts';
+import { readWholeBody } from './request-body.ts';
+import { headerValue } from './request-checks.ts';
 
 const REQUEST_BYTES_MAX = 4096;
 
@@ -19,17 +19,17 @@ const REQUEST_BYTES_MAX = 4096;
 export async function serveExtensionRpc(call: PeerCall): Promise<void> {
   const { request, response, transport, path } = call;
   if (!allowMethod(request, response, 'POST')) return;
-  if (field(request, 'x-etcd-cluster-id') !== hexId(transport.identity.clusterId)) {
+  if (headerValue(request, 'x-etcd-cluster-id') !== hexId(transport.identity.clusterId)) {
     return sendText(response, 412, 'cluster ID mismatch\n');
   }
-  const body = await wholeBody(call, REQUEST_BYTES_MAX);
+  const body = await readWholeBody(call, REQUEST_BYTES_MAX);
   if (body === undefined) return;
   try {
     const result = await call.answerOwn?.(path.slice(EXTENSION_PREFIX.length), body);
     if (result === undefined) sendText(response, 404, '404 page not found\n');
     else response.setHeader('Content-Type', 'application/octet-stream').end(result);
   } catch (error) {
-    // Corruption is not a rejection: the member must learn of it.
+    // Corruption is not a rejection: rethrow it, so that the member handles it.
     if (!(error instanceof CodedError) || isCorruption(error)) throw error;
     sendText(response, 409, `${error.message}\n`);
   }

@@ -1,31 +1,31 @@
-/** `GET /members/hashkv`: the hash of the key space at the revision that the JSON body names. */
+/** `GET /members/hashkv`: the KV hash at the revision given in the JSON body. */
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import { hexId } from '../../cluster/member.ts';
 import { allowMethod, sendJson, sendText } from '../../http/answers.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import type { PeerCall } from './peer-call.ts';
-import { wholeBody } from './request-body.ts';
-import { field } from './request-checks.ts';
+import { readWholeBody } from './request-body.ts';
+import { headerValue } from './request-checks.ts';
 
-/** Longest request body, which only has to hold one number; a longer one is answered with 413. */
+/** Maximum size of the request body, which holds one number. A larger body gets 413. */
 export const HASH_REQUEST_BYTES_MAX: number = 64 * 1024;
 
-/** The answers to revisions that cannot be hashed, by error code. Members look for these texts. */
-const REFUSALS: ReadonlyMap<string, string> = new Map([
+/** The response text for a revision that cannot be hashed, by error code. Peers match on it. */
+const REJECTIONS: ReadonlyMap<string, string> = new Map([
   ['MVCC_COMPACTED', 'mvcc: required revision has been compacted'],
   ['MVCC_FUTURE_REVISION', 'mvcc: required revision is a future revision'],
 ]);
 
-export async function answerHashKv(call: PeerCall): Promise<void> {
+export async function serveHashKv(call: PeerCall): Promise<void> {
   const { request, response, transport, services } = call;
   if (!allowMethod(request, response, 'GET')) return;
   const clusterId = hexId(transport.identity.clusterId);
-  if ((field(request, 'x-etcd-cluster-id') ?? clusterId) !== clusterId) {
+  if ((headerValue(request, 'x-etcd-cluster-id') ?? clusterId) !== clusterId) {
     sendText(response, 412, 'cluster ID mismatch\n');
     return;
   }
-  const body = await wholeBody(call, HASH_REQUEST_BYTES_MAX);
+  const body = await readWholeBody(call, HASH_REQUEST_BYTES_MAX);
   if (body === undefined) return;
   const revision = requestedRevision(body);
   if (revision === undefined) {
@@ -37,9 +37,9 @@ export async function answerHashKv(call: PeerCall): Promise<void> {
     response.setHeader('X-Etcd-Cluster-Id', clusterId);
     sendJson(response, 200, hashJson(hash));
   } catch (error) {
-    const known = error instanceof CodedError ? REFUSALS.get(String(error.code)) : undefined;
+    const known = error instanceof CodedError ? REJECTIONS.get(String(error.code)) : undefined;
     const reason = known ?? reasonOf(error);
-    transport.quietLog.warn('failed to get hashKV', {
+    transport.boundedLog.warn('failed to get hashKV', {
       'requested-revision': revision,
       error: reason,
     });
@@ -47,21 +47,21 @@ export async function answerHashKv(call: PeerCall): Promise<void> {
   }
 }
 
-/** The revision in a request, 0 if it names none; undefined for a body that Go would refuse. */
+/** The requested revision, or 0 if there is none; undefined for a body that etcd would reject. */
 function requestedRevision(body: Uint8Array): number | undefined {
-  let asked: unknown;
+  let parsed: unknown;
   try {
-    asked = JSON.parse(Buffer.from(body).toString());
+    parsed = JSON.parse(Buffer.from(body).toString());
   } catch {
     return undefined;
   }
-  if (asked === null) return 0;
-  if (typeof asked !== 'object' || Array.isArray(asked)) return undefined;
-  const revision = 'revision' in asked ? asked.revision : 0;
+  if (parsed === null) return 0;
+  if (typeof parsed !== 'object' || Array.isArray(parsed)) return undefined;
+  const revision = 'revision' in parsed ? parsed.revision : 0;
   return Number.isSafeInteger(revision) ? (revision as number) : undefined;
 }
 
-/** The answer as Go writes it: fields that are zero are left out. */
+/** Encodes the response as Go does, omitting fields that are zero. */
 function hashJson(hash: PeerHash): string {
   const header = hash.currentRevision === 0 ? {} : { revision: hash.currentRevision };
   return JSON.stringify({

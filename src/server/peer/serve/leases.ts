@@ -1,5 +1,5 @@
 /**
- * `POST /leases` and `/leases/internal`: followers ask the leader about leases, for their clients.
+ * `POST /leases` and `/leases/internal`: the lease requests that followers forward to the leader.
  */
 import type { ServerResponse } from 'node:http';
 import { type Chunks, lengthOf } from '../../../base/chunks.ts';
@@ -19,22 +19,24 @@ import { PeerError } from '../peer-error.ts';
 import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import type { PeerCall } from './peer-call.ts';
-import { wholeBody } from './request-body.ts';
+import { readWholeBody } from './request-body.ts';
 
-/** Longest request body, which only has to hold a lease id; a longer one is answered with 413. */
+/** Maximum size of the request body, which holds one lease ID. A larger body gets 413. */
 export const LEASE_REQUEST_BYTES_MAX: number = 64 * 1024;
 
 const NOT_FOUND = 'lease not found\n';
 const NOT_PRIMARY = 'not a primary lessor\n';
 
-export async function answerLeaseKeepAlive(call: PeerCall): Promise<void> {
+export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
   const { response, services } = call;
   response.setHeader(PIPELINING_HEADER, '1');
-  const asked = await readRequest(call, LeaseKeepAliveRequest);
-  if (asked === undefined || !(await isApplied(call))) return;
+  const leaseRequest = await readRequest(call, LeaseKeepAliveRequest);
+  if (leaseRequest === undefined || !(await waitApplied(call))) return;
   try {
-    const TTL = await services.leases.renew(asked.ID);
-    answer(response, [LeaseKeepAliveResponse.encode({ header: undefined, ID: asked.ID, TTL })]);
+    const TTL = await services.leases.renew(leaseRequest.ID);
+    sendProtobuf(response, [
+      LeaseKeepAliveResponse.encode({ header: undefined, ID: leaseRequest.ID, TTL }),
+    ]);
   } catch (error) {
     if (codeOf(error) === 'LEASE_NOT_FOUND') sendText(response, 404, NOT_FOUND);
     else if (codeOf(error) === 'LEASE_NOT_PRIMARY') sendText(response, 400, NOT_PRIMARY);
@@ -42,16 +44,16 @@ export async function answerLeaseKeepAlive(call: PeerCall): Promise<void> {
   }
 }
 
-export async function answerLeaseTimeToLive(call: PeerCall): Promise<void> {
+export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
   const { response, services } = call;
-  const asked = await readRequest(call, LeaseInternalRequest);
-  if (asked === undefined) return;
-  const { leaseTimeToLiveRequest } = asked;
+  const leaseRequest = await readRequest(call, LeaseInternalRequest);
+  if (leaseRequest === undefined) return;
+  const { leaseTimeToLiveRequest } = leaseRequest;
   if (leaseTimeToLiveRequest === undefined) {
     sendText(response, 400, 'error unmarshalling request\n');
     return;
   }
-  if (!(await isApplied(call))) return;
+  if (!(await waitApplied(call))) return;
   const { ID, keys: withKeys } = leaseTimeToLiveRequest;
   try {
     const lease = services.leases.timeToLive(ID, { withKeys });
@@ -60,21 +62,24 @@ export async function answerLeaseTimeToLive(call: PeerCall): Promise<void> {
       return;
     }
     const head = { header: ResponseHeader.create(), ID };
-    answer(response, encodeInternalResponse(await encodeTimeToLive(head, lease, services.leases)));
+    sendProtobuf(
+      response,
+      encodeInternalResponse(await encodeTimeToLive(head, lease, services.leases)),
+    );
   } catch (error) {
     if (codeOf(error) !== 'LEASE_NOT_PRIMARY') throw error;
     sendText(response, 500, NOT_PRIMARY);
   }
 }
 
-/** Reads and decodes the body; undefined when it was no good, and the request has been answered. */
+/** Reads and decodes the body. If the request is invalid, sends an error and returns undefined. */
 async function readRequest<T>(call: PeerCall, codec: MessageCodec<T>): Promise<T | undefined> {
   const { request, response } = call;
   if (request.method !== 'POST') {
     sendText(response, 405, 'Method Not Allowed\n');
     return undefined;
   }
-  const body = await wholeBody(call, LEASE_REQUEST_BYTES_MAX);
+  const body = await readWholeBody(call, LEASE_REQUEST_BYTES_MAX);
   if (body === undefined) return undefined;
   try {
     return decodeAs(codec, body);
@@ -89,7 +94,7 @@ async function readRequest<T>(call: PeerCall, codec: MessageCodec<T>): Promise<T
  * Waits until all committed entries are applied. If that fails or takes too long, responds with 408
  * and returns false; the follower then retries.
  */
-async function isApplied({ response, services }: PeerCall): Promise<boolean> {
+async function waitApplied({ response, services }: PeerCall): Promise<boolean> {
   try {
     await services.leases.whenApplied();
     return true;
@@ -100,7 +105,7 @@ async function isApplied({ response, services }: PeerCall): Promise<boolean> {
   }
 }
 
-function answer(response: ServerResponse, body: Chunks): void {
+function sendProtobuf(response: ServerResponse, body: Chunks): void {
   response.setHeader('Content-Type', 'application/protobuf');
   response.setHeader('Content-Length', lengthOf(body));
   for (const chunk of body) response.write(chunk);

@@ -1,6 +1,6 @@
 /**
- * Answers other members about the cluster: `GET /members`, `POST /members/promote/<decimal id>`
- * and `GET /downgrade/enabled`.
+ * The membership routes of the peer port: `GET /members`, `POST /members/promote/<decimal id>` and
+ * `GET /downgrade/enabled`.
  */
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
@@ -11,8 +11,8 @@ import type { PeerCall } from './peer-call.ts';
 
 export const PROMOTE_PREFIX = '/members/promote/';
 
-/** The status and text of refused promotions, by error code. */
-const REFUSALS: ReadonlyMap<string, readonly [number, string]> = new Map([
+/** The HTTP status and text of a rejected promotion, by error code. */
+const REJECTIONS: ReadonlyMap<string, readonly [number, string]> = new Map([
   ['MEMBERSHIP_ID_NOT_FOUND', [404, 'membership: ID not found']],
   ['MEMBERSHIP_NOT_LEARNER', [412, 'membership: can only promote a learner member']],
   [
@@ -21,17 +21,17 @@ const REFUSALS: ReadonlyMap<string, readonly [number, string]> = new Map([
   ],
 ]);
 
-export function answerMembers(call: PeerCall): void {
+export function serveMembers(call: PeerCall): void {
   const { request, response, services } = call;
   if (!allowMethod(request, response, 'GET')) return;
-  nameCluster(call);
+  setClusterIdHeader(call);
   sendJson(response, 200, membersJson(services.membership.members()));
 }
 
-export async function answerPromote(call: PeerCall): Promise<void> {
+export async function servePromote(call: PeerCall): Promise<void> {
   const { request, response, path, services, logger } = call;
   if (!allowMethod(request, response, 'POST')) return;
-  nameCluster(call);
+  setClusterIdHeader(call);
   const text = path.slice(PROMOTE_PREFIX.length);
   const id = decimalId(text);
   if (id === undefined) {
@@ -42,10 +42,10 @@ export async function answerPromote(call: PeerCall): Promise<void> {
     const members = await services.membership.promote(id);
     sendJson(response, 200, membersJson(members));
   } catch (error) {
-    const refusal = error instanceof CodedError ? REFUSALS.get(String(error.code)) : undefined;
-    if (refusal === undefined)
+    const rejection = error instanceof CodedError ? REJECTIONS.get(String(error.code)) : undefined;
+    if (rejection === undefined)
       sendJson(response, 500, goJson({ message: 'Internal Server Error' }));
-    else sendText(response, refusal[0], `${refusal[1]}\n`);
+    else sendText(response, rejection[0], `${rejection[1]}\n`);
     logger.warn('failed to promote a member', {
       'member-id': hexId(id),
       error: reasonOf(error),
@@ -53,7 +53,7 @@ export async function answerPromote(call: PeerCall): Promise<void> {
   }
 }
 
-function nameCluster({ response, transport }: PeerCall): void {
+function setClusterIdHeader({ response, transport }: PeerCall): void {
   response.setHeader('X-Etcd-Cluster-Id', hexId(transport.identity.clusterId));
 }
 
@@ -61,15 +61,15 @@ function membersJson(members: readonly ClusterMember[]): string {
   return `[${members.map(memberJson).join(',')}]\n`;
 }
 
-/** Reads an id as Go reads an unsigned 64-bit number; undefined for any other text. */
+/** Parses a decimal ID like Go's `strconv.ParseUint`; undefined if it is invalid. */
 function decimalId(text: string): MemberId | undefined {
   if (!/^\d+$/.test(text)) return undefined;
   const id = BigInt(text);
   return id < 1n << 64n ? id : undefined;
 }
 
-/** Answers whether the cluster is on its way to an older version, `true` or `false`. */
-export async function answerDowngradeEnabled(call: PeerCall): Promise<void> {
+/** Responds with `true` or `false`: whether a cluster downgrade is in progress. */
+export async function serveDowngradeEnabled(call: PeerCall): Promise<void> {
   const { request, response, transport, services } = call;
   if (!allowMethod(request, response, 'GET')) return;
   response.setHeader('X-Etcd-Cluster-Id', hexId(transport.identity.clusterId));

@@ -11,16 +11,18 @@ export interface PeerHandlerPorts {
   readonly transport: HttpPeerTransport;
   readonly snapshots: SnapshotExchange<Message>;
   readonly services: PeerServices;
-  /** Answers a question of another member of ours; undefined for one that is not known. */
+  /**
+   * Handles an etcd-ts extension request from a peer. Resolves to undefined for an unknown name.
+   */
   readonly answerOwn?: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  /** Gets exceptions that escape a handler; the connection of that request has been cut. */
+  /** Receives exceptions that escape a handler, after the request's connection is destroyed. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
-/** One request on the peer port, its response, and all that an answer can need. */
+/** One request on the peer port, its response, and the dependencies of the handlers. */
 export interface PeerCall extends PeerHandlerPorts {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;

@@ -1,4 +1,4 @@
-/** Finds the handler of each request on the peer port, by its path. */
+/** Routes the requests on the peer port by path. */
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { InvariantError } from '../../../base/assert.ts';
 import { reasonOf } from '../../../base/error-text.ts';
@@ -7,25 +7,25 @@ import { requestUrl } from '../../http/routes.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 import { SNAPSHOT_PATH } from '../wire/snapshot-paths.ts';
 import { serveExtensionRpc } from './extension-rpc.ts';
-import { answerHashKv } from './hash-kv.ts';
-import { answerLeaseKeepAlive, answerLeaseTimeToLive } from './leases.ts';
-import { answerDowngradeEnabled, answerMembers, answerPromote, PROMOTE_PREFIX } from './members.ts';
+import { serveHashKv } from './hash-kv.ts';
+import { serveLeaseKeepAlive, serveLeaseTimeToLive } from './leases.ts';
+import { PROMOTE_PREFIX, serveDowngradeEnabled, serveMembers, servePromote } from './members.ts';
 import type { PeerCall, PeerHandlerPorts } from './peer-call.ts';
-import { answerMessage, answerStream, STREAM_PREFIX } from './raft-messages.ts';
-import { answerSnapshot } from './raft-snapshot.ts';
+import { STREAM_PREFIX, serveMessage, serveStream } from './raft-messages.ts';
+import { serveSnapshot } from './raft-snapshot.ts';
 
 type PeerCallHandler = (call: PeerCall) => Promise<void> | void;
 
 const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallHandler>([
-  ['/raft', answerMessage],
-  [SNAPSHOT_PATH.bbolt, (call) => answerSnapshot(call, 'bbolt')],
-  [SNAPSHOT_PATH.rows, (call) => answerSnapshot(call, 'rows')],
-  ['/raft/probing', answerProbe],
-  ['/members', answerMembers],
-  ['/members/hashkv', answerHashKv],
-  ['/leases', answerLeaseKeepAlive],
-  ['/leases/internal', answerLeaseTimeToLive],
-  ['/downgrade/enabled', answerDowngradeEnabled],
+  ['/raft', serveMessage],
+  [SNAPSHOT_PATH.bbolt, (call) => serveSnapshot(call, 'bbolt')],
+  [SNAPSHOT_PATH.rows, (call) => serveSnapshot(call, 'rows')],
+  ['/raft/probing', serveProbe],
+  ['/members', serveMembers],
+  ['/members/hashkv', serveHashKv],
+  ['/leases', serveLeaseKeepAlive],
+  ['/leases/internal', serveLeaseTimeToLive],
+  ['/downgrade/enabled', serveDowngradeEnabled],
   [
     '/version',
     ({ request, response, services }) => {
@@ -34,7 +34,7 @@ const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallH
   ],
 ]);
 
-/** Answers one request; a listener for the `request` event of `node:http`. */
+/** Returns the listener for the `request` event of the peer port's HTTP server. */
 export function peerHttpHandler(ports: PeerHandlerPorts): RequestListener {
   return (request, response) => {
     const url = requestUrl(request);
@@ -42,41 +42,41 @@ export function peerHttpHandler(ports: PeerHandlerPorts): RequestListener {
       sendText(response, 400, '400 Bad Request');
       return;
     }
-    void answer({ ...ports, request, response, path: url.pathname });
+    void dispatch({ ...ports, request, response, path: url.pathname });
   };
 }
 
-async function answer(call: PeerCall): Promise<void> {
+async function dispatch(call: PeerCall): Promise<void> {
   const { request, response, path, transport, onHandlerError } = call;
   try {
     await handlerOf(path)(call);
   } catch (error) {
     response.destroy();
-    if (isBrokenOff(request, error)) {
+    if (isAbortedByPeer(request, error)) {
       const fields = { path, error: reasonOf(error) };
-      transport.quietLog.warn('failed to read a peer request', fields);
+      transport.boundedLog.warn('failed to read a peer request', fields);
     } else {
       onHandlerError(error, path);
     }
   }
 }
 
-/** Whether an answer failed because the peer broke its request off, which is no bug of ours. */
-function isBrokenOff(request: IncomingMessage, error: unknown): boolean {
+/** Whether a handler failed because the peer aborted its request, rather than because of a bug. */
+function isAbortedByPeer(request: IncomingMessage, error: unknown): boolean {
   return !request.complete && !(error instanceof InvariantError);
 }
 
 function handlerOf(path: string): PeerCallHandler {
   const handler = HANDLERS.get(path);
   if (handler !== undefined) return handler;
-  if (path.startsWith(STREAM_PREFIX)) return answerStream;
-  if (path.startsWith(PROMOTE_PREFIX)) return answerPromote;
+  if (path.startsWith(STREAM_PREFIX)) return serveStream;
+  if (path.startsWith(PROMOTE_PREFIX)) return servePromote;
   if (path.startsWith(EXTENSION_PREFIX)) return serveExtensionRpc;
   return ({ response }) => sendText(response, 404, '404 page not found\n');
 }
 
-/** `GET /raft/probing`: says that this member is there, and its time. */
-function answerProbe({ response, clock }: PeerCall): void {
+/** `GET /raft/probing`: reports that this member is alive, and its wall clock time. */
+function serveProbe({ response, clock }: PeerCall): void {
   const now = new Date(clock.wallMs()).toISOString();
   const body = `{"OK":true,"Now":"${now}"}\n`;
   response.setHeader('Content-Type', 'text/plain; charset=utf-8');

@@ -1,4 +1,4 @@
-/** The services of a member that its peer port offers to other members, besides raft. */
+/** The member's services, other than raft, that the peer port exposes to other members. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
 import type { Store } from '../../../mvcc/index.ts';
@@ -15,17 +15,17 @@ export interface PeerServices {
   readonly hashes: PeerHashes;
   readonly leases: PeerLeases;
   /**
-   * Answers `/downgrade/enabled` after a linearizable read; rejects when that fails. A member that
-   * joins and is told `true` only starts if the cluster's version is the one above its own.
+   * Serves `/downgrade/enabled` after a linearizable read, and rejects if the read fails. A joining
+   * member that receives `true` starts only if the cluster version is one minor above its own.
    */
   readonly downgradeEnabled: () => Promise<boolean>;
 }
 
 export interface PeerMembership {
-  /** All members, sorted by id. */
+  /** All members, sorted by ID. */
   members(): readonly ClusterMember[];
   /**
-   * Makes a learner a voter, which only a leader can; resolves with the members as they are then.
+   * Promotes a learner, which only the leader can do, and resolves with the resulting membership.
    * Rejects with MEMBERSHIP_ID_NOT_FOUND, MEMBERSHIP_NOT_LEARNER, SERVER_LEARNER_NOT_READY, or any
    * other error.
    *
@@ -35,7 +35,7 @@ export interface PeerMembership {
   promote(id: MemberId): Promise<readonly ClusterMember[]>;
 }
 
-/** Hashes of the key space, for the corruption checks of other members. */
+/** KV hashes, for the corruption checks of other members. */
 export interface PeerHashes {
   /**
    * The hash at a revision, 0 for the current one. Rejects with MVCC_COMPACTED or
@@ -44,12 +44,12 @@ export interface PeerHashes {
   hashAt(revision: number): Promise<PeerHash>;
 }
 
-/** The leases of the leader, whom other members ask for their clients. */
+/** The leader's lease operations, to which followers forward their clients' requests. */
 export interface PeerLeases {
   /**
-   * Resolves when this member has applied all entries that are committed now. A leader that was
-   * paused first finds out whether it still leads: by its own clock, leases that its successor has
-   * renewed are expired. Rejects with a ServerError.
+   * Resolves when this member has applied all entries that are currently committed. A leader that
+   * was paused first confirms its leadership: otherwise it would treat leases that its successor
+   * has renewed as expired. Rejects with a ServerError.
    */
   whenApplied(): Promise<void>;
   /**
@@ -58,14 +58,14 @@ export interface PeerLeases {
    */
   renew(id: LeaseId): Promise<number>;
   /**
-   * The time that a lease has left, and its keys; undefined if there is none. Throws
+   * The remaining TTL and the keys of a lease; undefined if the lease does not exist. Throws
    * LEASE_NOT_PRIMARY.
    */
   timeToLive(id: LeaseId, options: { withKeys: boolean }): LeaseInfo | undefined;
   readonly visitKeys: Store['visitKeys'];
 }
 
-/** The services of a member of this process. */
+/** Implements the peer services for a local member. */
 export function memberServices(member: MemberView, version: VersionView): PeerServices {
   const { clock, reconfiguration } = member;
   return {
@@ -97,8 +97,9 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
       timeToLive: (id, { withKeys }) => member.lessor.timeToLive(id, clock.monotonicMs(), withKeys),
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
-    // Always false, after the read. With `true`, members of etcd 3.5 could join only before the
-    // cluster's version is down, and the log would then end them (docs/decisions/0007).
+    // Always false, after the read. With `true`, etcd 3.5 members could join only before the
+    // cluster version is lowered, and would then exit while replaying the raft log
+    // (docs/decisions/0007).
     downgradeEnabled: () =>
       new Promise((resolve, reject) => {
         member.linearizable({ run: () => resolve(false), fail: reject });
@@ -108,7 +109,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
 
 async function hashAt(member: MemberView, revision: number): Promise<PeerHash> {
   const hashed = await member.store.hashKv(revision).catch((error: unknown) => {
-    // The member cannot read its own state, so it must end; the peer is not to blame.
+    // A failure to read the local backend is fatal for this member, and not the peer's fault.
     if (isFatal(error)) member.fatal(error);
     throw error;
   });

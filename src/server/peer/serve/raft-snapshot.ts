@@ -1,4 +1,4 @@
-/** Receives a snapshot message and, after it, the database that belongs to it. */
+/** Receives a snapshot: a MsgSnap, followed by its database. */
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
@@ -10,30 +10,28 @@ import type { PeerCounters } from '../peer-meters.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';
 import { takeMessage } from '../wire/message-stream.ts';
 import type { PeerCall } from './peer-call.ts';
-import { bodyChunks, refuseRest } from './request-body.ts';
-import { addSender, isOfOurCluster } from './request-checks.ts';
+import { bodyChunks, closeAfterResponse } from './request-body.ts';
+import { addSender, checkClusterCompatibility } from './request-checks.ts';
 
-/**
- * Longest snapshot message. It holds the members, not the database, whose length has no limit here.
- */
+/** Maximum size of the MsgSnap, which holds the membership. The database is not limited here. */
 export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 64 * 1024 * 1024;
-/** Snapshots that can come in at a time; a further one is answered with 503. */
+/** Maximum number of concurrent incoming snapshots. Another one gets 503. */
 export const SNAPSHOTS_RECEIVING_MAX = 4;
 
 interface ReceivedHead {
   readonly message: Message;
-  /** The beginning of the database, as far as it came together with the message. */
+  /** The first bytes of the database, which were read together with the message. */
   readonly rest: Uint8Array;
 }
 
-export async function answerSnapshot(call: PeerCall, format: SnapshotFormat): Promise<void> {
+export async function serveSnapshot(call: PeerCall, format: SnapshotFormat): Promise<void> {
   const { request, response, transport } = call;
   if (format === 'rows' && request.method === 'GET') {
     response.writeHead(204).end();
     return;
   }
   const unknown = transport.meters.unknownSender;
-  if (!allowMethod(request, response, 'POST') || !isOfOurCluster(call)) {
+  if (!allowMethod(request, response, 'POST') || !checkClusterCompatibility(call)) {
     unknown.snapshotsReceived.failed++;
     return;
   }
@@ -42,28 +40,28 @@ export async function answerSnapshot(call: PeerCall, format: SnapshotFormat): Pr
   const head = await readHead(chunks);
   if (head instanceof PeerError) {
     unknown.snapshotsReceived.failed++;
-    refuse(call, 400, `failed to decode raft message (${head.message})`);
+    reject(call, 400, `failed to decode raft message (${head.message})`);
     return;
   }
   const { message } = head;
   const counters = transport.countersOf(message.from);
   if (message.type !== MessageType.MsgSnap || message.snapshot === undefined) {
     counters.snapshotsReceived.failed++;
-    refuse(call, 400, 'wrong raft message type');
+    reject(call, 400, 'wrong raft message type');
   } else if (transport.meters.snapshotsReceiving >= SNAPSHOTS_RECEIVING_MAX) {
     counters.snapshotsReceived.failed++;
-    refuse(call, 503, 'too many snapshots');
+    reject(call, 503, 'too many snapshots');
   } else {
-    counters.snapshotsReceived.underWay++;
+    counters.snapshotsReceived.inFlight++;
     try {
       await save(call, message, restOfBody(head.rest, chunks, counters), format);
     } finally {
-      counters.snapshotsReceived.underWay--;
+      counters.snapshotsReceived.inFlight--;
     }
   }
 }
 
-/** Reads the message at the beginning of the body, or returns what is wrong with it. */
+/** Reads the message at the start of the body, or returns the error if it is invalid. */
 async function readHead(
   chunks: AsyncGenerator<Uint8Array, void, undefined>,
 ): Promise<ReceivedHead | PeerError> {
@@ -111,11 +109,11 @@ async function save(
   } catch (error) {
     const reason = reasonOf(error);
     counters.snapshotsReceived.failed++;
-    transport.quietLog.warn('failed to save incoming database snapshot', {
+    transport.boundedLog.warn('failed to save incoming database snapshot', {
       ...fieldsOf(call, message),
       error: reason,
     });
-    refuse(call, 500, `failed to save KV snapshot (${reason})`);
+    reject(call, 500, `failed to save KV snapshot (${reason})`);
     return;
   }
   const tookMs = clock.monotonicMs() - startMs;
@@ -126,10 +124,10 @@ async function save(
     'incoming-snapshot-size': humanBytes(bytes),
     'download-took': `${tookMs}ms`,
   });
-  const refusal = transport.inbox.post(message);
-  if (refusal !== undefined) {
+  const rejection = transport.inbox.post(message);
+  if (rejection !== undefined) {
     counters.snapshotsReceived.failed++;
-    refuse(call, 500, `failed to process raft message (${refusal})`);
+    reject(call, 500, `failed to process raft message (${rejection})`);
     return;
   }
   counters.snapshotsReceived.done++;
@@ -137,8 +135,8 @@ async function save(
   response.writeHead(204).end();
 }
 
-function refuse({ response }: PeerCall, status: number, reason: string): void {
-  refuseRest(response);
+function reject({ response }: PeerCall, status: number, reason: string): void {
+  closeAfterResponse(response);
   sendText(response, status, `${reason}\n`);
 }
 

@@ -1,4 +1,4 @@
-/** Reads the bodies of peers' requests, with limits for their length and for a silent sender. */
+/** Reads the bodies of peer requests, with a size limit and a read timeout. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -8,7 +8,7 @@ import { PeerError } from '../peer-error.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';
 import type { PeerCall } from './peer-call.ts';
 
-/** A request is cut off when nothing of its body has come for so long. */
+/** A request is aborted when no body bytes have arrived for this long. */
 export const BODY_READ_TIMEOUT_MS = 5000;
 
 interface BodyPorts {
@@ -17,8 +17,8 @@ interface BodyPorts {
 }
 
 /**
- * The chunks of a body. The time limit counts only while the next chunk is awaited, so the reader
- * may be slow. Throws the error that broke the connection.
+ * Yields the chunks of a body. The timeout runs only while a chunk is awaited, so the consumer may
+ * be slow. Throws if the connection fails.
  */
 export async function* bodyChunks(
   request: IncomingMessage,
@@ -26,13 +26,13 @@ export async function* bodyChunks(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks = request[Symbol.asyncIterator]() as AsyncIterator<Uint8Array, void>;
   for (;;) {
-    const next = await inTime(request, ports, chunks.next());
+    const next = await withReadTimeout(request, ports, chunks.next());
     if (next.done === true) return;
     yield next.value;
   }
 }
 
-async function inTime<T>(
+async function withReadTimeout<T>(
   request: IncomingMessage,
   ports: BodyPorts,
   awaited: Promise<T>,
@@ -47,17 +47,15 @@ async function inTime<T>(
   }
 }
 
-/**
- * The whole body; undefined when it is longer than `bytesMax`, which has been answered with 413.
- */
-export async function wholeBody(
+/** Reads the whole body. If it exceeds `bytesMax`, responds with 413 and returns undefined. */
+export async function readWholeBody(
   { request, response, clock, scheduler }: PeerCall,
   bytesMax: number,
 ): Promise<Uint8Array | undefined> {
   const queue = new ByteQueue();
   for await (const chunk of bodyChunks(request, { clock, scheduler })) {
     if (queue.length + chunk.length > bytesMax) {
-      refuseRest(response);
+      closeAfterResponse(response);
       sendText(response, 413, 'request body too large\n');
       return undefined;
     }
@@ -66,7 +64,7 @@ export async function wholeBody(
   return queue.take(queue.length);
 }
 
-/** Ends the connection with the answer, instead of reading the rest of the body. */
-export function refuseRest(response: ServerResponse): void {
+/** Closes the connection after the response, instead of reading the rest of the request body. */
+export function closeAfterResponse(response: ServerResponse): void {
   response.setHeader('Connection', 'close');
 }

@@ -1,4 +1,4 @@
-/** Reads the headers in which a peer says who it is, and refuses those we must not talk to. */
+/** Reads the headers that identify a peer, and rejects incompatible senders. */
 import type { IncomingMessage } from 'node:http';
 import type { MemberId } from '../../../base/ids.ts';
 import { hexId } from '../../cluster/member.ts';
@@ -7,13 +7,13 @@ import { headerVersion, isCompatible } from '../versions.ts';
 import type { PeerCall } from './peer-call.ts';
 
 /** The value of a header; undefined when it is missing or empty. */
-export function field(request: IncomingMessage, name: string): string | undefined {
+export function headerValue(request: IncomingMessage, name: string): string | undefined {
   const value = request.headers[name];
   const text = Array.isArray(value) ? value[0] : value;
   return text === '' ? undefined : text;
 }
 
-/** Reads an id as Go reads an unsigned 64-bit number in hex; undefined for any other text. */
+/** Parses a hex ID like Go's `strconv.ParseUint`; undefined if it is invalid. */
 export function parseId(text: string | undefined): MemberId | undefined {
   if (text === undefined || !/^[0-9a-fA-F]+$/.test(text)) return undefined;
   const id = BigInt(`0x${text}`);
@@ -21,31 +21,32 @@ export function parseId(text: string | undefined): MemberId | undefined {
 }
 
 /**
- * Whether the sender is of our cluster and of a version that can talk to ours; any other is
- * answered with 412. From here on, the answer names our cluster in a header.
+ * Checks the sender's version and cluster ID. On a mismatch, responds with 412 and returns false.
+ * Always sets the local cluster ID as a response header.
  */
-export function isOfOurCluster({ request, response, transport }: PeerCall): boolean {
+export function checkClusterCompatibility({ request, response, transport }: PeerCall): boolean {
   const { memberId, clusterId } = transport.identity;
   response.setHeader('X-Etcd-Cluster-Id', hexId(clusterId));
   const fields = {
     'local-member-id': hexId(memberId),
     'local-member-cluster-id': hexId(clusterId),
-    'remote-peer-server-name': field(request, 'x-server-from') ?? '',
-    'remote-peer-server-version': field(request, 'x-server-version') ?? '',
-    'remote-peer-server-minimum-cluster-version': field(request, 'x-min-cluster-version') ?? '',
+    'remote-peer-server-name': headerValue(request, 'x-server-from') ?? '',
+    'remote-peer-server-version': headerValue(request, 'x-server-version') ?? '',
+    'remote-peer-server-minimum-cluster-version':
+      headerValue(request, 'x-min-cluster-version') ?? '',
   };
-  const server = headerVersion(field(request, 'x-server-version'));
-  const minCluster = headerVersion(field(request, 'x-min-cluster-version'));
+  const server = headerVersion(headerValue(request, 'x-server-version'));
+  const minCluster = headerVersion(headerValue(request, 'x-min-cluster-version'));
   if (server === undefined || minCluster === undefined || !isCompatible(server, minCluster)) {
-    transport.quietLog.warn('failed version compatibility check', fields);
+    transport.boundedLog.warn('failed version compatibility check', fields);
     sendText(response, 412, 'incompatible version\n');
     return false;
   }
-  const theirs = field(request, 'x-etcd-cluster-id') ?? '';
-  if (theirs !== hexId(clusterId)) {
-    transport.quietLog.warn('request cluster ID mismatch', {
+  const remoteClusterId = headerValue(request, 'x-etcd-cluster-id') ?? '';
+  if (remoteClusterId !== hexId(clusterId)) {
+    transport.boundedLog.warn('request cluster ID mismatch', {
       ...fields,
-      'remote-peer-cluster-id': theirs,
+      'remote-peer-cluster-id': remoteClusterId,
     });
     sendText(response, 412, 'cluster ID mismatch\n');
     return false;
@@ -53,11 +54,9 @@ export function isOfOurCluster({ request, response, transport }: PeerCall): bool
   return true;
 }
 
-/**
- * Remembers the URLs that the sender gives, so that raft can answer it even if we do not know it.
- */
+/** Adds the sender as a remote, so that raft can respond even if it is not a known member. */
 export function addSender({ request, transport }: PeerCall): void {
-  const sender = parseId(field(request, 'x-server-from'));
-  const urls = field(request, 'x-peerurls');
+  const sender = parseId(headerValue(request, 'x-server-from'));
+  const urls = headerValue(request, 'x-peerurls');
   if (sender !== undefined && urls !== undefined) transport.addRemote(sender, urls.split(','));
 }

@@ -1,9 +1,9 @@
-/** The ports of a member with auto-rejoin that does not take part in raft yet. */
+/** Serves the listeners of a member with auto-rejoin before it takes part in raft. */
 import type { RequestListener } from 'node:http';
 import { sendText } from '../../http/answers.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 
-/** Responds to one request with what `respond` returns, if anything, and to all else with 503. */
+/** Serves the extension request `name` with the result of `respond`, if any. All else gets 503. */
 export function startingMemberHandler(
   name: 'report' | 'bootstrap',
   respond: () => string | undefined,
@@ -12,8 +12,8 @@ export function startingMemberHandler(
     request.resume();
     // The next request has to reach the handler of the running member.
     response.setHeader('Connection', 'close');
-    const isMeant = request.method === 'POST' && request.url === EXTENSION_PREFIX + name;
-    const text = isMeant ? respond() : undefined;
+    const isMatch = request.method === 'POST' && request.url === EXTENSION_PREFIX + name;
+    const text = isMatch ? respond() : undefined;
     if (text === undefined) sendText(response, 503, 'the member is starting\n');
     else sendText(response, 200, text);
   };

@@ -1,59 +1,59 @@
 /**
- * The stream of append messages, which etcd calls msgappv2. In steady replication each append
- * begins where the one before has ended. Both sides remember that place, so that only the entries
+ * The codec of etcd's msgappv2 stream. In steady replication, each MsgApp starts where the previous
+ * one ended. Both sides track that log position (term and index), so that only the entries
  * and the commit index need to be sent. A frame is one of these:
  *
  *     0                                                      heartbeat
- *     1 | count | count times (length | entry) | commit      entries behind the place
- *     2 | length | message                                   any append; sets the place
+ *     1 | count | count times (length | entry) | commit      entries after the position
+ *     2 | length | message                                   any MsgApp; sets the position
  *
- * The first number is one byte, all others are eight, big-endian. The place begins as term 0, index
- * 0.
+ * The frame type is one byte, and all other numbers are 64-bit big-endian. The initial position is
+ * term 0, index 0.
  */
 import { assert } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import { Entry, Message, MessageType } from '../../../pb/index.ts';
 import { PeerError } from '../peer-error.ts';
 import { ByteQueue } from './byte-queue.ts';
-import { EntryRuns } from './entry-runs.ts';
+import { EncodedEntriesCache } from './encoded-entries-cache.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 import { checkLength, decodeAs, FRAME_BYTES_MAX } from './message-bytes.ts';
 import { takeMessage } from './message-stream.ts';
 import type { StreamDecoder, StreamEncoder } from './stream-codec.ts';
 
 /**
- * Most entries in a frame; a frame that announces more ends its stream. No member comes near it: an
- * append has at most 1 MiB of entries, or a single larger one, and an entry takes at least six
- * bytes.
+ * Maximum number of entries in a frame; a larger count closes the stream. Valid frames stay far
+ * below it: a MsgApp has at most 1 MiB of entries, or a single larger one, and an entry takes at
+ * least six bytes.
  */
 export const FRAME_ENTRIES_MAX: number = 1 << 20;
 
 const Kind = { heartbeat: 0, entries: 1, message: 2 } as const;
 const U64_BYTES = 8;
 
-/** The last entry that went over this stream: the next append usually follows it. */
-interface Place {
+/** The position of the last entry sent on this stream. The next MsgApp usually follows it. */
+interface Position {
   term: Term;
   index: LogIndex;
 }
 
 export class AppendEncoder implements StreamEncoder {
-  readonly #place: Place = { term: 0, index: 0 };
-  readonly #runs: EntryRuns;
+  readonly #position: Position = { term: 0, index: 0 };
+  readonly #cache: EncodedEntriesCache;
 
-  /** `runs` may be shared with the streams of other peers. */
-  constructor(runs: EntryRuns = new EntryRuns()) {
-    this.#runs = runs;
+  /** `cache` may be shared with the streams to other peers. */
+  constructor(cache: EncodedEntriesCache = new EncodedEntriesCache()) {
+    this.#cache = cache;
   }
 
   encode(append: Message, to: FrameBuffer): void {
     assert(append.type === MessageType.MsgApp, 'the append stream carries appends');
-    if (this.#isNext(append)) {
-      this.#entries(append, to);
+    if (this.#isContinuation(append)) {
+      this.#encodeEntriesFrame(append, to);
     } else {
       to.byte(Kind.message);
       to.delimited(Message.encode(append));
-      setPlace(this.#place, append);
+      updatePosition(this.#position, append);
     }
   }
 
@@ -61,25 +61,25 @@ export class AppendEncoder implements StreamEncoder {
     to.byte(Kind.heartbeat);
   }
 
-  #isNext({ index, logTerm, term }: Message): boolean {
-    return index === this.#place.index && logTerm === this.#place.term && logTerm === term;
+  #isContinuation({ index, logTerm, term }: Message): boolean {
+    return index === this.#position.index && logTerm === this.#position.term && logTerm === term;
   }
 
-  #entries({ entries, commit }: Message, to: FrameBuffer): void {
+  #encodeEntriesFrame({ entries, commit }: Message, to: FrameBuffer): void {
     to.byte(Kind.entries);
     to.u64(entries.length);
-    to.raw(this.#runs.encoded(entries));
+    to.raw(this.#cache.encode(entries));
     to.u64(commit);
-    this.#place.index += entries.length;
+    this.#position.index += entries.length;
   }
 }
 
-/** A frame of entries of which only a part has come. */
-interface OpenFrame {
+/** An entries frame that has been only partly received. */
+interface PartialFrame {
   readonly entries: Entry[];
-  /** The number of entries that the frame has in all. */
+  /** The total number of entries in the frame. */
   readonly count: number;
-  /** The length of the entries that have come. */
+  /** The size of the entries received so far. */
   bytes: number;
 }
 
@@ -87,12 +87,10 @@ export class AppendDecoder implements StreamDecoder {
   readonly #queue = new ByteQueue();
   readonly #local: MemberId;
   readonly #remote: MemberId;
-  readonly #place: Place = { term: 0, index: 0 };
-  #open: OpenFrame | undefined;
+  readonly #position: Position = { term: 0, index: 0 };
+  #partial: PartialFrame | undefined;
 
-  /**
-   * `remote` sends to `local`. Frames of entries do not say so, but the decoded messages have to.
-   */
+  /** `remote` sends to `local`. Entries frames omit both IDs, so the decoder fills them in. */
   constructor(local: MemberId, remote: MemberId) {
     this.#local = local;
     this.#remote = remote;
@@ -102,13 +100,16 @@ export class AppendDecoder implements StreamDecoder {
     this.#queue.push(chunk);
     const messages: Message[] = [];
     for (;;) {
-      const next = this.#open === undefined ? this.#frame() : this.#rest(this.#open);
+      const next =
+        this.#partial === undefined
+          ? this.#decodeFrame()
+          : this.#continueEntriesFrame(this.#partial);
       if (next === 'incomplete') return messages;
       if (next !== 'continue') messages.push(next);
     }
   }
 
-  #frame(): Message | 'continue' | 'incomplete' {
+  #decodeFrame(): Message | 'continue' | 'incomplete' {
     const queue = this.#queue;
     if (queue.length === 0) return 'incomplete';
     const kind = queue.byteAt(0);
@@ -117,15 +118,15 @@ export class AppendDecoder implements StreamDecoder {
         queue.skip(1);
         return 'continue';
       case Kind.entries:
-        return this.#openFrame();
+        return this.#beginEntriesFrame();
       case Kind.message:
-        return this.#message();
+        return this.#decodeMessageFrame();
       default:
         throw new PeerError('PEER_MALFORMED', `failed to parse type ${kind} in msgappv2 stream`);
     }
   }
 
-  #openFrame(): 'continue' | 'incomplete' {
+  #beginEntriesFrame(): 'continue' | 'incomplete' {
     if (this.#queue.length < 1 + U64_BYTES) return 'incomplete';
     const count = this.#queue.u64At(1);
     if (count > FRAME_ENTRIES_MAX) {
@@ -135,40 +136,40 @@ export class AppendDecoder implements StreamDecoder {
       );
     }
     this.#queue.skip(1 + U64_BYTES);
-    this.#open = { entries: [], count, bytes: 0 };
+    this.#partial = { entries: [], count, bytes: 0 };
     return 'continue';
   }
 
-  #rest(open: OpenFrame): Message | 'incomplete' {
+  #continueEntriesFrame(partial: PartialFrame): Message | 'incomplete' {
     const queue = this.#queue;
-    this.#takeEntries(open);
-    if (open.entries.length < open.count || queue.length < U64_BYTES) return 'incomplete';
+    this.#takeEntries(partial);
+    if (partial.entries.length < partial.count || queue.length < U64_BYTES) return 'incomplete';
     const commit = saturated(queue.u64At(0));
     queue.skip(U64_BYTES);
-    this.#open = undefined;
-    return this.#append(open.entries, commit);
+    this.#partial = undefined;
+    return this.#buildAppend(partial.entries, commit);
   }
 
-  /** Decodes the entries that have come whole. They share one piece of memory, copied at once. */
-  #takeEntries(open: OpenFrame): void {
+  /** Decodes the entries that are complete. They share one buffer, which takes a single copy. */
+  #takeEntries(partial: PartialFrame): void {
     const queue = this.#queue;
-    const ends = this.#wholeEntries(open);
-    const run = queue.take(ends.at(-1) ?? 0);
+    const ends = this.#completeEntryEnds(partial);
+    const batch = queue.take(ends.at(-1) ?? 0);
     let start = 0;
     for (const end of ends) {
-      open.entries.push(decodeAs(Entry, run, start + U64_BYTES, end));
+      partial.entries.push(decodeAs(Entry, batch, start + U64_BYTES, end));
       start = end;
     }
-    open.bytes += start - ends.length * U64_BYTES;
-    const isNextAnnounced = open.entries.length < open.count && queue.length >= U64_BYTES;
-    if (isNextAnnounced) checkLength(open.bytes + queue.u64At(0), FRAME_BYTES_MAX);
+    partial.bytes += start - ends.length * U64_BYTES;
+    const hasNextLength = partial.entries.length < partial.count && queue.length >= U64_BYTES;
+    if (hasNextLength) checkLength(partial.bytes + queue.u64At(0), FRAME_BYTES_MAX);
   }
 
   /**
-   * The ends, in the queue, of the next entries: up to the first one that is not whole, or too
-   * long.
+   * The end offsets of the next entries in the queue, up to the first that is incomplete or exceeds
+   * the frame size limit.
    */
-  #wholeEntries({ entries, count, bytes }: OpenFrame): number[] {
+  #completeEntryEnds({ entries, count, bytes }: PartialFrame): number[] {
     const queue = this.#queue;
     const ends: number[] = [];
     let end = 0;
@@ -182,9 +183,9 @@ export class AppendDecoder implements StreamDecoder {
     return ends;
   }
 
-  #append(entries: Entry[], commit: LogIndex): Message {
-    const { term, index } = this.#place;
-    this.#place.index = saturated(index + entries.length);
+  #buildAppend(entries: Entry[], commit: LogIndex): Message {
+    const { term, index } = this.#position;
+    this.#position.index = saturated(index + entries.length);
     return Message.create({
       type: MessageType.MsgApp,
       from: this.#remote,
@@ -197,7 +198,7 @@ export class AppendDecoder implements StreamDecoder {
     });
   }
 
-  #message(): Message | 'incomplete' {
+  #decodeMessageFrame(): Message | 'incomplete' {
     const { length } = this.#queue;
     if (length < 1 + U64_BYTES) return 'incomplete';
     const bytes = this.#queue.u64At(1);
@@ -206,17 +207,17 @@ export class AppendDecoder implements StreamDecoder {
     this.#queue.skip(1);
     const message = takeMessage(this.#queue);
     assert(message !== undefined, 'the message is whole');
-    setPlace(this.#place, message);
+    updatePosition(this.#position, message);
     return message;
   }
 }
 
-/** Limits a counter to 2^53 - 1, the highest one that a `number` holds exactly. */
+/** Clamps a counter to 2^53 - 1, the largest safe integer. */
 function saturated(value: number): LogIndex {
   return Math.min(value, Number.MAX_SAFE_INTEGER);
 }
 
-function setPlace(place: Place, { term, index, entries }: Message): void {
-  place.term = term;
-  place.index = entries.at(-1)?.index ?? index;
+function updatePosition(position: Position, { term, index, entries }: Message): void {
+  position.term = term;
+  position.index = entries.at(-1)?.index ?? index;
 }

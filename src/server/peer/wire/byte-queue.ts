@@ -1,7 +1,6 @@
 /**
- * Collects bytes that come in, to be taken out in other portions. Memory grows with the bytes that
- * have come, never with a length that a sender claims, and tiny chunks cost no more than large
- * ones.
+ * A FIFO buffer of received bytes. Memory grows with the bytes received, never with a length that
+ * the sender claims, and there is no per-chunk overhead.
  */
 import { assert } from '../../../base/assert.ts';
 import { readU64Be } from '../../../base/bytes.ts';
@@ -12,7 +11,7 @@ const KEPT_BYTES_MAX = 1 << 20;
 
 export class ByteQueue {
   #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
-  /** The waiting bytes are `buffer[start, end)`. */
+  /** The queued bytes are `buffer[start, end)`. */
   #start = 0;
   #end = 0;
 
@@ -27,13 +26,13 @@ export class ByteQueue {
     this.#end += chunk.length;
   }
 
-  /** The waiting byte at a position, without taking it; 0 is the next one. */
+  /** Peeks at the byte at offset `at` from the front of the queue. */
   byteAt(at: number): number {
     assert(at < this.length, 'a byte that has come');
     return this.#buffer[this.#start + at] as number;
   }
 
-  /** The big-endian number in the 8 waiting bytes from `at` on. It is not exact from 2^53 on. */
+  /** Peeks at the 64-bit big-endian number at offset `at`. Values from 2^53 up lose precision. */
   u64At(at: number): number {
     assert(at + 8 <= this.length, 'bytes that have come');
     return readU64Be(this.#buffer, this.#start + at);
@@ -48,7 +47,7 @@ export class ByteQueue {
     if (this.#buffer.length > KEPT_BYTES_MAX) this.#buffer = new Uint8Array(INITIAL_BYTES);
   }
 
-  /** Takes the next `count` bytes, as a copy. */
+  /** Removes the next `count` bytes, and returns a copy of them. */
   take(count: number): Uint8Array {
     const bytes = this.#buffer.slice(this.#start, this.#start + count);
     this.skip(count);
@@ -64,8 +63,8 @@ export class ByteQueue {
   #reserve(count: number): void {
     if (this.#end + count <= this.#buffer.length) return;
     const needed = this.length + count;
-    const isRoomy = needed * 2 <= this.#buffer.length;
-    const grown = isRoomy
+    const canReuse = needed * 2 <= this.#buffer.length;
+    const grown = canReuse
       ? this.#buffer
       : new Uint8Array(Math.max(needed, Math.min(this.#buffer.length * 2, 2 * needed)));
     grown.set(this.#buffer.subarray(this.#start, this.#end));

@@ -1,4 +1,4 @@
-/** Collects the frames of a stream one behind the other, so that they leave in one write. */
+/** Concatenates the frames of a stream, so that they are sent in one write. */
 import { EMPTY_BYTES, writeU64Be } from '../../../base/bytes.ts';
 
 const INITIAL_BYTES = 16_384;
@@ -16,27 +16,27 @@ export class FrameBuffer {
     this.#buffer[this.#length++] = value;
   }
 
-  /** Adds a number, as eight bytes, big-endian. */
+  /** Appends a 64-bit big-endian number. */
   u64(value: number): void {
     this.#reserve(8);
     writeU64Be(this.#buffer, this.#length, value);
     this.#length += 8;
   }
 
-  /** Adds bytes behind their length. */
+  /** Appends bytes with a 64-bit length prefix. */
   delimited(bytes: Uint8Array): void {
     this.u64(bytes.length);
     this.raw(bytes);
   }
 
-  /** Adds bytes as they are. */
+  /** Appends bytes without a prefix. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
   }
 
-  /** Returns all that was added, which never changes again: further frames lie behind it. */
+  /** Removes and returns the buffered frames. Later frames never overwrite the returned bytes. */
   take(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
     const isLong = this.#length > INITIAL_BYTES;

@@ -1,10 +1,10 @@
-/** Decodes messages of peers, and limits their length. */
+/** Decodes messages from peers, and enforces their size limit. */
 import { Message, type MessageCodec, MessageType, Reader, WireError } from '../../../pb/index.ts';
 import { PeerError } from '../peer-error.ts';
 
 /**
- * Longest frame, as in etcd; a longer one ends its stream. Entries of an append usually have 1 MiB
- * together, but a single one may be as long as the sender's `--max-request-bytes` allows.
+ * Maximum frame size, as in etcd; a larger frame closes the stream. The entries of a MsgApp usually
+ * total at most 1 MiB, but a single entry can be as large as the sender's `--max-request-bytes`.
  */
 export const FRAME_BYTES_MAX: number = 512 * 1024 * 1024;
 
@@ -33,7 +33,7 @@ export function decodeAs<T>(
   }
 }
 
-/** The heartbeat of a stream without traffic: a raft heartbeat from member 0 to member 0. */
+/** Keeps an idle stream alive, as in etcd: a MsgHeartbeat from member 0 to member 0. */
 export const LINK_HEARTBEAT: Message = Message.create({ type: MessageType.MsgHeartbeat });
 
 export function isLinkHeartbeat({ type, from, to }: Message): boolean {

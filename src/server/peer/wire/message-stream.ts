@@ -1,4 +1,4 @@
-/** The stream for messages of all types: each one encoded, behind its length in eight bytes. */
+/** The codec of the stream for all message types. Each message has a 64-bit length prefix. */
 import { encodeBrief, Message } from '../../../pb/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
@@ -30,8 +30,8 @@ export class MessageDecoder implements StreamDecoder {
 }
 
 /**
- * Takes the first message out of the queue; undefined until it is whole. Throws PEER_TOO_LARGE or
- * PEER_MALFORMED.
+ * Removes and decodes the first message in the queue; undefined while it is incomplete. Throws
+ * PEER_TOO_LARGE or PEER_MALFORMED.
  */
 export function takeMessage(queue: ByteQueue, bytesMax?: number): Message | undefined {
   if (queue.length < LENGTH_BYTES) return undefined;

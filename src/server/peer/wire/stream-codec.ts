@@ -2,28 +2,28 @@
 import type { Message } from '../../../pb/index.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 
-/** `msgapp` carries append messages alone, in a short form; `message` can carry every type. */
+/** `msgapp` carries only MsgApp, in a compact encoding; `message` carries any type. */
 export type StreamKind = 'msgapp' | 'message';
 
 export const STREAM_KINDS: readonly StreamKind[] = ['msgapp', 'message'];
 
-/** The names that etcd's log lines have for the streams. */
+/** The names of the streams in etcd's log messages. */
 export const STREAM_NAME: Readonly<Record<StreamKind, string>> = {
   msgapp: 'stream MsgApp v2',
   message: 'stream Message',
 };
 
-/** Writes one stream from its first byte on: its messages may depend on earlier ones. */
+/** Encodes one stream from its start. It is stateful: a frame may depend on earlier frames. */
 export interface StreamEncoder {
   encode(message: Message, to: FrameBuffer): void;
   heartbeat(to: FrameBuffer): void;
 }
 
-/** Reads one stream from its first byte on. */
+/** Decodes one stream from its start. */
 export interface StreamDecoder {
   /**
-   * The messages that `chunk` completes, without heartbeats. They do not share its memory. Throws
-   * {@link PeerError}, and then the stream has to end.
+   * Returns the messages that `chunk` completes, without link heartbeats. They do not share memory
+   * with `chunk`. Throws {@link PeerError}, after which the stream must be closed.
    */
   decode(chunk: Uint8Array): Message[];
 }

@@ -39,7 +39,7 @@ describe('peer series', () => {
     });
     peer.roundTripSeconds.observe(0.001);
     for (const [at, snapshots] of [peer.snapshotsSent, peer.snapshotsReceived].entries()) {
-      Object.assign(snapshots, { done: 10 + at, failed: 20 + at, underWay: 30 + at });
+      Object.assign(snapshots, { done: 10 + at, failed: 20 + at, inFlight: 30 + at });
       snapshots.seconds.observe(1);
     }
     meters.of(0xdn);

@@ -65,7 +65,7 @@ describe('http peer transport', () => {
     const b = await start(B);
     a.transport.addPeer(B, [b.url]);
     b.transport.addPeer(A, [a.url]);
-    // A dial is refused until the other member knows us, and is then repeated.
+    // A dial is rejected, and retried, until the other member has added this peer.
     const established = (member: TestMember): number =>
       member.logger.lines.filter((line) => line.message.startsWith('established')).length;
     await until(() => {
@@ -89,9 +89,9 @@ describe('http peer transport', () => {
     return types.size === 2;
   }
 
-  /** Starts a server that is not a member; `answer` handles its requests. Returns its URL. */
-  async function strange(answer: Parameters<typeof createServer>[1]): Promise<string> {
-    const server: Server = createServer(answer ?? (() => undefined));
+  /** Starts a plain HTTP server that stands in for a peer, and returns its URL. */
+  async function startFakePeer(listener: Parameters<typeof createServer>[1]): Promise<string> {
+    const server: Server = createServer(listener ?? (() => undefined));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     others.push({
@@ -103,7 +103,7 @@ describe('http peer transport', () => {
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  it('two members -> messages go both ways, whole and in order', async () => {
+  it('two members -> messages arrive in both directions, intact and in order', async () => {
     const [a, b] = await pair();
     const entries = [Entry.create({ index: 5, term: 1, data: Uint8Array.of(1, 2, 3) })];
     const appends = [4, 5, 6].map((index) =>
@@ -121,10 +121,10 @@ describe('http peer transport', () => {
     assert.ok(counters.sentBytes > 0 && counters.receivedBytes > 0 && counters.isActive);
   });
 
-  it('several append answers in one batch -> the last one for each member is sent', async () => {
+  it('several MsgAppResp in one batch -> only the last for each receiver is sent', async () => {
     const [a, b] = await pair();
-    const answers = [1, 2, 3].map((index) => message(MessageType.MsgAppResp, A, B, { index }));
-    a.transport.send([...answers, message(MessageType.MsgHeartbeatResp, A, B)]);
+    const responses = [1, 2, 3].map((index) => message(MessageType.MsgAppResp, A, B, { index }));
+    a.transport.send([...responses, message(MessageType.MsgHeartbeatResp, A, B)]);
     await until(() => b.events.messages.length === 2, 'both');
     assert.deepEqual(
       b.events.messages.map(({ type, index }) => [type, index]),
@@ -135,7 +135,7 @@ describe('http peer transport', () => {
     );
   });
 
-  it('from a removed member, or for somebody else -> raft never sees it (PEER-I8)', async () => {
+  it('a message from a removed member, or to another member -> never reaches raft (PEER-I8)', async () => {
     const [a, b] = await pair();
     removed.add(77n);
     a.transport.send([
@@ -156,9 +156,9 @@ describe('http peer transport', () => {
     assert.ok(warned.includes('rejected Raft message to mismatch member'));
   });
 
-  it('a peer without streams -> posts, so many at a time; then drops, told later (PEER-I3)', async () => {
+  it('no streams -> bounded POSTs; overflow is dropped and reported in a later turn (PEER-I3)', async () => {
     const posts: IncomingMessage[] = [];
-    const url = await strange((request, response) => {
+    const url = await startFakePeer((request, response) => {
       if (request.method === 'GET') response.writeHead(404).end();
       else posts.push(request);
     });
@@ -179,10 +179,10 @@ describe('http peer transport', () => {
     assert.equal(dropped.length, 1, 'and one line a second');
   });
 
-  it('a post -> headers and body of a real member', async () => {
+  it('a pipeline POST -> has the same headers and body as etcd sends', async () => {
     const heads: IncomingMessage['headers'][] = [];
     const bodies: Buffer[] = [];
-    const url = await strange((request, response) => {
+    const url = await startFakePeer((request, response) => {
       if (request.method === 'GET') {
         response.writeHead(404).end();
         return;
@@ -204,37 +204,40 @@ describe('http peer transport', () => {
       .map((name) => (name ?? '').toLowerCase())
       // Go's client adds these two by itself.
       .filter((name) => name !== 'user-agent' && name !== 'accept-encoding');
-    const told = Object.keys(heads[0] ?? {}).filter((name) => name !== 'connection');
-    assert.deepEqual(told.sort(), expected.sort());
+    const actual = Object.keys(heads[0] ?? {}).filter((name) => name !== 'connection');
+    assert.deepEqual(actual.sort(), expected.sort());
     assert.equal(heads[0]?.['x-server-from'], 'a');
     assert.equal(heads[0]?.['x-peerurls'], a.url);
   });
 
-  it('a peer that is away -> dialled every 100 ms, URL after URL (PEER-I5)', async () => {
-    const asked: string[] = [];
-    const answer = (name: string) => (request: IncomingMessage) => {
-      asked.push(`${name} ${request.url?.split('/')[3] ?? ''}`);
+  it('an unreachable peer -> redialled every 100 ms, rotating through its URLs (PEER-I5)', async () => {
+    const dials: string[] = [];
+    const listener = (name: string) => (request: IncomingMessage) => {
+      dials.push(`${name} ${request.url?.split('/')[3] ?? ''}`);
       request.socket.destroy();
     };
-    const urls = [await strange(answer('first')), await strange(answer('second'))].sort();
+    const urls = [
+      await startFakePeer(listener('first')),
+      await startFakePeer(listener('second')),
+    ].sort();
     const a = await start(A);
     a.transport.addPeer(B, urls);
-    await until(() => asked.length === 2, 'the first dials');
+    await until(() => dials.length === 2, 'the first dials');
     const failures = (): number =>
       a.logger.lines.filter(({ message: text }) => text === 'peer deactivated again').length;
     await until(() => failures() === 2, 'their failures');
     time.advance(DIAL_RETRY_MS - 1);
     await settled();
     await settled();
-    assert.equal(asked.length, 2);
+    assert.equal(dials.length, 2);
     time.advance(1);
-    await until(() => asked.length === 4, 'the next dials');
-    assert.equal(new Set(asked.map((line) => line.split(' ')[0])).size, 2, 'of the other URL');
+    await until(() => dials.length === 4, 'the next dials');
+    assert.equal(new Set(dials.map((line) => line.split(' ')[0])).size, 2, 'of the other URL');
   });
 
-  it('a stream on which nothing comes -> lost after 5 s and dialled again (PEER-I5)', async () => {
+  it('a silent stream -> times out after 5 s and is redialled (PEER-I5)', async () => {
     let streams = 0;
-    const url = await strange((request, response) => {
+    const url = await startFakePeer((request, response) => {
       if (request.url?.startsWith('/raft/stream/') !== true) return;
       streams++;
       response.writeHead(200, { 'X-Server-Version': '3.6.14' });
@@ -255,10 +258,10 @@ describe('http peer transport', () => {
     assert.ok(established() >= 1);
   });
 
-  it('a post fails after the streams are back -> active again with their next bytes (PEER-I9)', async () => {
+  it('a POST fails after the streams reconnect -> their next bytes reactivate the peer (PEER-I9)', async () => {
     const posts: IncomingMessage[] = [];
     const streams = new Map<string | undefined, ServerResponse>();
-    const url = await strange((request, response) => {
+    const url = await startFakePeer((request, response) => {
       if (request.method === 'POST') posts.push(request);
       else if (request.url?.startsWith('/raft/stream/') === true) {
         response.writeHead(200, { 'X-Server-Version': '3.6.0' }).flushHeaders();
@@ -273,13 +276,13 @@ describe('http peer transport', () => {
     await until(() => posts.length === 1 && established().length === 2, 'a post and both streams');
     posts[0]?.socket.destroy();
     await until(() => a.transport.activeSince(B) === undefined, 'the post fails');
-    // The heartbeat of a stream of appends.
+    // The link heartbeat of the msgappv2 stream.
     streams.get('msgapp')?.write(Uint8Array.of(0));
     await until(() => a.transport.activeSince(B) !== undefined, 'the peer is active');
   });
 
-  it('bytes that are no message -> the stream ends with a reason', async () => {
-    const url = await strange((request, response) => {
+  it('undecodable bytes -> the stream is closed, and the reason is logged', async () => {
+    const url = await startFakePeer((request, response) => {
       if (request.url?.startsWith('/raft/stream/') !== true) return;
       response.writeHead(200, { 'X-Server-Version': '3.6.14' });
       response.write(Buffer.alloc(9, 0xff));
@@ -295,7 +298,7 @@ describe('http peer transport', () => {
     await until(lost, 'the line in the log');
   });
 
-  for (const [status, text, said] of [
+  for (const [status, text, logMessage] of [
     [
       412,
       'cluster ID mismatch\n',
@@ -307,14 +310,15 @@ describe('http peer transport', () => {
       'request sent was ignored by remote peer due to server version incompatibility',
     ],
   ] as const) {
-    it(`${status} ${text.trim()} -> said in the log, once a second`, async () => {
-      const url = await strange((_, response) => {
+    it(`${status} ${text.trim()} -> logged at most once a second`, async () => {
+      const url = await startFakePeer((_, response) => {
         response.writeHead(status, { 'X-Server-Version': '3.6.14' }).end(text);
       });
       const a = await start(A);
       a.transport.addPeer(B, [url]);
-      const count = (): number => a.logger.lines.filter((line) => line.message === said).length;
-      await until(() => count() > 0, said);
+      const count = (): number =>
+        a.logger.lines.filter((line) => line.message === logMessage).length;
+      await until(() => count() > 0, logMessage);
       assert.equal(count(), 1);
     });
   }
@@ -328,8 +332,8 @@ describe('http peer transport', () => {
     await until(() => a.events.others.includes('removed'), 'removed');
   });
 
-  it('a member whose version has no streams -> posts only, and no failure of it', async () => {
-    const url = await strange((request, response) => {
+  it('a peer too old for streams -> the pipeline is used, and the peer stays active', async () => {
+    const url = await startFakePeer((request, response) => {
       if (request.method === 'POST') response.writeHead(204).end();
       else response.writeHead(404, { 'X-Server-Version': '2.0.13' }).end();
     });
@@ -342,9 +346,9 @@ describe('http peer transport', () => {
     assert.equal(a.transport.activePeers, 1);
   });
 
-  it('somebody who is no member -> gets posts, becomes a peer later; so many at most', async () => {
+  it('a remote -> is sent POSTs and can become a peer; at most REMOTES_MAX are kept', async () => {
     const got: string[] = [];
-    const url = await strange((request, response) => {
+    const url = await startFakePeer((request, response) => {
       got.push(request.url ?? '');
       response.writeHead(204).end();
     });
@@ -363,8 +367,8 @@ describe('http peer transport', () => {
     assert.equal(got.filter((path) => path === '/raft').length, 1);
   });
 
-  it('probes -> the round trip and how far the clocks are apart', async () => {
-    const url = await strange((request, response) => {
+  it('probes -> measure the round-trip time and detect clock drift', async () => {
+    const url = await startFakePeer((request, response) => {
       if (request.url !== '/raft/probing') return;
       time.advance(200);
       const now = new Date(time.wallMs() - 5000).toISOString();
@@ -377,7 +381,7 @@ describe('http peer transport', () => {
       a.logger.lines.some((line) => line.message === 'prober found high clock drift');
     for (let round = 0; round < 50 && !drift(); round++) {
       time.advance(PROBE_PERIOD_MS / 10);
-      // Enough turns for a probe to come back: the next one would take it for lost.
+      // Enough turns for the response to arrive before the next probe would time this one out.
       for (let turn = 0; turn < 20; turn++) await settled();
     }
     assert.ok(drift());
@@ -385,9 +389,9 @@ describe('http peer transport', () => {
     assert.ok(roundTripSeconds.sum >= 0.2);
   });
 
-  it('a connection that does not come about -> given up in time', async () => {
+  it('a connection that is never established -> the dial times out', async () => {
     const sockets: Socket[] = [];
-    // This server accepts connections, but never answers the TLS handshake.
+    // This server accepts connections, but never completes the TLS handshake.
     const server = createTcpServer((socket) => sockets.push(socket));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -407,7 +411,7 @@ describe('http peer transport', () => {
     );
   });
 
-  it('TLS on both sides, each with a certificate of its own -> messages go both ways', async () => {
+  it('mutual TLS -> messages arrive in both directions', async () => {
     const authority = await Authority.make('peers');
     const options = async (commonName: string): Promise<Partial<TestMemberOptions>> => {
       const usages = ['server', 'client'] as const;
@@ -426,7 +430,7 @@ describe('http peer transport', () => {
     }, 'messages both ways');
   });
 
-  it('stopped -> nothing is told or sent any more, twice as well (PEER-I7)', async () => {
+  it('after stop -> no events or messages, and a second stop is harmless (PEER-I7)', async () => {
     const [a, b] = await pair();
     a.events.others.length = 0;
     a.transport.send([message(MessageType.MsgHeartbeat, A, 55n)]);

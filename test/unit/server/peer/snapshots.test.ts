@@ -40,7 +40,7 @@ function framed(message: Message): Buffer {
   return Buffer.from(frames.take());
 }
 
-describe('snapshots among peers', () => {
+describe('snapshot transfer between peers', () => {
   let time: ManualTime;
   let a: TestMember;
   let b: TestMember;
@@ -61,30 +61,28 @@ describe('snapshots among peers', () => {
   const outcome = (): string | undefined =>
     a.events.others.find((event) => event.startsWith('snapshot'));
 
-  /**
-   * Posts a snapshot to `b`, as another member would; resolves with status and text of the answer.
-   */
-  function post(body: (asked: ClientRequest) => void): Promise<[number, string]> {
+  /** POSTs a snapshot to `b`, as a peer would, and resolves with the response's status and body. */
+  function post(body: (req: ClientRequest) => void): Promise<[number, string]> {
     const headers = {
       'X-Server-Version': '3.6.14',
       'X-Etcd-Cluster-ID': 'cdef',
       'X-Min-Cluster-Version': '3.0.0',
     };
-    const asked = request(`${b.url}/raft/snapshot`, { method: 'POST', headers, agent: false });
+    const req = request(`${b.url}/raft/snapshot`, { method: 'POST', headers, agent: false });
     return new Promise((resolve, reject) => {
-      asked.on('error', reject);
-      asked.once('response', (answer) => {
+      req.on('error', reject);
+      req.once('response', (response) => {
         const chunks: Buffer[] = [];
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-        answer.once('end', () => {
-          resolve([answer.statusCode ?? 0, Buffer.concat(chunks).toString()]);
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.once('end', () => {
+          resolve([response.statusCode ?? 0, Buffer.concat(chunks).toString()]);
         });
       });
-      body(asked);
+      body(req);
     });
   }
 
-  it('sent -> saved whole, then given to raft, then told to the sender (PEER-I6)', async () => {
+  it('a snapshot -> saved completely, then delivered to raft, then reported as sent (PEER-I6)', async () => {
     const database = randomBytes(3 << 20);
     a.snapshots.body = async function* () {
       for (let at = 0; at < database.length; at += 100_000) {
@@ -102,11 +100,11 @@ describe('snapshots among peers', () => {
     assert.deepEqual([a.snapshots.formats, b.snapshots.formats], [['rows'], ['rows']]);
     const sent = a.transport.meters.of(B);
     assert.equal(sent.snapshotsSent.done, 1);
-    assert.equal(sent.snapshotsSent.underWay, 0);
+    assert.equal(sent.snapshotsSent.inFlight, 0);
     assert.ok(sent.sentBytes > database.length);
   });
 
-  it('an empty database -> is one (PEER-I6)', async () => {
+  it('an empty database -> is saved (PEER-I6)', async () => {
     a.snapshots.body = async function* () {
       // The database has no bytes.
     };
@@ -115,7 +113,7 @@ describe('snapshots among peers', () => {
     assert.equal(b.snapshots.saved[0]?.database.length, 0);
   });
 
-  it('the body breaks off at the sender -> nothing is saved or given to raft (PEER-I6)', async () => {
+  it('the sender fails in mid-body -> nothing is saved or delivered to raft (PEER-I6)', async () => {
     a.snapshots.body = async function* () {
       yield randomBytes(1000);
       await until(() => b.transport.meters.snapshotsReceiving === 1, 'the message');
@@ -129,49 +127,48 @@ describe('snapshots among peers', () => {
     assert.equal(a.transport.meters.of(B).snapshotsSent.failed, 1);
   });
 
-  it('it cannot be saved -> 500 with the reason, and lost for the sender (PEER-I6)', async () => {
+  it('saving fails -> 500 with the reason, and the sender reports the snapshot lost (PEER-I6)', async () => {
     b.snapshots.save = () => Promise.reject(new TypeError('no space left'));
-    const answer = await post((asked) => asked.end(framed(snapshotMessage())));
-    assert.deepEqual(answer, [500, 'failed to save KV snapshot (no space left)\n']);
+    const response = await post((req) => req.end(framed(snapshotMessage())));
+    assert.deepEqual(response, [500, 'failed to save KV snapshot (no space left)\n']);
     a.transport.send([snapshotMessage()]);
     await until(() => outcome() !== undefined, 'the outcome');
     assert.equal(outcome(), `snapshot to ${B} lost`);
     assert.deepEqual(b.events.messages, []);
   });
 
-  it('there is none to send -> lost', async () => {
+  it('the sender cannot open the snapshot -> reported lost', async () => {
     a.snapshots.open = () => Promise.reject(new TypeError('compacted away'));
     a.transport.send([snapshotMessage()]);
     await until(() => outcome() !== undefined, 'the outcome');
     assert.equal(outcome(), `snapshot to ${B} lost`);
   });
 
-  it('for somebody who is no peer -> lost', async () => {
+  it('the receiver is not a peer -> reported lost', async () => {
     a.transport.send([snapshotMessage({ to: 99n })]);
     await until(() => outcome() !== undefined, 'the outcome');
     assert.equal(outcome(), 'snapshot to 99 lost');
   });
 
-  it('SNAPSHOTS_SENDING_MAX are under way -> a further one is lost', async () => {
-    const giveUp: (() => void)[] = [];
+  it('SNAPSHOTS_SENDING_MAX are in flight -> another one is reported lost', async () => {
+    const aborts: (() => void)[] = [];
     a.snapshots.open = () =>
-      new Promise((_, reject) => giveUp.push(() => reject(new TypeError('given up'))));
+      new Promise((_, reject) => aborts.push(() => reject(new TypeError('given up'))));
     for (let i = 0; i < SNAPSHOTS_SENDING_MAX; i++) a.transport.send([snapshotMessage()]);
-    await until(() => giveUp.length === SNAPSHOTS_SENDING_MAX, 'the snapshots');
+    await until(() => aborts.length === SNAPSHOTS_SENDING_MAX, 'the snapshots');
     assert.equal(outcome(), undefined);
     a.transport.send([snapshotMessage()]);
     await until(() => outcome() !== undefined, 'the outcome');
     assert.equal(outcome(), `snapshot to ${B} lost`);
-    for (const end of giveUp) end();
+    for (const end of aborts) end();
   });
 
   for (const status of [404, 405]) {
     it(`PEER-I10: a peer that responds to the row stream's path with ${status} -> gets a bbolt file`, async (t) => {
       const posted: (string | undefined)[] = [];
-      const server = createServer((asked, response) => {
-        if (asked.method === 'GET') response.writeHead(status).end();
-        else
-          asked.resume().on('end', () => response.writeHead(204).end(() => posted.push(asked.url)));
+      const server = createServer((req, response) => {
+        if (req.method === 'GET') response.writeHead(status).end();
+        else req.resume().on('end', () => response.writeHead(204).end(() => posted.push(req.url)));
       });
       t.after(() => server.close().closeAllConnections());
       await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -183,7 +180,7 @@ describe('snapshots among peers', () => {
     });
   }
 
-  it('a peer that does not say which format it accepts -> lost in time', async (t) => {
+  it('format negotiation times out -> reported lost', async (t) => {
     const server = createServer(() => undefined);
     t.after(() => server.close().closeAllConnections());
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -196,10 +193,10 @@ describe('snapshots among peers', () => {
     assert.deepEqual([outcome(), a.snapshots.opened], [`snapshot to ${B} lost`, 0]);
   });
 
-  it('a peer that takes no more of it -> given up in time', async () => {
-    const server = createServer((asked, response) => {
-      if (asked.url === '/etcd-ts/snapshot-rows') response.writeHead(404).end();
-      else asked.pause();
+  it('the receiver stops reading -> the transfer times out', async () => {
+    const server = createServer((req, response) => {
+      if (req.url === '/etcd-ts/snapshot-rows') response.writeHead(404).end();
+      else req.pause();
     });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -224,7 +221,7 @@ describe('snapshots among peers', () => {
     server.close();
   });
 
-  it('stopped while one is under way -> given up, its body closed, nothing told', async () => {
+  it('stop during a transfer -> it is aborted, its body is closed, and no event is emitted', async () => {
     let isStarted = false;
     a.snapshots.body = async function* () {
       for (;;) {
@@ -239,56 +236,64 @@ describe('snapshots among peers', () => {
     assert.equal(outcome(), undefined);
   });
 
-  it('a sender from which nothing comes any more -> the body fails (PEER-I6)', async () => {
-    const answered = post((asked) => asked.write(framed(snapshotMessage())));
+  it('the sender stalls -> reading the body times out (PEER-I6)', async () => {
+    const pending = post((req) => req.write(framed(snapshotMessage())));
     await until(() => b.transport.meters.snapshotsReceiving === 1, 'it began');
     time.advance(BODY_READ_TIMEOUT_MS);
-    await assert.rejects(answered);
+    await assert.rejects(pending);
     await until(() => b.snapshots.failures.length === 1, 'the failure');
     assert.equal(b.transport.meters.snapshotsReceiving, 0);
   });
 
-  it('SNAPSHOTS_RECEIVING_MAX come in -> 503 for a further one', async () => {
+  it('SNAPSHOTS_RECEIVING_MAX are being received -> another one gets 503', async () => {
     const open: ClientRequest[] = [];
-    const answers: Promise<unknown>[] = [];
+    const responses: Promise<unknown>[] = [];
     for (let i = 0; i < SNAPSHOTS_RECEIVING_MAX; i++) {
-      answers.push(
-        post((asked) => {
-          open.push(asked);
-          asked.write(framed(snapshotMessage()));
+      responses.push(
+        post((req) => {
+          open.push(req);
+          req.write(framed(snapshotMessage()));
         }),
       );
     }
     await until(() => b.transport.meters.snapshotsReceiving === SNAPSHOTS_RECEIVING_MAX, 'all');
-    const [status] = await post((asked) => asked.end(framed(snapshotMessage())));
+    const [status] = await post((req) => req.end(framed(snapshotMessage())));
     assert.equal(status, 503);
-    for (const asked of open) asked.end();
-    await Promise.all(answers);
+    for (const req of open) req.end();
+    await Promise.all(responses);
     assert.equal(b.snapshots.saved.length, SNAPSHOTS_RECEIVING_MAX);
   });
 
   const length = Buffer.alloc(8);
   length.writeBigUInt64BE(BigInt(SNAPSHOT_MESSAGE_BYTES_MAX) + 1n);
   for (const [situation, body, expected] of [
-    ['nothing', Buffer.alloc(0), 'failed to decode raft message (unexpected EOF)\n'],
-    ['half a message', framed(snapshotMessage()).subarray(0, 20), 'failed to decode raft message'],
+    ['an empty body', Buffer.alloc(0), 'failed to decode raft message (unexpected EOF)\n'],
+    [
+      'a truncated message',
+      framed(snapshotMessage()).subarray(0, 20),
+      'failed to decode raft message',
+    ],
     ['more than SNAPSHOT_MESSAGE_BYTES_MAX', length, 'failed to decode raft message'],
-    ['bytes that are no message', Buffer.from('0000000000000001ff', 'hex'), 'failed to decode'],
-    ['another message', framed(snapshotMessage({ type: 8 })), 'wrong raft message type\n'],
-    ['no snapshot', framed(snapshotMessage({ snapshot: undefined })), 'wrong raft message type\n'],
+    ['undecodable bytes', Buffer.from('0000000000000001ff', 'hex'), 'failed to decode'],
+    ['another message type', framed(snapshotMessage({ type: 8 })), 'wrong raft message type\n'],
+    [
+      'a MsgSnap without a snapshot',
+      framed(snapshotMessage({ snapshot: undefined })),
+      'wrong raft message type\n',
+    ],
   ] as const) {
     it(`${situation} -> 400, nothing saved`, async () => {
-      const [status, text] = await post((asked) => asked.end(body));
+      const [status, text] = await post((req) => req.end(body));
       assert.equal(status, 400);
       assert.ok(text.startsWith(expected), text);
       assert.deepEqual(b.snapshots.saved, []);
     });
   }
 
-  it('for somebody else -> saved and then refused, as etcd does', async () => {
-    const answer = await post((asked) => asked.end(framed(snapshotMessage({ to: 5n }))));
+  it('addressed to another member -> saved and then rejected, as in etcd', async () => {
+    const response = await post((req) => req.end(framed(snapshotMessage({ to: 5n }))));
     const reason = 'cannot process message to mismatch member';
-    assert.deepEqual(answer, [500, `failed to process raft message (${reason})\n`]);
+    assert.deepEqual(response, [500, `failed to process raft message (${reason})\n`]);
     assert.deepEqual(b.events.messages, []);
   });
 });

@@ -15,7 +15,7 @@ import {
   STREAM_WRITE_TIMEOUT_MS,
   StreamWriter,
 } from '../../../../src/server/peer/stream-writer.ts';
-import { EntryRuns } from '../../../../src/server/peer/wire/entry-runs.ts';
+import { EncodedEntriesCache } from '../../../../src/server/peer/wire/encoded-entries-cache.ts';
 import { MessageDecoder } from '../../../../src/server/peer/wire/message-stream.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { MemorySnapshots, RecordedEvents } from '../../../support/peer/recorded-events.ts';
@@ -59,10 +59,15 @@ describe('stream writer', () => {
     recorded = new RecordedEvents();
     const logger = new RecordingLogger();
     const counters = new PeerCounters();
-    const quietLog = new BoundedLog(logger, { clock: time, scheduler: time }, 1);
+    const boundedLog = new BoundedLog(logger, { clock: time, scheduler: time }, 1);
     const becameActive = (): void => undefined;
-    const status = new PeerStatus(PEER, counters, { clock: time, logger, quietLog, becameActive });
-    view = { id: PEER, status, counters, quietLog };
+    const status = new PeerStatus(PEER, counters, {
+      clock: time,
+      logger,
+      boundedLog,
+      becameActive,
+    });
+    view = { id: PEER, status, counters, boundedLog };
     const context: PeerContext = {
       identity: { memberId: 1n, clusterId: 9n, peerURLs: [] },
       clock: time,
@@ -71,7 +76,7 @@ describe('stream writer', () => {
       client: new PeerClient({ dialTimeoutMs: 1000 }, time),
       events: new DeferredEvents(recorded, time),
       snapshots: new MemorySnapshots(),
-      entryRuns: new EntryRuns(),
+      entriesCache: new EncodedEntriesCache(),
       receive: () => undefined,
     };
     writer = new StreamWriter('message', view, context);
@@ -93,7 +98,7 @@ describe('stream writer', () => {
     await sink.take();
   });
 
-  it('a connection that takes nothing -> messages wait, and leave in order', async () => {
+  it('backpressure -> messages are queued, then written in order', async () => {
     writer.queue(message(0, 2 << 20));
     writer.flush();
     for (let i = 1; i < 5; i++) writer.queue(message(i));
@@ -105,17 +110,17 @@ describe('stream writer', () => {
     writer.checkInvariants();
   });
 
-  it('STREAM_QUEUE_MAX messages wait -> the next one is refused (PEER-I3)', () => {
+  it('STREAM_QUEUE_MAX messages are queued -> the next is rejected (PEER-I3)', () => {
     for (let i = 0; i < STREAM_QUEUE_MAX; i++) assert.ok(writer.queue(message(i)));
     assert.equal(writer.queue(message(0)), false);
   });
 
-  it('STREAM_QUEUE_BYTES_MAX wait -> the next one is refused, but one alone never (PEER-I3)', () => {
+  it('one message may exceed STREAM_QUEUE_BYTES_MAX, but the next is rejected (PEER-I3)', () => {
     assert.ok(writer.queue(message(1, STREAM_QUEUE_BYTES_MAX + 1)));
     assert.equal(writer.queue(message(2)), false);
   });
 
-  it('silence -> heartbeats; a connection that takes none is given up', async () => {
+  it('an idle stream -> heartbeats; a blocked connection -> destroyed after the write timeout', async () => {
     time.advance(HEARTBEAT_PERIOD_MS);
     assert.equal(sink.written.length, 1);
     assert.deepEqual(indexes(sink.written), []);
@@ -132,7 +137,7 @@ describe('stream writer', () => {
     assert.equal(time.timers, 0);
   });
 
-  it('the connection breaks with messages on it -> the peer is unreachable, once', async () => {
+  it('the connection breaks with unsent messages -> the peer is reported unreachable once', async () => {
     writer.queue(message(0));
     writer.flush();
     sink.destroy(new TypeError('broken'));
@@ -143,7 +148,7 @@ describe('stream writer', () => {
     assert.deepEqual(recorded.others, [`unreachable ${PEER}`]);
   });
 
-  it('the peer dials again -> the former connection ends, the new one starts afresh', async () => {
+  it('the peer redials -> the previous connection is closed, and the new one is used', async () => {
     const next = new SlowSink();
     writer.attach(next);
     await settled();
@@ -156,7 +161,7 @@ describe('stream writer', () => {
     assert.deepEqual(recorded.others, []);
   });
 
-  it('stopped -> the connection ends and no timer is left (PEER-I7)', () => {
+  it('stop -> the connection is closed, and no timer remains (PEER-I7)', () => {
     writer.stop();
     assert.ok(sink.writableEnded);
     assert.equal(time.timers, 0);

@@ -8,7 +8,7 @@ function compatible(server: string | undefined, minCluster: string | undefined):
   return isCompatible(versions[0], versions[1]);
 }
 
-describe('versions of peers (PEER-I4)', () => {
+describe('peer version compatibility (PEER-I4)', () => {
   for (const [server, minCluster, expected] of [
     ['3.7.1', '3.0.0', true],
     ['3.5.30', '3.0.0', true],
@@ -20,18 +20,18 @@ describe('versions of peers (PEER-I4)', () => {
     [undefined, undefined, false],
     ['3.6.0', undefined, true],
   ] as const) {
-    it(`server ${server}, clusters from ${minCluster} -> ${expected}`, () => {
+    it(`server ${server}, minimum cluster version ${minCluster} -> ${expected}`, () => {
       assert.equal(compatible(server, minCluster), expected);
     });
   }
 
   for (const text of ['', '3', '3.6', '3.6.x', 'v3.6.0', '3.6.0.1', '9999999999.0.0']) {
-    it(`"${text}" -> no version`, () => {
+    it(`"${text}" -> invalid version`, () => {
       assert.equal(headerVersion(text), undefined);
     });
   }
 
-  it('streams -> from 2.1 on, in versions that we do not know too', () => {
+  it('streams are supported from 2.1 on, including unknown newer versions', () => {
     const has = (text: string): boolean =>
       hasStreams(headerVersion(text) ?? { major: 0, minor: 0 });
     assert.deepEqual(['2.0.9', '2.1.0', '3.5.0', '3.99.0', '4.0.0'].map(has), [

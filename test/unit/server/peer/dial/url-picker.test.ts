@@ -5,7 +5,7 @@ import { parsePeerUrls, UrlPicker } from '../../../../../src/server/peer/dial/ur
 describe('url picker', () => {
   const urls = parsePeerUrls(['http://b:1', 'http://a:1', 'unix://c']);
 
-  it('stays with a URL until it fails, then takes the next, in order of their texts', () => {
+  it('keeps a URL until it fails, then picks the next in sorted order', () => {
     const picker = new UrlPicker(urls);
     const texts: string[] = [];
     for (let i = 0; i < 4; i++) {
@@ -16,7 +16,7 @@ describe('url picker', () => {
     assert.deepEqual(texts, [a, a, b, b, c, c, a, a]);
   });
 
-  it('two failures of one URL -> move on once', () => {
+  it('two failures of one URL -> advances once', () => {
     const picker = new UrlPicker(urls);
     const first = picker.pick();
     picker.unreachable(first);
@@ -31,7 +31,7 @@ describe('url picker', () => {
     assert.equal(picker.pick().text, 'http://d:1');
   });
 
-  it('what is no URL -> CONFIG_VALUE', () => {
+  it('an invalid URL -> CONFIG_VALUE', () => {
     assert.throws(() => parsePeerUrls(['nonsense']), { code: 'CONFIG_VALUE' });
   });
 });

@@ -8,7 +8,7 @@ import {
 } from '../../../../../src/server/peer/rpc/connection-slots.ts';
 import { until } from '../../../../support/until.ts';
 
-/** Starts `count` requests that complete only on demand, in a process with `spare` free files. */
+/** Starts `count` requests that complete only on demand, with `spare` free file descriptors. */
 function pendingRequests(count: number, spare: number) {
   const finishers: (() => void)[] = [];
   const slots = new ConnectionSlots(async () => ({
@@ -22,7 +22,7 @@ function pendingRequests(count: number, spare: number) {
 }
 
 describe('connections for lease requests', () => {
-  it('responses come at once -> a burst needs no further connections, also after failures', async () => {
+  it('immediate responses -> a burst needs no extra connections, even if requests fail', async () => {
     const slots = new ConnectionSlots();
     let [inFlight, most] = [0, 0];
     const request = async (): Promise<void> => {

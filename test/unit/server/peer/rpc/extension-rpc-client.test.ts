@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { it } from 'node:test';
 import { ExtensionRpcClient } from '../../../../../src/server/peer/rpc/extension-rpc-client.ts';
 
-it('a distant peer -> the time for the network is added to the timeout', async (t) => {
+it('a high-latency peer -> networkMs is added to the timeout', async (t) => {
   const server = createServer((_, response) => setTimeout(() => response.end('late'), 200));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close());

@@ -1,4 +1,4 @@
-/** Tests the questions to a leader together with the answers of `peer/serve`, over a real port. */
+/** Tests the requests to a leader against the handlers in `peer/serve`, over TCP. */
 import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
@@ -14,7 +14,7 @@ import { NO_SERVICES, TestMember } from '../../../../support/peer/test-member.ts
 import { until } from '../../../../support/until.ts';
 
 const LEARNER = { id: 5n, peerURLs: ['http://b:1'], isLearner: false, name: 'b', clientURLs: [] };
-const REFUSALS = new Map<bigint, Error>([
+const REJECTIONS = new Map<bigint, Error>([
   [6n, new MembershipError('MEMBERSHIP_ID_NOT_FOUND', 'none')],
   [7n, new MembershipError('MEMBERSHIP_NOT_LEARNER', 'a voter')],
   [8n, new ServerError('SERVER_LEARNER_NOT_READY', 'behind')],
@@ -32,8 +32,8 @@ const services: PeerServices = {
   membership: {
     members: () => [],
     promote: (id) => {
-      const refusal = REFUSALS.get(id);
-      return refusal === undefined ? Promise.resolve([LEARNER]) : Promise.reject(refusal);
+      const rejection = REJECTIONS.get(id);
+      return rejection === undefined ? Promise.resolve([LEARNER]) : Promise.reject(rejection);
     },
   },
   leases: {
@@ -62,12 +62,12 @@ describe('requests to a leader', () => {
     await leader.stop();
   });
 
-  it('keep-alive -> the new TTL; a lease that is gone -> said so', async () => {
+  it('keep-alive -> the new TTL; an unknown lease -> LEASE_NOT_FOUND', async () => {
     assert.equal(await requests.renew(urls, 1n), 60);
     await assert.rejects(requests.renew(urls, 2n), { code: 'LEASE_NOT_FOUND' });
   });
 
-  it('time to live -> with keys if asked for; a lease that is gone -> none', async () => {
+  it('time to live -> includes the keys if requested; an unknown lease -> undefined', async () => {
     const { keys, ...lease } = (await requests.timeToLive(urls, 1n, true)) ?? { keys: [] };
     assert.deepEqual(lease, { remainingTtlS: 9, grantedTtlS: 10 });
     assert.deepEqual(textsOf(keys), ['k']);
@@ -79,18 +79,18 @@ describe('requests to a leader', () => {
     assert.deepEqual(textsOf((await requests.timeToLive(urls, 3n, true))?.keys), MANY);
   });
 
-  it('promote -> the members; each refusal -> its code', async () => {
+  it('promote -> the members; each rejection -> its error code', async () => {
     assert.deepEqual(await requests.promote(urls, 5n), [LEARNER]);
-    for (const [id, { code }] of REFUSALS as Map<bigint, { code?: string } & Error>) {
+    for (const [id, { code }] of REJECTIONS as Map<bigint, { code?: string } & Error>) {
       await assert.rejects(requests.promote(urls, id), { code });
     }
   });
 
-  it('nobody there -> rejects with why', async () => {
+  it('nothing listens at the URL -> rejects with ECONNREFUSED', async () => {
     await assert.rejects(requests.renew(['http://127.0.0.1:1'], 1n), { code: 'ECONNREFUSED' });
   });
 
-  it('no connection to the first URL opens -> the second is used, and from then on first', async (t) => {
+  it('dialling the first URL times out -> the second is used, and is preferred afterwards', async (t) => {
     let dials = 0;
     // Like an address that drops packets: the TLS handshake never completes.
     const dead = createTcpServer((socket) => {

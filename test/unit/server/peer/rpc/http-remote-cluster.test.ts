@@ -6,16 +6,16 @@ import { describe, it } from 'node:test';
 import { REMOTE_ANSWER_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
 import { HttpRemoteCluster } from '../../../../../src/server/peer/rpc/http-remote-cluster.ts';
 
-/** Starts a server with this listener, asks it, and stops it. */
-async function asking<T>(
+/** Starts a server with `listener`, runs `send` against it, and stops it. */
+async function withServer<T>(
   listener: RequestListener,
-  ask: (remote: HttpRemoteCluster, url: string) => Promise<T>,
+  send: (remote: HttpRemoteCluster, url: string) => Promise<T>,
 ): Promise<T> {
   const server = createServer(listener).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   try {
-    return await ask(new HttpRemoteCluster(), `http://127.0.0.1:${port}`);
+    return await send(new HttpRemoteCluster(), `http://127.0.0.1:${port}`);
   } finally {
     server.closeAllConnections();
     server.close();
@@ -26,7 +26,7 @@ const MEMBERS =
   '[{"id":18446744073709551615,"peerURLs":["http://b:1"],"isLearner":true},' +
   '{"id":9223372036854775809,"peerURLs":["http://a:1"],"name":"a \\"id\\":1","clientURLs":["http://a:2"]}]\n';
 
-const answering =
+const responding =
   (body: string, headers: Record<string, string> = {}, status = 200): RequestListener =>
   (request, response) => {
     response.writeHead(status, { ...headers, 'x-path': request.url });
@@ -34,9 +34,9 @@ const answering =
   };
 
 describe('http remote cluster', () => {
-  it('/members -> ids with all their bits, in order', async () => {
-    const listener = answering(MEMBERS, { 'X-Etcd-Cluster-ID': 'cdf818194e3a8c32' });
-    const found = await asking(listener, (remote, url) => remote.cluster(url, 1000));
+  it('/members -> sorted by ID, with all 64 bits of each ID', async () => {
+    const listener = responding(MEMBERS, { 'X-Etcd-Cluster-ID': 'cdf818194e3a8c32' });
+    const found = await withServer(listener, (remote, url) => remote.cluster(url, 1000));
     assert.equal(found.id, 0xcdf8_1819_4e3a_8c32n);
     assert.deepEqual(found.members, [
       {
@@ -52,30 +52,35 @@ describe('http remote cluster', () => {
 
   it('/version', async () => {
     const body = '{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}';
-    const versions = await asking(answering(body), (remote, url) => remote.versions(url, 1000));
+    const versions = await withServer(responding(body), (remote, url) =>
+      remote.versions(url, 1000),
+    );
     assert.deepEqual(versions, { server: '3.5.30', cluster: '3.5.0' });
   });
 
   const ID = { 'X-Etcd-Cluster-ID': '1' };
   const bad: readonly (readonly [string, RequestListener])[] = [
-    ['no JSON', answering('members', ID)],
-    ['no list', answering('{}', ID)],
-    ['no members', answering('[]', ID)],
-    ['no cluster id', answering(MEMBERS)],
-    ['a cluster id that is none', answering(MEMBERS, { 'X-Etcd-Cluster-ID': 'x' })],
-    ['another status', answering(MEMBERS, ID, 503)],
-    ['a redirection', answering(MEMBERS, { ...ID, location: 'http://127.0.0.1:1/' }, 302)],
-    ['REMOTE_ANSWER_BYTES_MAX', answering(MEMBERS + ' '.repeat(REMOTE_ANSWER_BYTES_MAX), ID)],
-    ['no answer', () => undefined],
-    ['half an answer', (_, response) => void response.write('[')],
-    ['a connection that breaks', (request) => request.socket.destroy()],
+    ['invalid JSON', responding('members', ID)],
+    ['JSON that is not an array', responding('{}', ID)],
+    ['no members', responding('[]', ID)],
+    ['no cluster ID', responding(MEMBERS)],
+    ['an invalid cluster ID', responding(MEMBERS, { 'X-Etcd-Cluster-ID': 'x' })],
+    ['status 503', responding(MEMBERS, ID, 503)],
+    ['a redirect', responding(MEMBERS, { ...ID, location: 'http://127.0.0.1:1/' }, 302)],
+    [
+      'a body larger than REMOTE_ANSWER_BYTES_MAX',
+      responding(MEMBERS + ' '.repeat(REMOTE_ANSWER_BYTES_MAX), ID),
+    ],
+    ['no response', () => undefined],
+    ['a truncated response', (_, response) => void response.write('[')],
+    ['a broken connection', (request) => request.socket.destroy()],
   ];
   for (const [name, listener] of bad) {
     it(`${name} -> rejects`, () =>
-      assert.rejects(asking(listener, (remote, url) => remote.cluster(url, 200))));
+      assert.rejects(withServer(listener, (remote, url) => remote.cluster(url, 200))));
   }
 
-  it('nobody there, or no URL -> rejects', async () => {
+  it('a refused connection or an invalid URL -> rejects', async () => {
     const remote = new HttpRemoteCluster();
     await assert.rejects(remote.cluster('http://127.0.0.1:1', 1000), { code: 'ECONNREFUSED' });
     await assert.rejects(remote.cluster('nonsense', 1000));

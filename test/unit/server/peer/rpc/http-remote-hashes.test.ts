@@ -1,4 +1,4 @@
-/** Tests questions for hashes against the answers of `peer/serve`, and against senseless ones. */
+/** Tests hash requests against the handler in `peer/serve`, and against malformed responses. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
@@ -13,14 +13,14 @@ import { NO_SERVICES, TestMember } from '../../../../support/peer/test-member.ts
 
 const CLUSTER = 0xcdefn;
 
-async function asking(listener: RequestListener, timeoutMs = 1000): Promise<PeerHash> {
+async function requestHashFrom(listener: RequestListener, timeoutMs = 1000): Promise<PeerHash> {
   const server = createServer(listener).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const remote = new HttpRemoteHashes(timeoutMs);
   try {
-    const asked = { cluster: CLUSTER, revision: 5 };
-    return await remote.hashAt(`http://127.0.0.1:${port}`, asked);
+    const request = { cluster: CLUSTER, revision: 5 };
+    return await remote.hashAt(`http://127.0.0.1:${port}`, request);
   } finally {
     remote.close();
     server.closeAllConnections();
@@ -28,7 +28,7 @@ async function asking(listener: RequestListener, timeoutMs = 1000): Promise<Peer
   }
 }
 
-const answering =
+const responding =
   (body: string, status = 200, headers: Record<string, string> = {}): RequestListener =>
   (_request, response) => {
     response.writeHead(status, headers);
@@ -36,9 +36,9 @@ const answering =
   };
 
 describe('http remote hashes', () => {
-  it('a member of ours -> its hash, or why not', async () => {
-    const said = { currentRevision: 9, hash: 4_000_000_000, compactRevision: -1, hashRevision: 5 };
-    const refused = (code: 'MVCC_COMPACTED' | 'MVCC_FUTURE_REVISION') =>
+  it('an etcd-ts peer -> its hash, or the matching CorruptionError', async () => {
+    const hash = { currentRevision: 9, hash: 4_000_000_000, compactRevision: -1, hashRevision: 5 };
+    const rejectWith = (code: 'MVCC_COMPACTED' | 'MVCC_FUTURE_REVISION') =>
       Promise.reject(new MvccError(code, 'no'));
     const member = await TestMember.start(1n, {
       time: new ManualTime(),
@@ -47,26 +47,26 @@ describe('http remote hashes', () => {
         ...NO_SERVICES,
         hashes: {
           hashAt: (revision) => {
-            if (revision === 5) return Promise.resolve(said);
-            return refused(revision < 5 ? 'MVCC_COMPACTED' : 'MVCC_FUTURE_REVISION');
+            if (revision === 5) return Promise.resolve(hash);
+            return rejectWith(revision < 5 ? 'MVCC_COMPACTED' : 'MVCC_FUTURE_REVISION');
           },
         },
       },
     });
     const remote = new HttpRemoteHashes(1000);
-    const ask = (revision: number, cluster = CLUSTER): Promise<PeerHash> =>
+    const hashAt = (revision: number, cluster = CLUSTER): Promise<PeerHash> =>
       remote.hashAt(member.url, { cluster, revision });
     try {
-      assert.deepEqual(await ask(5), said);
-      await assert.rejects(ask(1), {
+      assert.deepEqual(await hashAt(5), hash);
+      await assert.rejects(hashAt(1), {
         code: 'CORRUPTION_PEER_COMPACTED',
         message: 'etcdserver: mvcc: required revision has been compacted',
       });
-      await assert.rejects(ask(6), {
+      await assert.rejects(hashAt(6), {
         code: 'CORRUPTION_PEER_BEHIND',
         message: 'etcdserver: mvcc: required revision is a future revision',
       });
-      await assert.rejects(ask(5, 1n), {
+      await assert.rejects(hashAt(5, 1n), {
         code: 'CORRUPTION_OTHER_CLUSTER',
         message: 'etcdserver: cluster ID mismatch',
       });
@@ -76,9 +76,9 @@ describe('http remote hashes', () => {
     }
   });
 
-  it('what is asked -> as etcd asks', async () => {
+  it('the request -> has the same method, path, headers and body as etcd sends', async () => {
     const seen = new Promise<unknown[]>((resolve) => {
-      void asking((request, response) => {
+      void requestHashFrom((request, response) => {
         const chunks: Buffer[] = [];
         request.on('data', (chunk: Buffer) => chunks.push(chunk));
         request.on('end', () => {
@@ -93,35 +93,38 @@ describe('http remote hashes', () => {
     assert.deepEqual(await seen, ['GET', '/members/hashkv', 'cdef', 'application/json', body]);
   });
 
-  it('zeros that Go leaves out, and fields that are none of ours -> read', async () => {
+  it('omitted fields are read as zero, and unknown fields are ignored', async () => {
     const zeros = { currentRevision: 0, hash: 0, compactRevision: 0, hashRevision: 0 };
-    assert.deepEqual(await asking(answering('{}')), zeros);
+    assert.deepEqual(await requestHashFrom(responding('{}')), zeros);
     const more = '{"header":{"cluster_id":18446744073709551615,"revision":3},"x":[1],"hash":1}\n';
     const found = { ...zeros, currentRevision: 3, hash: 1 };
-    assert.deepEqual(await asking(answering(more)), found);
+    assert.deepEqual(await requestHashFrom(responding(more)), found);
   });
 
   const bad: readonly (readonly [string, RequestListener])[] = [
-    ['no JSON', answering('hash')],
-    ['a list', answering('[]')],
-    ['null', answering('null')],
-    ['a hash that is no number', answering('{"hash":"1"}')],
-    ['a fraction', answering('{"hash":1.5}')],
-    ['a header that is none', answering('{"header":7}')],
-    ['a revision beyond all', answering('{"header":{"revision":1e300}}')],
-    ['another status', answering('{}', 503)],
-    ['a redirection', answering('{}', 302, { location: 'http://127.0.0.1:1/' })],
-    ['REMOTE_ANSWER_BYTES_MAX', answering(`{}${' '.repeat(REMOTE_ANSWER_BYTES_MAX)}`)],
-    ['no answer', () => undefined],
-    ['half an answer', (_request, response) => void response.write('{')],
-    ['a connection that breaks', (request) => void request.socket.destroy()],
+    ['invalid JSON', responding('hash')],
+    ['a JSON array', responding('[]')],
+    ['null', responding('null')],
+    ['a hash that is not a number', responding('{"hash":"1"}')],
+    ['a fractional hash', responding('{"hash":1.5}')],
+    ['a header that is not an object', responding('{"header":7}')],
+    ['a revision that is not a safe integer', responding('{"header":{"revision":1e300}}')],
+    ['status 503', responding('{}', 503)],
+    ['a redirect', responding('{}', 302, { location: 'http://127.0.0.1:1/' })],
+    [
+      'a body larger than REMOTE_ANSWER_BYTES_MAX',
+      responding(`{}${' '.repeat(REMOTE_ANSWER_BYTES_MAX)}`),
+    ],
+    ['no response', () => undefined],
+    ['a truncated response', (_request, response) => void response.write('{')],
+    ['a broken connection', (request) => void request.socket.destroy()],
   ];
   for (const [name, listener] of bad) {
-    it(`${name} -> rejects`, () => assert.rejects(asking(listener, 200)));
+    it(`${name} -> rejects`, () => assert.rejects(requestHashFrom(listener, 200)));
   }
 
-  it('a long refusal -> its beginning', () =>
-    assert.rejects(asking(answering('x'.repeat(10_000), 500)), {
+  it('a long error response -> truncated in the error message', () =>
+    assert.rejects(requestHashFrom(responding('x'.repeat(10_000), 500)), {
       code: 'CORRUPTION_NO_HASH',
       message: `unknown error: ${'x'.repeat(200)}`,
     }));

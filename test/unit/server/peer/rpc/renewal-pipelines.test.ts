@@ -79,7 +79,7 @@ describe('pipelined lease renewals', () => {
   for (const [name, response] of Object.entries({
     'a chunked response': 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
     'an interim response': 'HTTP/1.1 100 Continue\r\nContent-Length: 0\r\n\r\n',
-    'a head without end': 'x'.repeat(20_000),
+    'an oversized response header': 'x'.repeat(20_000),
   })) {
     it(`${name} rejects the request`, async (t) => {
       const { post, arrived } = await setUp(t);
@@ -104,7 +104,7 @@ describe('pipelined lease renewals', () => {
     assert.equal((await outcomes).at(-1)?.status, 'rejected');
   });
 
-  it('a silent connection closes early, unless the leader has said that it holds nothing', async (t) => {
+  it('a silent connection closes early, unless the leader sent the pipelining header', async (t) => {
     for (const fields of ['', `${PIPELINING_HEADER}: 1\r\n`]) {
       const { post, arrived } = await setUp(t, 3500);
       const first = post(1);

@@ -5,23 +5,23 @@ import { type AddressInfo, connect } from 'node:net';
 import { describe, it } from 'node:test';
 import { bodyOf } from '../../../../../src/server/peer/serve/chunked-body.ts';
 
-const PIECES = [1, 15, 16, 4096, 64 * 1024, 64 * 1024 + 1, 300_000, 7].map((length, nth) =>
+const CHUNKS = [1, 15, 16, 4096, 64 * 1024, 64 * 1024 + 1, 300_000, 7].map((length, nth) =>
   new Uint8Array(length).fill(65 + nth),
 );
 
 /**
- * The whole response that a client of an HTTP version reads. Without a date, so that it can be
- * compared.
+ * Returns the raw response that a client of this HTTP version reads. The Date header is disabled,
+ * so that responses can be compared.
  */
 async function served(
   version: '1.0' | '1.1',
-  answer: (response: ServerResponse) => void,
+  respond: (response: ServerResponse) => void,
 ): Promise<Buffer> {
   const server = createServer((_, response) => {
     response.sendDate = false;
     response.writeHead(200);
     response.flushHeaders();
-    answer(response);
+    respond(response);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
@@ -34,46 +34,46 @@ async function served(
   return Buffer.concat(read);
 }
 
-/** The body of a response, whatever its pieces are. */
+/** The body of a raw response, without the chunk framing. */
 function bodyIn(response: Buffer, version: '1.0' | '1.1'): Buffer {
   let at = response.indexOf('\r\n\r\n') + 4;
   if (version === '1.0') return response.subarray(at);
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   for (;;) {
     const end = response.indexOf('\r\n', at);
     const length = Number.parseInt(response.toString('latin1', at, end), 16);
-    if (length === 0) return Buffer.concat(pieces);
-    pieces.push(response.subarray(end + 2, end + 2 + length));
+    if (length === 0) return Buffer.concat(chunks);
+    chunks.push(response.subarray(end + 2, end + 2 + length));
     at = end + 2 + length + 2;
   }
 }
 
-describe('body of an answer without end (PEER-I1)', () => {
+describe('long-lived chunked response body (PEER-I1)', () => {
   for (const version of ['1.1', '1.0'] as const) {
-    it(`pieces of all lengths, HTTP/${version} -> what Node would write`, async () => {
+    it(`chunks of various sizes, HTTP/${version} -> the same body as Node writes`, async () => {
       const expected = await served(version, (response) => {
-        for (const piece of PIECES) response.write(piece);
+        for (const chunk of CHUNKS) response.write(chunk);
         response.end();
       });
       const written = await served(version, (response) => {
         const body = bodyOf(response);
-        for (const piece of PIECES) body.write(piece);
+        for (const chunk of CHUNKS) body.write(chunk);
         body.end();
       });
       assert.ok(bodyIn(written, version).equals(bodyIn(expected, version)));
     });
   }
 
-  it('a reader that takes nothing for a while -> `drain` when there is room again', async () => {
+  it('backpressure from the reader -> `drain` is emitted when writing can resume', async () => {
     let drained = 0;
-    const piece = PIECES[4] as Uint8Array;
+    const chunk = CHUNKS[4] as Uint8Array;
     const read = await served('1.1', (response) => {
       const body = bodyOf(response);
       let left = 100;
       const writeOn = (): void => {
         while (left > 0) {
           left--;
-          if (!body.write(piece)) return;
+          if (!body.write(chunk)) return;
         }
         body.end();
       };
@@ -84,10 +84,10 @@ describe('body of an answer without end (PEER-I1)', () => {
       writeOn();
     });
     assert.ok(drained > 0);
-    assert.ok(read.length > 100 * piece.length);
+    assert.ok(read.length > 100 * chunk.length);
   });
 
-  it('written to after its end -> an error as Node has it, not another piece', async () => {
+  it('a write after end -> ERR_STREAM_WRITE_AFTER_END, and no further chunk', async () => {
     const codes: unknown[] = [];
     const read = await served('1.1', (response) => {
       const body = bodyOf(response);

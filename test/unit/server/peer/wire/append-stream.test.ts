@@ -48,7 +48,7 @@ function decoder(): AppendDecoder {
 }
 
 describe('append stream', () => {
-  it('a recording of real members -> its appends, and the same bytes again (PEER-I1)', () => {
+  it('a stream recorded from etcd -> decodes, and re-encodes to the same bytes (PEER-I1)', () => {
     const { answerBody, requestHead } = recording('msgapp');
     const to = BigInt(`0x${/msgapp\/(\w+) /.exec(requestHead[0] ?? '')?.[1] ?? ''}`);
     const from = BigInt(`0x${/X-Raft-To: (\w+)/.exec(requestHead.join('\n'))?.[1] ?? ''}`);
@@ -73,11 +73,11 @@ describe('append stream', () => {
     );
   });
 
-  it('the first append -> in full, whatever it is', () => {
+  it('the first MsgApp -> encoded as a full message', () => {
     assert.equal(encoded(new AppendEncoder(), append(0, [], { term: 1, logTerm: 0 }))[0], 2);
   });
 
-  it('appends in steady replication -> entries and commit index alone', () => {
+  it('MsgApp in steady replication -> only the entries and the commit index', () => {
     const encoder = new AppendEncoder();
     encoded(encoder, append(4, [entry(5)]));
     const bytes = [...Entry.encode(entry(6))];
@@ -90,11 +90,11 @@ describe('append stream', () => {
 
   for (const [situation, next] of [
     ['a gap', append(7, [entry(8)])],
-    ['a step back', append(4, [entry(5)])],
+    ['an earlier index', append(4, [entry(5)])],
     ['a new term', append(5, [], { term: 3 })],
-    ['a new term that has entries', append(5, [], { term: 3, logTerm: 3 })],
+    ['a new term and log term', append(5, [], { term: 3, logTerm: 3 })],
   ] as const) {
-    it(`${situation} -> in full, and the place moves there`, () => {
+    it(`${situation} -> encoded as a full message`, () => {
       const encoder = new AppendEncoder();
       const read = decoder();
       read.decode(encoded(encoder, append(4, [entry(5)])));
@@ -113,25 +113,25 @@ describe('append stream', () => {
   });
 
   for (const [situation, bytes, code] of [
-    ['a kind that does not exist', [3], 'PEER_MALFORMED'],
-    ['a message that is none', [2, ...u64(2), 0xff, 0xff], 'PEER_MALFORMED'],
-    ['an entry that is none', [1, ...u64(1), ...u64(1), 0x08], 'PEER_MALFORMED'],
-    ['a message beyond FRAME_BYTES_MAX', [2, ...u64(FRAME_BYTES_MAX + 1)], 'PEER_TOO_LARGE'],
+    ['an unknown frame type', [3], 'PEER_MALFORMED'],
+    ['a malformed message', [2, ...u64(2), 0xff, 0xff], 'PEER_MALFORMED'],
+    ['a malformed entry', [1, ...u64(1), ...u64(1), 0x08], 'PEER_MALFORMED'],
+    ['a message over FRAME_BYTES_MAX', [2, ...u64(FRAME_BYTES_MAX + 1)], 'PEER_TOO_LARGE'],
     ['more entries than FRAME_ENTRIES_MAX', [1, ...u64(FRAME_ENTRIES_MAX + 1)], 'PEER_TOO_LARGE'],
     ['2^64 - 1 entries', [1, ...u64(2n ** 64n - 1n)], 'PEER_TOO_LARGE'],
-    ['an entry beyond FRAME_BYTES_MAX', [1, ...u64(1), ...u64(2n ** 63n)], 'PEER_TOO_LARGE'],
+    ['an entry over FRAME_BYTES_MAX', [1, ...u64(1), ...u64(2n ** 63n)], 'PEER_TOO_LARGE'],
     [
-      'entries beyond FRAME_BYTES_MAX together',
+      'entries that total more than FRAME_BYTES_MAX',
       [1, ...u64(2), ...u64(6), 8, 0, 16, 0, 24, 0, ...u64(FRAME_BYTES_MAX)],
       'PEER_TOO_LARGE',
     ],
   ] as const) {
-    it(`${situation} -> ${code}, before more has to come (PEER-I1, PEER-I2)`, () => {
+    it(`${situation} -> ${code}, without waiting for more bytes (PEER-I1, PEER-I2)`, () => {
       assert.throws(() => decoder().decode(Uint8Array.from(bytes)), { code });
     });
   }
 
-  it('a commit index beyond 2^53 -> the highest that a counter holds', () => {
+  it('a commit index above 2^53 -> saturates at MAX_SAFE_INTEGER', () => {
     const [message] = decoder().decode(Uint8Array.from([1, ...u64(0), ...u64(2n ** 63n)]));
     assert.equal(message?.commit, Number.MAX_SAFE_INTEGER);
   });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { ByteQueue } from '../../../../../src/server/peer/wire/byte-queue.ts';
 
 describe('byte queue', () => {
-  it('bytes pushed in any portions -> taken in any other, in order', () => {
+  it('push and take with different chunk sizes -> the same bytes, in order', () => {
     const queue = new ByteQueue();
     const bytes = Uint8Array.from({ length: 50_000 }, (_, i) => i % 251);
     const taken: number[] = [];
@@ -17,7 +17,7 @@ describe('byte queue', () => {
     assert.deepEqual(Uint8Array.from(taken), bytes);
   });
 
-  it('what was taken -> is not overwritten by what comes', () => {
+  it('bytes returned by take -> are not overwritten by a later push', () => {
     const queue = new ByteQueue();
     queue.push(Uint8Array.of(1, 2));
     const taken = queue.take(2);
@@ -25,7 +25,7 @@ describe('byte queue', () => {
     assert.deepEqual([...taken], [1, 2]);
   });
 
-  it('numbers and bytes -> are read where they are, without taking them', () => {
+  it('byteAt and u64At -> peek without consuming', () => {
     const queue = new ByteQueue();
     queue.push(Uint8Array.of(9, 0, 0, 0, 1, 0, 0, 0, 2));
     assert.equal(queue.byteAt(0), 9);

@@ -24,7 +24,7 @@ function encoded(message: Message): Uint8Array {
 }
 
 describe('message stream', () => {
-  it('a recording of real members -> its messages, and the same bytes again (PEER-I1)', () => {
+  it('a stream recorded from etcd -> decodes, and re-encodes to the same bytes (PEER-I1)', () => {
     const { answerBody } = recording('message');
     const messages = new MessageDecoder().decode(answerBody);
     assert.ok(messages.length > 10);
@@ -42,12 +42,12 @@ describe('message stream', () => {
     assert.ok(beats > 0);
   });
 
-  it('a posted message of a real member -> the same bytes again (PEER-I1)', () => {
+  it('a POST recorded from etcd -> re-encodes to the same bytes (PEER-I1)', () => {
     const { requestBody } = recording('pipeline');
     assert.deepEqual(Message.encode(Message.decode(requestBody)), Uint8Array.from(requestBody));
   });
 
-  it('a snapshot of a real member -> the message, and the database behind it (PEER-I1)', () => {
+  it('a snapshot recorded from etcd -> the MsgSnap, followed by the database (PEER-I1)', () => {
     const { requestBody } = recording('snapshot');
     const queue = new ByteQueue();
     queue.push(requestBody);
@@ -63,18 +63,18 @@ describe('message stream', () => {
     assert.equal(database.readUInt32LE(16), 0xed0cdaed);
   });
 
-  it('a heartbeat -> a message from nobody to nobody, which nobody gets', () => {
+  it('a link heartbeat -> is dropped by the decoder', () => {
     assert.equal(heartbeat().length, 8 + 20);
     assert.deepEqual(new MessageDecoder().decode(heartbeat()), []);
   });
 
-  it('a length beyond FRAME_BYTES_MAX -> PEER_TOO_LARGE, before more comes (PEER-I2)', () => {
+  it('a length over FRAME_BYTES_MAX -> PEER_TOO_LARGE, without waiting for the body (PEER-I2)', () => {
     const bytes = Buffer.alloc(8);
     bytes.writeBigUInt64BE(BigInt(FRAME_BYTES_MAX) + 1n);
     assert.throws(() => new MessageDecoder().decode(bytes), { code: 'PEER_TOO_LARGE' });
   });
 
-  it('a message that is none -> PEER_MALFORMED', () => {
+  it('a malformed message -> PEER_MALFORMED', () => {
     const bytes = Buffer.from([0, 0, 0, 0, 0, 0, 0, 1, 0xff]);
     assert.throws(() => new MessageDecoder().decode(bytes), { code: 'PEER_MALFORMED' });
   });

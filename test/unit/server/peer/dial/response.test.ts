@@ -3,26 +3,29 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { ANSWER_BYTES_MAX, posted } from '../../../../../src/server/peer/dial/answer.ts';
+import {
+  awaitPostAccepted,
+  RESPONSE_BYTES_MAX,
+} from '../../../../../src/server/peer/dial/response.ts';
 
 async function post(listener: RequestListener): Promise<void> {
   const server = createServer(listener);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const asked = request({ port, host: '127.0.0.1', method: 'POST', agent: false });
-  asked.end('x');
+  const req = request({ port, host: '127.0.0.1', method: 'POST', agent: false });
+  req.end('x');
   try {
-    await posted(asked);
+    await awaitPostAccepted(req);
   } finally {
-    asked.destroy();
+    req.destroy();
     server.closeAllConnections();
     server.close();
   }
 }
 
-describe('answers to posts', () => {
-  it('204 -> taken', async () => {
+describe('responses to POSTs', () => {
+  it('204 -> resolves', async () => {
     await post((_, response) => response.writeHead(204).end());
   });
 
@@ -35,25 +38,25 @@ describe('answers to posts', () => {
     [200, '', 'unexpected http status OK'],
   ] as const) {
     it(`${status} ${text.trim()} -> PEER_REFUSED`, async () => {
-      const answered = post((_, response) => response.writeHead(status).end(text));
-      await assert.rejects(answered, { code: 'PEER_REFUSED', message });
+      const result = post((_, response) => response.writeHead(status).end(text));
+      await assert.rejects(result, { code: 'PEER_REFUSED', message });
     });
   }
 
-  it('no answer, half an answer -> rejects', async () => {
-    await assert.rejects(post((asked) => asked.socket.destroy()));
+  it('a missing or truncated response -> rejects', async () => {
+    await assert.rejects(post((req) => req.socket.destroy()));
     await assert.rejects(
-      post((asked, response) => {
+      post((req, response) => {
         response.writeHead(500, { 'Content-Length': 100 });
-        response.write('half', () => asked.socket.destroy());
+        response.write('half', () => req.socket.destroy());
       }),
     );
   });
 
-  it('more than ANSWER_BYTES_MAX -> PEER_TOO_LARGE', async () => {
-    const answered = post((_, response) => {
-      response.writeHead(500).end(Buffer.alloc(ANSWER_BYTES_MAX + 1));
+  it('a body larger than RESPONSE_BYTES_MAX -> PEER_TOO_LARGE', async () => {
+    const result = post((_, response) => {
+      response.writeHead(500).end(Buffer.alloc(RESPONSE_BYTES_MAX + 1));
     });
-    await assert.rejects(answered, { code: 'PEER_TOO_LARGE' });
+    await assert.rejects(result, { code: 'PEER_TOO_LARGE' });
   });
 });
