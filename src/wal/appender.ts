@@ -6,15 +6,15 @@ import { RecordFramer } from './record-framer.ts';
 import type { WalTail } from './wal-tail.ts';
 
 /**
- * Most bytes that are framed before they are written: more would need a larger buffer, new for each
- * append.
+ * Framed records are written out once they reach this size, so that a large append does not
+ * allocate a large buffer.
  */
 const WRITE_BYTES_MAX = 1024 * 1024;
 
-/** Weight of the newest append in the mean size of the last ones. */
-const APPEND_SHARE = 1 / 16;
+/** Weight of the latest append in the exponential moving average `WalTail.meanAppendBytes`. */
+const APPEND_AVERAGE_WEIGHT = 1 / 16;
 
-/** Writes records behind the tail of a log, and syncs them. Methods throw FileError. */
+/** Appends records at the tail of the WAL, and syncs them. Methods throw FileError. */
 export class Appender {
   readonly #tail: WalTail;
   readonly #framer = new RecordFramer(0);
@@ -24,9 +24,9 @@ export class Appender {
   }
 
   /**
-   * Appends batches in order to `file`, the segment of the tail, with one write (or several, if they
-   * are large) and at most one sync for all of them. Entries, a new term and a new vote are on disk at
-   * return; a commit index alone may wait for the next sync.
+   * Appends batches in order to `file`, the last segment, with one write (several if they are
+   * large) and at most one sync. Entries, a new term and a new vote are durable on return; a change
+   * of only the commit index may wait for the next sync.
    */
   append(file: FileHandle, batches: readonly WalBatch[]): void {
     const tail = this.#tail;
@@ -35,11 +35,11 @@ export class Appender {
     let mustSync = false;
     for (const batch of batches) mustSync = this.#add(file, batch) || mustSync;
     this.#write(file);
-    tail.appendBytes += (tail.offset - start - tail.appendBytes) * APPEND_SHARE;
+    tail.meanAppendBytes += (tail.offset - start - tail.meanAppendBytes) * APPEND_AVERAGE_WEIGHT;
     if (mustSync) this.sync(file);
   }
 
-  /** Appends one record of another kind, and syncs. */
+  /** Appends a single record that is not part of a batch, and syncs. */
   appendRecord(file: FileHandle, type: number, data: Uint8Array): void {
     this.#framer.resume(this.#tail.crc);
     this.#framer.add(type, data);
@@ -55,7 +55,7 @@ export class Appender {
     if (tail.snapshotIndex <= tail.syncedCommit) tail.startIndex = tail.snapshotIndex;
   }
 
-  /** Frames a batch; true when it must be synced. */
+  /** Frames the records of a batch. Returns true if the batch requires a sync. */
   #add(file: FileHandle, batch: WalBatch): boolean {
     const tail = this.#tail;
     let mustSync = batch.lastIndex > 0 || batch.mustSync === true;

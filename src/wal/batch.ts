@@ -4,7 +4,10 @@ import { Entry, HardState, Reader, Writer } from '../pb/index.ts';
 import { RecordType } from './record.ts';
 import { isEmptyHardState } from './segment-header.ts';
 
-/** Records that are to become durable together, as bytes that can be handed to another thread. */
+/**
+ * Records that must become durable together, encoded so that they can be transferred to another
+ * thread.
+ */
 export interface WalBatch {
   /** Per record: type and data length as varints, then the data. Owns its ArrayBuffer. */
   readonly bytes: Uint8Array;
@@ -14,18 +17,21 @@ export interface WalBatch {
   readonly mustSync?: boolean;
 }
 
-/** Upper bound of the bytes that a record takes beside the data of its entry. */
-const RECORD_BYTES = 40;
+/** Upper bound on the size of a record, excluding the entry's data. */
+const RECORD_OVERHEAD_BYTES = 40;
 
 const writer = new Writer();
 
 /**
- * Encodes what one raft Ready wants on disk: new entries (contiguous; the first may replace older
- * ones) and the hard state, if it changed. The state goes last: it may commit these entries.
+ * Encodes what one Ready needs persisted: the new entries (contiguous; the first may overwrite
+ * earlier ones) and the hard state, if it changed. The hard state comes last, because its commit
+ * index may refer to these entries.
  */
 export function encodeBatch(entries: readonly Entry[], hardState?: HardState): WalBatch {
   writer.reset();
-  writer.expect(entries.reduce((sum, { data }) => sum + (data?.length ?? 0) + RECORD_BYTES, 0));
+  writer.expect(
+    entries.reduce((sum, { data }) => sum + (data?.length ?? 0) + RECORD_OVERHEAD_BYTES, 0),
+  );
   // The writer fills its buffer from the end, so that lengths are known when they are written.
   if (hardState !== undefined && !isEmptyHardState(hardState)) {
     HardState.write(hardState, writer);

@@ -10,7 +10,7 @@ import type { WalPosition } from './wal-position.ts';
 
 export interface CreateWalOptions {
   readonly files: FileSystem;
-  /** Absolute path without a slash at its end; its parent folder exists. */
+  /** Absolute path without a trailing slash. Its parent directory must exist. */
   readonly directory: string;
   /** Encoded WalMetadata of this member. */
   readonly metadata: Uint8Array;
@@ -18,10 +18,10 @@ export interface CreateWalOptions {
 }
 
 /**
- * Makes the log of a new member: one segment with its header and the empty snapshot. The folder
- * gets its name last, so that after a crash there is either a whole log or none. In a folder that
- * is there, the segment does: it may be a mount point, and hold other files, which stay. Throws
- * WAL_EXISTS and WAL_IO.
+ * Creates the WAL of a new member: one segment with its header and the empty snapshot record. The
+ * WAL is built in a temporary directory and then renamed, so a crash leaves either a complete WAL
+ * or none. If `directory` already exists, only the segment is renamed into it, because it may be a
+ * mount point or contain other files. Throws WAL_EXISTS and WAL_IO.
  */
 export function createWal(options: CreateWalOptions): WalPosition {
   const { files, directory, metadata } = options;
@@ -34,12 +34,12 @@ export function createWal(options: CreateWalOptions): WalPosition {
     addSegmentHeader(framer, { metadata, hardState });
     framer.add(RecordType.snapshot, WalSnapshot.encode(WalSnapshot.create()));
 
-    const isThere = files.stat(directory) !== undefined;
+    const directoryExists = files.stat(directory) !== undefined;
     const name = formatSegmentName(segment);
-    const temporary = isThere ? `${directory}/0.tmp` : `${directory}.tmp`;
+    const temporary = directoryExists ? `${directory}/0.tmp` : `${directory}.tmp`;
     files.removeTree(temporary);
-    if (!isThere) files.makeDirectory(temporary);
-    const file = files.open(isThere ? temporary : `${temporary}/${name}`, 'create');
+    if (!directoryExists) files.makeDirectory(temporary);
+    const file = files.open(directoryExists ? temporary : `${temporary}/${name}`, 'create');
     try {
       file.write(framer.frames(), 0);
       file.preallocate(options.segmentBytes ?? SEGMENT_BYTES);
@@ -47,9 +47,9 @@ export function createWal(options: CreateWalOptions): WalPosition {
     } finally {
       file.close();
     }
-    if (!isThere) files.syncDirectory(temporary);
-    files.rename(temporary, isThere ? `${directory}/${name}` : directory);
-    files.syncDirectory(isThere ? directory : parentOf(directory));
+    if (!directoryExists) files.syncDirectory(temporary);
+    files.rename(temporary, directoryExists ? `${directory}/${name}` : directory);
+    files.syncDirectory(directoryExists ? directory : parentOf(directory));
     return {
       directory,
       segment,

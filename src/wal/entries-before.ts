@@ -7,8 +7,9 @@ import { listSegments, segmentAt } from './segment-name.ts';
 import { asWalError } from './wal-error.ts';
 
 /**
- * The committed entries up to the snapshot `start` that its segment and the one before still hold, without a gap.
- * None if the snapshot came from a leader. Throws WalError.
+ * Returns the contiguous committed entries up to the snapshot `start` that are still stored in its
+ * segment and the previous one. Returns none if the snapshot was received from a leader. Throws
+ * WalError.
  */
 export function entriesBefore({ files, directory, start }: ReadWalOptions): Entry[] {
   const entries: Entry[] = [];

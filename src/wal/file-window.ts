@@ -2,15 +2,15 @@ import type { FileHandle } from '../base/ports/file-system.ts';
 
 const WINDOW_BYTES = 256 * 1024;
 
-/** Reads a file front to back in large pieces and hands out views of them. */
+/** A buffered reader: reads a file sequentially in large chunks and returns views into them. */
 export class FileWindow {
   readonly #file: FileHandle;
-  /** Length of the file when it was opened; the window never looks beyond. */
+  /** Size of the file when it was opened. Nothing is read beyond it. */
   readonly sizeBytes: number;
   #buffer = new Uint8Array(0);
   /** The filled part of the buffer. */
   #bytes = this.#buffer;
-  /** Position in the file of the first byte held. */
+  /** File offset of the first buffered byte. */
   #start = 0;
 
   constructor(file: FileHandle) {

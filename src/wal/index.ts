@@ -9,9 +9,9 @@ export {
   type OpenWalOptions,
   openWal,
   type ReadWalOptions,
+  type ReadWalResult,
   readWal,
   type WalContents,
-  type WalReading,
 } from './open-wal.ts';
 export { LOG_COMMANDS_MAX, type LogDone, type LogLimits, type LogWriter } from './ports.ts';
 export { SEGMENT_BYTES } from './segment-header.ts';
@@ -24,6 +24,6 @@ export {
 } from './snapshot-files.ts';
 export { startSnapshot } from './start-snapshot.ts';
 export { validSnapshots } from './valid-snapshots.ts';
-export { asWalError, WalError, type WalErrorCode, type WalPlace } from './wal-error.ts';
+export { asWalError, WalError, type WalErrorCode, type WalLocation } from './wal-error.ts';
 export type { WalPosition } from './wal-position.ts';
 export { TAIL_BYTES, WalTail } from './wal-tail.ts';

@@ -5,17 +5,18 @@ import { RecordType } from './record.ts';
 import type { LogRecord } from './segment-reader.ts';
 import { WalError, type WalErrorCode } from './wal-error.ts';
 
-/** The entry up to which a snapshot holds everything; {0, 0} before the first snapshot. */
+/** Index and term of the last entry that a snapshot includes; {0, 0} before the first snapshot. */
 export interface SnapshotId {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
 /**
- * Adds up the records after a snapshot: metadata, the last hard state, the entries that hold.
+ * Replays WAL records from a snapshot (`start`) to recover the metadata, the last hard state and
+ * the entries that were not overwritten, like etcd's `ReadAll`.
  *
- * Checksums do not cover a record's type, and a writer may have had a bug: so each record must also
- * be one that raft can have written after those before it. Methods throw WalError.
+ * Checksums do not cover a record's type, and the writer may have had a bug, so each record is also
+ * checked against what raft could have written after the previous records. Methods throw WalError.
  */
 export class LogContents {
   readonly #start: SnapshotId;
@@ -25,18 +26,16 @@ export class LogContents {
   readonly #entries: Entry[] = [];
   /** Index of the last entry or snapshot written. */
   #lastIndex: LogIndex;
-  #hasStart = false;
-  /**
-   * Term of the entry that the start ends with; undefined while the log does not hold that entry.
-   */
+  #hasStartSnapshot = false;
+  /** Term of the entry at `start.index`; undefined unless that entry has been read. */
   #startEntryTerm: Term | undefined;
   /**
-   * A leader's snapshot that does not follow the entries before it. Once the commit index reaches
-   * it, the log restarts there.
+   * A snapshot from a leader that conflicts with the entries read so far. It replaces them once the
+   * commit index reaches it.
    */
-  #diverged: SnapshotId | undefined;
+  #conflictingSnapshot: SnapshotId | undefined;
 
-  /** `lastIndex` is the index of the last entry before the first record to come. */
+  /** `lastIndex` is the index of the last entry before the first segment that will be read. */
   constructor(start: SnapshotId, lastIndex: LogIndex) {
     this.#start = start;
     this.#lastIndex = Math.max(start.index, lastIndex);
@@ -67,7 +66,7 @@ export class LogContents {
         this.#addMetadata(record);
         return;
       case RecordType.entry:
-        // The entry keeps a view of the bytes it is decoded from: they must be its own.
+        // The decoded entry references its input, so copy it out of the reused read buffer.
         this.#addEntry(decodeRecord(Entry, record, record.data.slice()), record);
         return;
       case RecordType.state:
@@ -77,15 +76,17 @@ export class LogContents {
         this.#addSnapshot(decodeRecord(WalSnapshot, record), record);
         return;
       default:
-        throw damage('WAL_UNKNOWN_RECORD', `unexpected block type ${record.type}`, record);
+        throw recordError('WAL_UNKNOWN_RECORD', `unexpected block type ${record.type}`, record);
     }
   }
 
   /**
-   * To be called after the last record: throws when the start or committed entries are missing.
+   * Call after the last record. Throws if the record of the `start` snapshot or a committed entry
+   * is missing.
    */
   finish(): void {
-    if (!this.#hasStart) throw new WalError('WAL_SNAPSHOT_NOT_FOUND', 'wal: snapshot not found');
+    if (!this.#hasStartSnapshot)
+      throw new WalError('WAL_SNAPSHOT_NOT_FOUND', 'wal: snapshot not found');
     const last = this.#start.index + this.#entries.length;
     if (this.#hardState.commit <= last) return;
     throw new WalError(
@@ -97,17 +98,21 @@ export class LogContents {
   #addMetadata(record: LogRecord): void {
     this.#metadata ??= record.data.slice();
     if (equalBytes(this.#metadata, record.data)) return;
-    throw damage('WAL_METADATA_CONFLICT', 'wal: conflicting metadata found', record);
+    throw recordError('WAL_METADATA_CONFLICT', 'wal: conflicting metadata found', record);
   }
 
   #addEntry(entry: Entry, record: LogRecord): void {
     const { index, term } = entry;
     if (!isCounter(index) || !isCounter(term) || !isEntryType(entry.type)) {
-      throw damage('WAL_CORRUPT', `wal: invalid entry [Index: ${index}, Term: ${term}]`, record);
+      throw recordError(
+        'WAL_CORRUPT',
+        `wal: invalid entry [Index: ${index}, Term: ${term}]`,
+        record,
+      );
     }
     this.#lastIndex = index;
     if (index <= this.#start.index) {
-      // The entry replaces what there was behind it, too.
+      // Overwriting an entry also discards all entries after it.
       this.#entries.length = 0;
       this.#startEntryTerm = index === this.#start.index ? term : undefined;
       return;
@@ -118,19 +123,19 @@ export class LogContents {
       const text =
         `wal: slice bounds out of range, snapshot[Index: ${startIndex}, Term: ${startTerm}], ` +
         `current entry[Index: ${index}, Term: ${term}], len(ents): ${this.#entries.length}`;
-      throw damage('WAL_GAP', text, record);
+      throw recordError('WAL_GAP', text, record);
     }
     const replaced = this.#entries[position];
     if (replaced !== undefined && index <= this.#hardState.commit && replaced.term !== term) {
-      throw damage(
+      throw recordError(
         'WAL_CORRUPT',
         `wal: committed entry ${index} is overwritten by an entry of another term`,
         record,
       );
     }
-    const before = this.#entries[position - 1];
-    if (before !== undefined && before.term > term) {
-      throw damage('WAL_CORRUPT', `wal: term decreases at entry ${index}, to ${term}`, record);
+    const previous = this.#entries[position - 1];
+    if (previous !== undefined && previous.term > term) {
+      throw recordError('WAL_CORRUPT', `wal: term decreases at entry ${index}, to ${term}`, record);
     }
     this.#entries.length = position;
     this.#entries.push(entry);
@@ -141,39 +146,39 @@ export class LogContents {
     if (next.term < term || next.commit < commit || next.commit > this.#lastIndex) {
       const [from, to] = [`${term}/${commit}`, `${next.term}/${next.commit}`];
       const text = `wal: invalid hard state: term/commit changes from ${from} to ${to} at entry ${this.#lastIndex}`;
-      throw damage('WAL_CORRUPT', text, record);
+      throw recordError('WAL_CORRUPT', text, record);
     }
     this.#hardState = next;
-    const diverged = this.#diverged;
-    if (diverged === undefined || next.commit < diverged.index) return;
-    if (this.#termAt(diverged.index) !== diverged.term) throw mismatch(record);
-    this.#diverged = undefined;
+    const conflicting = this.#conflictingSnapshot;
+    if (conflicting === undefined || next.commit < conflicting.index) return;
+    if (this.#termAt(conflicting.index) !== conflicting.term) throw snapshotMismatch(record);
+    this.#conflictingSnapshot = undefined;
   }
 
   /**
-   * A snapshot of this member's own follows the entries before it. One from a leader may not: the
-   * log restarts there, once the commit index says that it counts.
+   * A snapshot that this member took always matches its entries. A snapshot from a leader may
+   * conflict with them, and replaces them once the commit index reaches it.
    */
   #addSnapshot(snapshot: SnapshotId, record: LogRecord): void {
     this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);
     if (snapshot.index === this.#start.index) {
-      this.#hasStart = true;
-      if (snapshot.term !== this.#start.term) throw mismatch(record);
-      if (!this.#followsStart(snapshot)) this.#entries.length = 0;
+      this.#hasStartSnapshot = true;
+      if (snapshot.term !== this.#start.term) throw snapshotMismatch(record);
+      if (!this.#entriesContinueStart(snapshot)) this.#entries.length = 0;
       return;
     }
     const term = this.#termAt(snapshot.index);
     if (term === undefined || term === snapshot.term) return;
-    if (snapshot.index <= this.#hardState.commit) throw mismatch(record);
-    this.#diverged = snapshot;
+    if (snapshot.index <= this.#hardState.commit) throw snapshotMismatch(record);
+    this.#conflictingSnapshot = snapshot;
   }
 
   /**
-   * Whether the entries so far follow the start. Those behind a snapshot that was committed when it
-   * was recorded do, also where the log does not hold the entry that it ends with: `etcdutl backup`
-   * writes the record behind all entries.
+   * Whether the entries read so far are a valid continuation of the `start` snapshot. If the WAL
+   * lacks the snapshot's last entry, they are valid if the snapshot was already committed when it
+   * was recorded: `etcdutl backup` writes the snapshot record after all entries.
    */
-  #followsStart({ index, term }: SnapshotId): boolean {
+  #entriesContinueStart({ index, term }: SnapshotId): boolean {
     if (this.#startEntryTerm !== undefined) return this.#startEntryTerm === term;
     return this.#hardState.commit >= index;
   }
@@ -183,7 +188,7 @@ export class LogContents {
   }
 }
 
-/** Counters are read saturated, so the largest number stands for any that does not fit. */
+/** Decoding saturates at MAX_SAFE_INTEGER, so that value means an overflow. */
 function isCounter(value: number): boolean {
   return value >= 1 && value < Number.MAX_SAFE_INTEGER;
 }
@@ -192,7 +197,7 @@ function isEntryType(type: number): boolean {
   return type >= EntryType.EntryNormal && type <= EntryType.EntryConfChangeV2;
 }
 
-/** The message that a record holds. Throws WAL_CORRUPT, with its place, when it holds none. */
+/** Decodes a record's data. Throws WAL_CORRUPT, with the record's location, if that fails. */
 export function decodeRecord<T>(
   codec: { decode(bytes: Uint8Array): T },
   record: LogRecord,
@@ -202,14 +207,14 @@ export function decodeRecord<T>(
     return codec.decode(bytes);
   } catch (cause) {
     if (!(cause instanceof WireError)) throw cause;
-    throw new WalError('WAL_CORRUPT', 'wal: record cannot be decoded', { place: record, cause });
+    throw new WalError('WAL_CORRUPT', 'wal: record cannot be decoded', { location: record, cause });
   }
 }
 
-function mismatch(record: LogRecord): WalError {
-  return damage('WAL_SNAPSHOT_MISMATCH', 'wal: snapshot mismatch', record);
+function snapshotMismatch(record: LogRecord): WalError {
+  return recordError('WAL_SNAPSHOT_MISMATCH', 'wal: snapshot mismatch', record);
 }
 
-function damage(code: WalErrorCode, message: string, place: LogRecord): WalError {
-  return new WalError(code, message, { place });
+function recordError(code: WalErrorCode, message: string, location: LogRecord): WalError {
+  return new WalError(code, message, { location });
 }

@@ -7,22 +7,25 @@ import { SnapshotFiles } from './snapshot-files.ts';
 import type { WalPosition } from './wal-position.ts';
 import { WalWriter, type WalWriterOptions } from './wal-writer.ts';
 
-/** The calls of a LogWriter as plain data, which can go to another thread. */
+/** A LogWriter call as plain data, so that it can be posted to another thread. */
 export type LogCommand =
   | { readonly kind: 'append'; readonly batch: WalBatch }
   | { readonly kind: 'snapshot' /** Encoded raftpb.Snapshot. */; readonly bytes: Uint8Array }
   | { readonly kind: 'purge'; readonly limits: LogLimits }
   | { readonly kind: 'close' };
 
-/** Appended bytes after which a group is written and synced, although more batches wait. */
+/**
+ * Size limit of a group commit: at this size it is written and synced, even if more batches are
+ * queued.
+ */
 export const GROUP_BYTES_MAX: number = 4 * 1024 * 1024;
 
 export interface LogSessionOptions {
   readonly files: FileSystem;
   readonly logger: Logger;
-  /** The end of the log, from `createWal` or `openWal`. */
+  /** The end of the WAL, from `createWal` or `openWal`. */
   readonly position: WalPosition;
-  /** The existing folder of the .snap files. */
+  /** The directory of the .snap files. It must exist. */
   readonly snapshotDirectory: string;
   readonly segmentBytes?: number;
   /** See WalWriterOptions. */
@@ -31,7 +34,7 @@ export interface LogSessionOptions {
   readonly tail?: SharedArrayBuffer | undefined;
 }
 
-/** Carries out log commands, wherever it runs: behind a thread or in the simulator. */
+/** Executes LogWriter commands synchronously, on the WAL thread or in the simulator. */
 export class LogSession {
   readonly #writer: WalWriter;
   readonly #snapshots: SnapshotFiles;
@@ -43,26 +46,27 @@ export class LogSession {
   }
 
   /**
-   * Carries out commands in order. Calls `completed` with how many more are done, each time when
-   * some are. Throws WalError; then the session is dead.
+   * Executes commands in order. After each group commit or other command, calls `completed` with
+   * the number of commands that just finished. Throws WalError, after which the session is
+   * unusable.
    */
   execute(commands: readonly LogCommand[], completed: (count: number) => void): void {
     for (let start = 0; start < commands.length; ) {
       const command = commands[start] as LogCommand;
       let count = 1;
       if (command.kind === 'append') {
-        const group = appendsFrom(commands, start);
+        const group = consecutiveAppends(commands, start);
         this.#writer.append(group);
         count = group.length;
       } else {
-        this.#single(command);
+        this.#executeOne(command);
       }
       start += count;
       completed(count);
     }
   }
 
-  /** One step of work that nobody waits for; false when none is left. */
+  /** Does one step of background work (preallocation). Returns false if there is none left. */
   idle(): boolean {
     return this.#writer.prepareNext();
   }
@@ -71,7 +75,7 @@ export class LogSession {
     this.#writer.checkInvariants();
   }
 
-  #single(command: Exclude<LogCommand, { kind: 'append' }>): void {
+  #executeOne(command: Exclude<LogCommand, { kind: 'append' }>): void {
     switch (command.kind) {
       case 'snapshot': {
         const snapshot = Snapshot.decode(command.bytes);
@@ -89,8 +93,8 @@ export class LogSession {
   }
 }
 
-/** The batches of the appends that follow one another from `start` on, up to the bound. */
-function appendsFrom(commands: readonly LogCommand[], start: number): WalBatch[] {
+/** The batches of the consecutive appends from `start`, until they reach GROUP_BYTES_MAX. */
+function consecutiveAppends(commands: readonly LogCommand[], start: number): WalBatch[] {
   const group: WalBatch[] = [];
   let bytes = 0;
   for (let at = start; at < commands.length && bytes < GROUP_BYTES_MAX; at++) {

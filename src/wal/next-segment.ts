@@ -1,12 +1,12 @@
 import type { FileHandle, FileSystem } from '../base/ports/file-system.ts';
 
-/** Bytes that one step preallocates and syncs: so few that no step delays an append for long. */
+/** Bytes preallocated and synced per step; small, so that a step delays an append only briefly. */
 const STEP_BYTES = 256 * 1024;
 
 /**
- * The file that the next segment will be, made ahead of need under a temporary name: `0.tmp` and
- * `1.tmp` by turns, as a renamed file may still be found under its old name after a crash.
- * Methods throw FileError.
+ * Preallocates the next segment under a temporary name, like etcd's `filePipeline`. The name
+ * alternates between `0.tmp` and `1.tmp`, because after a crash a renamed file may still appear
+ * under its old name. Methods throw FileError.
  */
 export class NextSegment {
   readonly #files: FileSystem;
@@ -19,7 +19,7 @@ export class NextSegment {
     this.#files = options.files;
     this.#directory = options.directory;
     this.#segmentBytes = options.segmentBytes;
-    for (const name of ['0.tmp', '1.tmp']) this.#removeIfThere(`${this.#directory}/${name}`);
+    for (const name of ['0.tmp', '1.tmp']) this.#removeIfExists(`${this.#directory}/${name}`);
   }
 
   get isReady(): boolean {
@@ -31,41 +31,41 @@ export class NextSegment {
     return this.#segmentBytes - (this.#file?.sizeBytes() ?? 0);
   }
 
-  /** Does one step of the work, if any is left. */
+  /** Preallocates one more step, unless the file is ready. */
   prepare(): void {
     if (this.isReady) return;
-    const file = this.#opened();
+    const file = this.#ensureOpen();
     file.preallocate(Math.min(file.sizeBytes() + STEP_BYTES, this.#segmentBytes));
     file.dataSync();
   }
 
   /**
-   * Hands over the file, which the caller renames and closes. The part that is not prepared yet is
-   * prepared now, or is a hole if the caller `takesHoles`.
+   * Returns the file, which the caller must rename and close. Any remainder is preallocated now or,
+   * with `allowSparse`, left as a hole.
    */
-  take(takesHoles: boolean): FileHandle {
-    const file = this.#opened();
-    if (takesHoles && !this.isReady) file.truncate(this.#segmentBytes);
+  take(allowSparse: boolean): FileHandle {
+    const file = this.#ensureOpen();
+    if (allowSparse && !this.isReady) file.truncate(this.#segmentBytes);
     while (!this.isReady) this.prepare();
     this.#file = undefined;
     this.#count++;
     return file;
   }
 
-  /** Gives up what was prepared. */
+  /** Closes and removes the preallocated file. */
   discard(): void {
     if (this.#file === undefined) return;
     this.#file.close();
-    this.#removeIfThere(this.#file.path);
+    this.#removeIfExists(this.#file.path);
     this.#file = undefined;
   }
 
-  #opened(): FileHandle {
+  #ensureOpen(): FileHandle {
     this.#file ??= this.#files.open(`${this.#directory}/${this.#count % 2}.tmp`, 'create');
     return this.#file;
   }
 
-  #removeIfThere(path: string): void {
+  #removeIfExists(path: string): void {
     if (this.#files.stat(path) !== undefined) this.#files.remove(path);
   }
 }

@@ -13,7 +13,7 @@ import {
   type SegmentName,
   segmentAt,
 } from './segment-name.ts';
-import { clearTail, cutTornTail } from './tail-repair.ts';
+import { clearTail, truncateTornTail } from './tail-repair.ts';
 import { asWalError, type WalError } from './wal-error.ts';
 import type { WalPosition } from './wal-position.ts';
 
@@ -28,35 +28,38 @@ export interface OpenWalOptions extends ReadWalOptions {
   readonly logger: Logger;
   readonly segmentBytes?: number;
   /**
-   * Called with the index of the last entry, or of `start` without any, before anything is
-   * written; what it throws leaves the log as it is.
+   * Called before anything is written, with the index of the last entry (`start.index` if there is
+   * none). If it throws, the WAL is left unchanged.
    */
   readonly accept?: (lastIndex: LogIndex) => void;
 }
 
 export interface WalContents {
   readonly metadata: Uint8Array;
-  /** The last hard state written; all zero when none was. */
+  /** The last hard state written; all zero if there is none. */
   readonly hardState: HardState;
-  /** Entries after the snapshot, gap-free; those beyond `hardState.commit` may be replaced. */
+  /**
+   * The contiguous entries after the snapshot. Those after `hardState.commit` may still be
+   * overwritten.
+   */
   readonly entries: Entry[];
 }
 
-export interface WalReading extends WalContents {
-  /** The interrupted write at the end, which opening the log would cut off. */
+export interface ReadWalResult extends WalContents {
+  /** The torn write at the tail, if any, which `openWal` would truncate. */
   readonly torn: WalError | undefined;
 }
 
 export interface OpenedWal extends WalContents {
-  /** Where a writer goes on. */
+  /** Where a writer continues appending. */
   readonly position: WalPosition;
 }
 
 /**
- * Reads the log from a snapshot on and leaves it as it is; an interrupted write at the end is
- * passed over, any other damage throws. Throws WalError.
+ * Reads the WAL from a snapshot without modifying it. A torn write at the tail is skipped; any
+ * other corruption throws. Throws WalError.
  */
-export function readWal(options: ReadWalOptions): WalReading {
+export function readWal(options: ReadWalOptions): ReadWalResult {
   try {
     const { contents, end } = read(options);
     const { metadata, hardState, entries } = contents;
@@ -67,13 +70,13 @@ export function readWal(options: ReadWalOptions): WalReading {
 }
 
 /**
- * Reads the log from a snapshot on and makes its end fit for appending; all that it returns is on
- * disk. An interrupted write at the end is cut off; any other damage throws, and nothing is
- * written then. No file stays open. Throws WalError.
+ * Reads the WAL from a snapshot and prepares its tail for appending. Everything returned is
+ * durable. A torn write at the tail is truncated; any other corruption throws before anything is
+ * written. Leaves no file open. Throws WalError.
  */
 export function openWal(options: OpenWalOptions): OpenedWal {
   try {
-    return readAndSecure(options);
+    return readAndRepair(options);
   } catch (error) {
     throw asWalError(error);
   }
@@ -95,13 +98,13 @@ function read({ files, directory, start }: ReadWalOptions): {
   return { contents, last: segments.at(-1) as SegmentName, end };
 }
 
-function readAndSecure(options: OpenWalOptions): OpenedWal {
+function readAndRepair(options: OpenWalOptions): OpenedWal {
   const { directory, start } = options;
   const { contents, last, end } = read(options);
   const { metadata, hardState, entries, lastIndex } = contents;
   options.accept?.(start.index + entries.length);
   if (end.torn !== undefined) repair(options, end.torn);
-  secure(options, last, end);
+  makeDurable(options, last, end);
   const position: WalPosition = {
     offset: end.offset,
     crc: end.crc,
@@ -116,10 +119,10 @@ function readAndSecure(options: OpenWalOptions): OpenedWal {
 }
 
 /**
- * Makes sure that a power loss takes nothing of what was read: the process before this one may
- * have died between a write or a rename and its sync. Earlier segments were synced when they ended.
+ * Makes everything that was read durable: the previous process may have crashed between a write or
+ * rename and its sync. Earlier segments were synced when they were cut.
  */
-function secure(options: OpenWalOptions, last: SegmentName, end: LogEnd): void {
+function makeDurable(options: OpenWalOptions, last: SegmentName, end: LogEnd): void {
   const { files, directory } = options;
   const file = files.open(`${directory}/${formatSegmentName(last)}`, 'write');
   try {
@@ -133,13 +136,13 @@ function secure(options: OpenWalOptions, last: SegmentName, end: LogEnd): void {
 
 function repair(options: OpenWalOptions, torn: WalError): void {
   const { files, logger, directory } = options;
-  const { file, offset } = defined(torn.place, 'an interrupted write has a place');
+  const { file, offset } = defined(torn.location, 'an interrupted write has a place');
   const path = `${directory}/${file}`;
   logger.warn('repairing WAL: its last write was interrupted', {
     path,
     offset,
     error: torn.message,
   });
-  cutTornTail(files, path, offset);
+  truncateTornTail(files, path, offset);
   logger.info('repaired WAL', { path });
 }

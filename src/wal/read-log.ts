@@ -3,20 +3,20 @@ import { formatSegmentName, type SegmentName } from './segment-name.ts';
 import { type LogRecord, SegmentReader } from './segment-reader.ts';
 import { WalError } from './wal-error.ts';
 
-/** Where the log ends and the next record goes. */
+/** The end of the WAL, where the next record will be written. */
 export interface LogEnd {
-  /** Position in the last segment. */
+  /** Byte offset in the last segment. */
   readonly offset: number;
   /** Running checksum. */
   readonly crc: number;
-  /** The WAL_TORN of an interrupted write at `offset`, if one lies there. */
+  /** The WAL_TORN error, if there is a torn write at `offset`. */
   readonly torn: WalError | undefined;
 }
 
 /**
- * Hands every record of `segments`, in order, to `visit`. The checksum chain is taken from the
- * first segment and must hold from there to the end. An interrupted write ends the log as if
- * nothing lay there; other damage throws, as {@link SegmentReader} does.
+ * Calls `visit` for every record of `segments`, in order. The checksum chain starts from the first
+ * segment's crc record and must be unbroken to the end. A torn write is treated as the end of the
+ * WAL; other corruption throws, as in {@link SegmentReader}.
  */
 export function readLog(
   source: { readonly files: FileSystem; readonly directory: string },
@@ -39,7 +39,7 @@ export function readLog(
   return end ?? { offset: 0, crc: 0, torn: undefined };
 }
 
-/** Returns the WAL_TORN that the segment ends with, if it does. */
+/** Returns the WAL_TORN error if the segment ends in a torn write. */
 function readSegment(
   reader: SegmentReader,
   visit: (record: LogRecord) => void,

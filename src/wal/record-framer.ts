@@ -11,13 +11,15 @@ import {
 
 const INITIAL_BYTES = 64 * 1024;
 
-/** A buffer that one large batch made longer than this is given up again. */
+/** A buffer that a large batch grew beyond this size is released by `clear`. */
 const RETAINED_BYTES = 4 * 1024 * 1024;
 
-/** Most bytes that frame, tags, type, crc and data length can take. */
+/**
+ * Maximum size of a frame without its data: length field, tags, type, crc, data length, padding.
+ */
 const OVERHEAD_BYTES = FRAME_HEADER_BYTES + 2 + 6 + 6 + FRAME_HEADER_BYTES;
 
-/** Turns records into frames, one after another in one buffer, and continues the checksum chain. */
+/** Encodes records as consecutive frames in one buffer, and maintains the running checksum. */
 export class RecordFramer {
   #buffer = new Uint8Array(INITIAL_BYTES);
   #view = new DataView(this.#buffer.buffer);
@@ -29,7 +31,10 @@ export class RecordFramer {
     this.#crc = crc;
   }
 
-  /** Goes on behind records that another framer has framed; `crc` is the checksum up to there. */
+  /**
+   * Continues after records that another framer encoded. `crc` is the running checksum at that
+   * point.
+   */
   resume(crc: number): void {
     assert(this.#length === 0, 'nothing is framed and not written');
     this.#crc = crc;
@@ -44,19 +49,22 @@ export class RecordFramer {
     return this.#length;
   }
 
-  /** Copies `data` into a frame of its own. */
+  /** Adds one record, copying `data`. */
   add(type: number, data: Uint8Array): void {
     assert(type !== RecordType.crc, 'a crc record carries no data');
     this.#crc = crc32c(data, this.#crc);
     this.#frame(type, data);
   }
 
-  /** Adds the record that heads a segment and says where in the chain it begins. */
+  /**
+   * Adds the crc record, which starts a segment and stores the running checksum of the previous
+   * ones.
+   */
   addCrc(): void {
     this.#frame(RecordType.crc, EMPTY_BYTES);
   }
 
-  /** The frames since the last `clear`, a view that the next call invalidates. */
+  /** The frames added since the last `clear`. The view is valid until the next call. */
   frames(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }

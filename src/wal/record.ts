@@ -1,7 +1,8 @@
 /**
- * The unit of the log. On disk a record is a frame: an 8-byte length field, the record, and zero
- * bytes up to a multiple of 8, so that no length field crosses a disk sector. The record itself
- * is the message walpb.Record {type = 1, crc = 2, data = 3}, framed in place and read strictly.
+ * The WAL record format. On disk each record is stored in a frame: an 8-byte length field, the
+ * record, and zero padding to a multiple of 8 bytes, so that no length field crosses a disk sector.
+ * The record is the message walpb.Record {type = 1, crc = 2, data = 3}. It is encoded directly into
+ * its frame, and parsed strictly.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -15,11 +16,11 @@ export const FRAME_HEADER_BYTES = 8;
 /** Tags of the record's three fields. */
 export const RecordTag = { type: 0x08, crc: 0x10, data: 0x1a } as const;
 
-/** The top byte of a length field is this, or'ed with the number of padding bytes, or zero. */
+/** The top byte of a length field is `PADDED | paddingBytes`, or zero if there is no padding. */
 const PADDED = 0x80;
 const TWO_TO_32 = 0x1_0000_0000;
 
-/** Zero bytes after a record of this length. */
+/** Number of padding bytes after a record of this length. */
 export function paddingFor(recordBytes: number): number {
   return -recordBytes & (FRAME_HEADER_BYTES - 1);
 }
@@ -30,7 +31,7 @@ export function writeFrameHeader(target: DataView, at: number, recordBytes: numb
   target.setUint32(at + 4, paddingFlags(recordBytes) << 24, true);
 }
 
-/** Length of the record, 0 for no record; undefined when no writer can have left this field. */
+/** Returns the record length, 0 if there is no record, or undefined if the field is invalid. */
 export function readFrameHeader(source: DataView): number | undefined {
   const low = source.getUint32(0, true);
   const high = source.getUint32(4, true);
@@ -52,15 +53,15 @@ export interface ParsedRecord {
 }
 
 /**
- * Reads a record of `recordBytes` from the start of `frame`, which holds it and its padding.
- * - `cut`: what is there begins such a record, but the bytes end too early.
- * - `malformed`: what is there contradicts the length, or is no record.
+ * Parses a record of `recordBytes` from `frame`, which contains the record and its padding.
+ * - `cut`: the bytes are a valid prefix of such a record, but are truncated.
+ * - `malformed`: the bytes contradict the length, or are not a record.
  */
 export function parseRecord(
   frame: Uint8Array,
   recordBytes: number,
 ): ParsedRecord | 'cut' | 'malformed' {
-  const isCut = frame.length < recordBytes + paddingFor(recordBytes);
+  const isTruncated = frame.length < recordBytes + paddingFor(recordBytes);
   const reader = new Reader(frame, 0, Math.min(frame.length, recordBytes));
   let [type, crc, data] = [0, 0, EMPTY_BYTES];
   try {
@@ -73,7 +74,7 @@ export function parseRecord(
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return isCut && error.code === 'WIRE_TRUNCATED' ? 'cut' : 'malformed';
+    return isTruncated && error.code === 'WIRE_TRUNCATED' ? 'cut' : 'malformed';
   }
-  return isCut ? 'cut' : { type, crc, data };
+  return isTruncated ? 'cut' : { type, crc, data };
 }

@@ -4,12 +4,12 @@ import type { FileSystem } from '../base/ports/file-system.ts';
 import { WalError } from './wal-error.ts';
 
 /**
- * One segment, by what its name says. Entries with an index below `firstIndex` may follow in it,
- * when a new leader replaced the end of the log; none of a later index is in a segment before it,
- * except replaced ones.
+ * A parsed segment file name. The segment may contain entries below `firstIndex`, if a new leader
+ * overwrote the tail of the log. Earlier segments contain no entries from `firstIndex` on, except
+ * overwritten ones.
  */
 export interface SegmentName {
-  /** Counts up by one from segment to segment. */
+  /** Increases by one with each segment. */
   readonly sequence: number;
   readonly firstIndex: LogIndex;
 }
@@ -18,12 +18,12 @@ export function formatSegmentName(segment: SegmentName): string {
   return `${hex16(segment.sequence)}-${hex16(segment.firstIndex)}.wal`;
 }
 
-/** The file of a segment of the log in `directory`. */
+/** The path of a segment of the WAL in `directory`. */
 export function segmentPath(directory: string, segment: SegmentName): string {
   return `${directory}/${formatSegmentName(segment)}`;
 }
 
-/** The segment that a file name stands for; undefined for any other file. */
+/** Parses a segment file name; undefined for any other file. */
 export function parseSegmentName(name: string): SegmentName | undefined {
   const match = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/.exec(name);
   if (match === null) return undefined;
@@ -33,12 +33,14 @@ export function parseSegmentName(name: string): SegmentName | undefined {
   return isExact ? { sequence, firstIndex } : undefined;
 }
 
-/** True when the folder holds a segment: then this member has been started before. */
+/**
+ * True if the directory contains a segment, which means that this member has been started before.
+ */
 export function walExists(files: FileSystem, directory: string): boolean {
   return files.stat(directory) !== undefined && segmentsIn(files, directory).length > 0;
 }
 
-/** The segments of a folder in order. Throws WAL_NOT_FOUND and WAL_SEQUENCE. */
+/** Lists the segments in a directory, in order. Throws WAL_NOT_FOUND and WAL_SEQUENCE. */
 export function listSegments(files: FileSystem, directory: string): SegmentName[] {
   const segments = files.stat(directory) === undefined ? [] : segmentsIn(files, directory);
   if (segments.length === 0) throw new WalError('WAL_NOT_FOUND', 'wal: file not found');
@@ -47,8 +49,8 @@ export function listSegments(files: FileSystem, directory: string): SegmentName[
 }
 
 /**
- * Position of the segment that reading from a snapshot begins with: the last one that begins at
- * or below its index. Throws WAL_NO_SEGMENT.
+ * Returns the position in `segments` at which to start reading from a snapshot: the last segment
+ * whose first index is at most `snapshotIndex`, like etcd's `searchIndex`. Throws WAL_NO_SEGMENT.
  */
 export function segmentAt(segments: readonly SegmentName[], snapshotIndex: LogIndex): number {
   const found = segments.findLastIndex((segment) => segment.firstIndex <= snapshotIndex);
@@ -68,8 +70,8 @@ function segmentsIn(files: FileSystem, directory: string): SegmentName[] {
 
 function requireSequence(segments: readonly SegmentName[]): void {
   for (const [position, segment] of segments.entries()) {
-    const before = segments[position - 1];
-    if (before === undefined || segment.sequence === before.sequence + 1) continue;
+    const previous = segments[position - 1];
+    if (previous === undefined || segment.sequence === previous.sequence + 1) continue;
     throw new WalError(
       'WAL_SEQUENCE',
       `wal: file sequence numbers (starting from ${position - 1}) do not increase continuously`,

@@ -13,10 +13,10 @@ import {
 import { looksTorn, SECTOR_BYTES } from './torn-write.ts';
 import { WalError, type WalErrorCode } from './wal-error.ts';
 
-/** Every segment begins with a crc and a metadata record, synced before it gets its name. */
+/** Every segment starts with a crc and a metadata record, which are synced before it is renamed. */
 const HEADER_RECORDS = 2;
 
-/** One sound record and where it lies. */
+/** A valid record and its location. */
 export interface LogRecord {
   readonly type: number;
   /** A view that the next read invalidates. */
@@ -27,11 +27,14 @@ export interface LogRecord {
 
 export interface SegmentReaderOptions {
   readonly file: FileHandle;
-  /** File name without its folder, for errors. */
+  /** Base name of the file, for errors. */
   readonly name: string;
-  /** Running checksum at the end of the segment before; undefined = begin with this segment's. */
+  /**
+   * Running checksum at the end of the previous segment; undefined to trust this segment's crc
+   * record.
+   */
   readonly crc: number | undefined;
-  /** Only the last segment can end in an interrupted write. */
+  /** Only the last segment can end in a torn write. */
   readonly isLast: boolean;
 }
 
@@ -51,12 +54,12 @@ export class SegmentReader {
     this.#crc = options.crc;
   }
 
-  /** Position after the last sound record. */
+  /** Byte offset after the last valid record. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** Running checksum after the last sound record. */
+  /** Running checksum after the last valid record. */
   get crc(): number {
     return this.#crc ?? 0;
   }
@@ -76,10 +79,10 @@ export class SegmentReader {
     const frame = this.#window.view(start, frameBytes);
     const record = parseRecord(frame, recordBytes);
     if (typeof record === 'string') {
-      throw this.#damage({ frame, record }, this.#error('WAL_CORRUPT', `wal: ${record} record`));
+      throw this.#tornOr({ frame, record }, this.#error('WAL_CORRUPT', `wal: ${record} record`));
     }
     this.#requireLayout(record);
-    this.#chain(record, frame);
+    this.#verifyCrc(record, frame);
     const { type, data } = record;
     const found: LogRecord = { type, data, file: this.#name, offset: this.#offset };
     this.#offset = start + frameBytes;
@@ -93,7 +96,7 @@ export class SegmentReader {
     if (header.length === 0) return 0;
     if (header.length < FRAME_HEADER_BYTES) {
       const error = this.#error('WAL_CORRUPT', 'wal: truncated length field');
-      throw this.#damage({ frame: header, record: 'cut' }, error);
+      throw this.#tornOr({ frame: header, record: 'cut' }, error);
     }
     const recordBytes = readFrameHeader(
       new DataView(header.buffer, header.byteOffset, FRAME_HEADER_BYTES),
@@ -104,9 +107,9 @@ export class SegmentReader {
   }
 
   /**
-   * Throws unless the rest of the sector is zero. A sector reaches the disk as a whole, so a length
-   * that was never written has nothing behind it in its sector. Otherwise it was there and got
-   * lost, with a record that may have been acknowledged.
+   * Throws unless the rest of the sector is zero. Sector writes are atomic, so a length field that
+   * was never written is followed only by zeros in its sector. Anything else means that the field
+   * was corrupted, and its record may have been acknowledged.
    */
   #requireZeroSector(): void {
     const rest = this.#window.view(this.#offset, SECTOR_BYTES - (this.#offset % SECTOR_BYTES));
@@ -114,7 +117,10 @@ export class SegmentReader {
     throw this.#error('WAL_CORRUPT', 'wal: record has data, but a length of 0');
   }
 
-  /** The checksums do not cover types, so the places of the header's records are checked too. */
+  /**
+   * Checksums do not cover record types, so check that the header records come first, and only
+   * there.
+   */
   #requireLayout(record: ParsedRecord): void {
     const isCrc = record.type === RecordType.crc;
     const isMetadata = record.type === RecordType.metadata;
@@ -125,18 +131,18 @@ export class SegmentReader {
     );
   }
 
-  #chain(record: ParsedRecord, frame: Uint8Array): void {
+  #verifyCrc(record: ParsedRecord, frame: Uint8Array): void {
     if (record.type === RecordType.crc) this.#crc ??= record.crc;
     const computed = crc32c(record.data, this.#crc);
     if (computed !== record.crc) {
       const text = `walpb: crc mismatch: expected: ${record.crc.toString(16)} computed: ${computed.toString(16)}`;
-      throw this.#damage({ frame, record }, this.#error('WAL_CRC_MISMATCH', text));
+      throw this.#tornOr({ frame, record }, this.#error('WAL_CRC_MISMATCH', text));
     }
     this.#crc = computed;
   }
 
-  /** WAL_TORN where the damage is that of an interrupted write, else `error`. */
-  #damage(
+  /** Returns WAL_TORN if a torn write explains the bad record, otherwise `error`. */
+  #tornOr(
     found: { frame: Uint8Array; record: ParsedRecord | 'cut' | 'malformed' },
     error: WalError,
   ): WalError {
@@ -147,6 +153,6 @@ export class SegmentReader {
   }
 
   #error(code: WalErrorCode, message: string): WalError {
-    return new WalError(code, message, { place: { file: this.#name, offset: this.#offset } });
+    return new WalError(code, message, { location: { file: this.#name, offset: this.#offset } });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The `.snap` files: one raft snapshot each, named by its term and index. What a snapshot's data
- * means is not known here.
+ * The `.snap` files, like etcd's `Snapshotter`: each stores one raft snapshot, and is named by its
+ * term and index. The snapshot's data is opaque here.
  */
 import { crc32c } from '../base/crc32c.ts';
 import type { FileSystem } from '../base/ports/file-system.ts';
@@ -14,7 +14,7 @@ import { asWalError, WalError } from './wal-error.ts';
 export interface SnapshotFilesOptions {
   readonly files: FileSystem;
   readonly logger: Logger;
-  /** The existing folder `member/snap`. */
+  /** The directory `member/snap`. It must exist. */
   readonly directory: string;
 }
 
@@ -30,11 +30,11 @@ export class SnapshotFiles {
     this.#directory = options.directory;
   }
 
-  /** Writes a snapshot; at return it is on disk, whole and under its name. */
+  /** Writes a snapshot atomically. It is durable on return. */
   save(snapshot: Snapshot): void {
     const { term, index } = snapshot.metadata;
     const content = encodeSnapshotFile(snapshot);
-    // The name ends differently than a snapshot's, and a start of etcd removes what begins so.
+    // Without the .snap suffix it is never loaded, and etcd removes `tmp*` files at startup.
     const temporary = this.#path('tmp-snapshot');
     this.#run(() => {
       if (this.#files.stat(temporary) !== undefined) this.#files.remove(temporary);
@@ -51,13 +51,13 @@ export class SnapshotFiles {
   }
 
   /**
-   * The newest sound snapshot that is among `valid`, undefined when there is none. A damaged file
-   * is set aside as `.broken` and the next older one tried.
+   * Loads the newest intact snapshot that is listed in `valid`; undefined if there is none. A
+   * corrupt file is renamed to `.broken`, and the next older one is tried.
    */
   loadNewest(valid: readonly SnapshotId[]): Snapshot | undefined {
     return this.#run(() => {
       for (const name of this.#names().reverse()) {
-        const snapshot = this.#loadOrSetAside(name);
+        const snapshot = this.#loadOrMarkBroken(name);
         if (snapshot === undefined) continue;
         const { index, term } = snapshot.metadata;
         if (valid.some((id) => id.index === index && id.term === term)) return snapshot;
@@ -73,8 +73,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Removes the oldest files until `maxSnapshots` are left, but none from index `startIndex` on:
-   * a start may need those. 0 removes none.
+   * Removes the oldest files until `maxSnapshots` remain; 0 keeps all. Files at or after
+   * `startIndex` are kept, because a restart may need them.
    */
   purge(maxSnapshots: number, startIndex: number): void {
     tryPurge(this.#logger, () => {
@@ -93,7 +93,7 @@ export class SnapshotFiles {
     return this.#files.list(this.#directory).filter((name) => SNAPSHOT_NAME.test(name));
   }
 
-  #loadOrSetAside(name: string): Snapshot | undefined {
+  #loadOrMarkBroken(name: string): Snapshot | undefined {
     const path = this.#path(name);
     try {
       return decodeSnapshotFile(this.#files.readFile(path));

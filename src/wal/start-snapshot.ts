@@ -3,8 +3,11 @@ import { Snapshot, type WalSnapshot } from '../pb/index.ts';
 import { readWal } from './open-wal.ts';
 import { WalError, type WalErrorCode } from './wal-error.ts';
 
-/** What reading reports when the WAL was purged, or continued from a leader's snapshot, since then. */
-const STARTS_LATER: ReadonlySet<WalErrorCode> = new Set<WalErrorCode>([
+/**
+ * Errors that mean that the WAL was purged, or continued from a leader's snapshot, after the given
+ * snapshot.
+ */
+const SNAPSHOT_TOO_OLD: ReadonlySet<WalErrorCode> = new Set<WalErrorCode>([
   'WAL_NO_SEGMENT',
   'WAL_SNAPSHOT_NOT_FOUND',
   'WAL_SNAPSHOT_MISMATCH',
@@ -12,11 +15,12 @@ const STARTS_LATER: ReadonlySet<WalErrorCode> = new Set<WalErrorCode>([
 ]);
 
 /**
- * The snapshot to read the WAL from; undefined means its first entry.
+ * Chooses the snapshot to read the WAL from; undefined means from its first entry.
  *
- * That is `file`, the newest `.snap` file among the `recorded` snapshots, as long as the WAL can be
- * read from there: only a file has the v2 store. Otherwise it is the newest record, without `data`,
- * as in etcd 3.7. Records of etcd 3.4 have no voters, and cannot replace a file. Throws WalError.
+ * Prefers `file`, the newest `.snap` file among the `recorded` snapshots, if the WAL can be read
+ * from there, because only a file contains the v2 store. Otherwise uses the newest snapshot record,
+ * without `data`, as etcd 3.7 does. Records written by etcd 3.4 have no ConfState, and cannot
+ * replace a file. Throws WalError.
  */
 export function startSnapshot(
   wal: { readonly files: FileSystem; readonly directory: string },
@@ -30,7 +34,7 @@ export function startSnapshot(
     readWal({ ...wal, start });
     return file;
   } catch (error) {
-    if (!(error instanceof WalError) || !STARTS_LATER.has(error.code)) throw error;
+    if (!(error instanceof WalError) || !SNAPSHOT_TOO_OLD.has(error.code)) throw error;
     return Snapshot.create({ metadata: { ...newest, confState: newest.confState } });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Makes the last segment fit for appending: cuts off an interrupted write, clears what is behind
- * the end.
+ * Prepares the last segment for appending: truncates a torn write, and zeroes everything after the
+ * last record.
  */
 
 import { isZero } from '../base/bytes.ts';
@@ -10,14 +10,14 @@ import { parentOf } from './segment-name.ts';
 const COPY_BYTES = 1024 * 1024;
 
 /**
- * Cuts an interrupted write off: keeps a copy of the segment beside it, named `.broken`, and
- * truncates the segment to its sound part. Throws FileError.
+ * Removes a torn write: copies the segment to `<path>.broken`, then truncates it to `validBytes`.
+ * Throws FileError.
  */
-export function cutTornTail(files: FileSystem, path: string, soundBytes: number): void {
+export function truncateTornTail(files: FileSystem, path: string, validBytes: number): void {
   const file = files.open(path, 'write');
   try {
     copyFile(files, file, `${path}.broken`);
-    file.truncate(soundBytes);
+    file.truncate(validBytes);
     file.dataSync();
   } finally {
     file.close();
@@ -37,10 +37,10 @@ function copyFile(files: FileSystem, source: FileHandle, targetPath: string): vo
 }
 
 /**
- * Makes the segment zero from `end` on, and at least `segmentBytes` long. Sectors of a write that
- * was never acknowledged may lie behind a lost one: new records before them would bring them back
- * as if they followed. Syncs in any case: after the death of a process, what was read may not be on
- * disk yet. Throws FileError.
+ * Zeroes the segment from `end`, and extends it to at least `segmentBytes`. Sectors of an
+ * unacknowledged write may survive after a lost sector, and would look like a continuation of newly
+ * appended records. Always syncs, because after a process crash the data that was read may be only
+ * in the page cache. Throws FileError.
  */
 export function clearTail(file: FileHandle, end: number, segmentBytes: number): void {
   for (const { bytes, position } of chunksOf(file, end)) {
@@ -50,7 +50,7 @@ export function clearTail(file: FileHandle, end: number, segmentBytes: number): 
   file.dataSync();
 }
 
-/** The content from `start` on, piece by piece, in a buffer that each piece reuses. */
+/** Yields the file's contents from `start` in chunks, which all share one buffer. */
 function* chunksOf(
   file: FileHandle,
   start: number,

@@ -1,21 +1,21 @@
 import { isZero } from '../base/bytes.ts';
 import type { ParsedRecord } from './record.ts';
 
-/** Bytes that a disk writes as a whole, or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 
-/** Bytes in which the type, the checksum and the length of the data lie. */
+/** Size of the record prefix that contains the type, the checksum and the data length. */
 const RECORD_HEAD_BYTES = 24;
 
 /**
- * Whether damage to the last record is what an interrupted write leaves: the file ends inside the
- * record, or a whole sector of it was never written and is zero.
+ * Whether a torn write explains a bad last record: either the file ends inside the record, or one
+ * of its sectors was never written and is all zeros. Compare etcd's `isTornEntry`.
  *
- * A record head that is there and contradicts its frame was written so, or was damaged later: a
- * lost sector explains it only if it lies under the head.
+ * If the record is malformed, a lost sector explains that only if it overlaps the record's first
+ * RECORD_HEAD_BYTES. Otherwise the record was written incorrectly, or was corrupted later.
  *
- * @param frame the record and its padding, as far as the file goes
- * @param position of `frame` in the file
+ * @param frame the record and its padding, up to the end of the file
+ * @param position the file offset of `frame`
  */
 export function looksTorn(
   frame: Uint8Array,
@@ -27,7 +27,7 @@ export function looksTorn(
   return lost >= 0 && (record !== 'malformed' || lost < RECORD_HEAD_BYTES);
 }
 
-/** Where in `frame` the first sector begins of which every byte here is zero, or -1. */
+/** Offset in `frame` of the first sector whose bytes within `frame` are all zero, or -1. */
 function firstLostSector(frame: Uint8Array, position: number): number {
   let start = 0;
   while (start < frame.length) {

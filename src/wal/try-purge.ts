@@ -2,8 +2,8 @@ import { FileError } from '../base/ports/file-system.ts';
 import type { Logger } from '../base/ports/logger.ts';
 
 /**
- * Runs a step of a purge. If the file system fails it, logs that and returns undefined: old files
- * that stay do no harm, and the next purge finds them.
+ * Runs one step of a purge. On a FileError, logs a warning and returns undefined: leftover files
+ * are harmless, and the next purge tries again.
  */
 export function tryPurge<T>(logger: Logger, step: () => T): T | undefined {
   try {

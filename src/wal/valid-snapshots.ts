@@ -7,9 +7,10 @@ import { RecordType } from './record.ts';
 import { listSegments } from './segment-name.ts';
 
 /**
- * The snapshots a start may use, oldest first: those recorded in the log and not beyond its last
- * commit index. Reads all segments, or those that a start from the snapshot at `fromIndex` reads.
- * An interrupted write at the end is passed over, as opening repairs it. Throws WalError.
+ * The snapshots that a restart may use, oldest first: those recorded in the WAL at or below its
+ * last commit index, like etcd's `ValidSnapshotEntries`. Reads all segments, or with `fromIndex`
+ * only those needed to restart from that index. A torn write at the tail is skipped, since
+ * `openWal` repairs it. Throws WalError.
  */
 export function validSnapshots(
   files: FileSystem,

@@ -2,69 +2,74 @@ import { CodedError } from '../base/coded-error.ts';
 import { FileError } from '../base/ports/file-system.ts';
 
 export type WalErrorCode =
-  /** A WAL is to be created where one is. */
+  /** `createWal` found an existing WAL. */
   | 'WAL_EXISTS'
-  /** The folder holds no segment. */
+  /** The directory contains no segment. */
   | 'WAL_NOT_FOUND'
-  /** No segment begins at or below the snapshot the log is to be read from. */
+  /** No segment starts at or before the requested snapshot. */
   | 'WAL_NO_SEGMENT'
   /** A segment is missing between two others. */
   | 'WAL_SEQUENCE'
-  /** A record's checksum is wrong, and not because its write was interrupted. */
+  /** A record's checksum is wrong, and a torn write does not explain it. */
   | 'WAL_CRC_MISMATCH'
-  /** Bytes that no writer of this format leaves, whatever interrupted it. */
+  /** Invalid data that neither a correct writer nor a torn write can produce. */
   | 'WAL_CORRUPT'
-  /** The last record was written in part; opening repairs this once. */
+  /** The last record was only partly written; `openWal` repairs this. */
   | 'WAL_TORN'
   /** A record of a type this version does not know. */
   | 'WAL_UNKNOWN_RECORD'
   /** Segments of different members or clusters. */
   | 'WAL_METADATA_CONFLICT'
-  /** The log has no record of the snapshot it is to be read from. */
+  /** The WAL has no record of the requested snapshot. */
   | 'WAL_SNAPSHOT_NOT_FOUND'
-  /** The log's record of a snapshot has another term. */
+  /** The WAL has a different term at a snapshot's index. */
   | 'WAL_SNAPSHOT_MISMATCH'
-  /** Entries are missing between those that are there. */
+  /** The entries are not contiguous, or committed entries are missing. */
   | 'WAL_GAP'
-  /** A .snap file without content. */
+  /** An empty .snap file. */
   | 'SNAP_EMPTY'
   | 'SNAP_CRC_MISMATCH'
-  /** A .snap file that is not a snapshot. */
+  /** A .snap file that cannot be decoded. */
   | 'SNAP_CORRUPT'
-  /** The operating system refused an operation; `cause` is the FileError. */
+  /** A file operation failed; `cause` is the FileError. */
   | 'WAL_IO'
-  /** An earlier operation failed: what is on disk is not known, so nothing more is written. */
+  /**
+   * An earlier operation failed. The contents of the disk are unknown, so nothing more is written.
+   */
   | 'WAL_FAILED'
   /** The writer was closed. */
   | 'WAL_CLOSED';
 
-/** Where in a segment the damage is. */
-export interface WalPlace {
-  /** File name without its folder. */
+/** The location of a corrupt record. */
+export interface WalLocation {
+  /** Base name of the segment file. */
   readonly file: string;
-  /** Byte offset of the record's frame; everything before it is sound. */
+  /** Byte offset of the record's frame. Everything before it is valid. */
   readonly offset: number;
 }
 
-/** Thrown when the log cannot be created, read or written. Texts are etcd's where it has one. */
+/**
+ * Thrown when the WAL cannot be created, read or written. Messages match etcd's where etcd has one.
+ */
 export class WalError extends CodedError<WalErrorCode> {
   override readonly name = 'WalError';
-  /** Set on damage to a segment. */
-  readonly place: WalPlace | undefined;
+  /** Set if a segment is corrupt. */
+  readonly location: WalLocation | undefined;
 
   constructor(
     code: WalErrorCode,
     message: string,
-    details: { place?: WalPlace; cause?: unknown } = {},
+    details: { location?: WalLocation; cause?: unknown } = {},
   ) {
-    const { place, cause } = details;
-    const at = place === undefined ? '' : `: in file '${place.file}' at position: ${place.offset}`;
+    const { location, cause } = details;
+    const at =
+      location === undefined ? '' : `: in file '${location.file}' at position: ${location.offset}`;
     super(code, message + at, { cause });
-    this.place = place;
+    this.location = location;
   }
 }
 
-/** Turns a refused file operation into WAL_IO; returns any other error as it is. */
+/** Wraps a FileError as WAL_IO; returns any other error unchanged. */
 export function asWalError(error: unknown): unknown {
   if (!(error instanceof FileError)) return error;
   return new WalError('WAL_IO', `wal: ${error.message}`, { cause: error });

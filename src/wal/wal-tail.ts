@@ -2,27 +2,27 @@ import type { LogIndex } from '../base/ids.ts';
 import { HardState } from '../pb/index.ts';
 import type { WalPosition } from './wal-position.ts';
 
-const NUMBERS = 12;
-const VOTE_AT = NUMBERS * Float64Array.BYTES_PER_ELEMENT;
+const NUMBER_FIELDS = 12;
+const VOTE_OFFSET = NUMBER_FIELDS * Float64Array.BYTES_PER_ELEMENT;
 
-/** Size of the memory that holds a tail. */
-export const TAIL_BYTES: number = VOTE_AT + BigUint64Array.BYTES_PER_ELEMENT;
+/** Size of the buffer that backs a WalTail. */
+export const TAIL_BYTES: number = VOTE_OFFSET + BigUint64Array.BYTES_PER_ELEMENT;
 
 /**
- * Where a log ends, and how much of it is sure to be found after a restart. The numbers are stored in memory
- * that two threads can share: either may append then, one at a time, as long as each has heard that the
- * other one is done.
+ * The write position of the WAL, and how much of it is durable. The fields can be stored in shared
+ * memory, so that two threads can append. There is no lock: a thread may append only after it has
+ * been notified that the other one has finished.
  */
 export class WalTail {
   readonly #numbers: Float64Array;
   readonly #vote: BigUint64Array;
 
   constructor(memory: ArrayBuffer | SharedArrayBuffer) {
-    this.#numbers = new Float64Array(memory, 0, NUMBERS);
-    this.#vote = new BigUint64Array(memory, VOTE_AT, 1);
+    this.#numbers = new Float64Array(memory, 0, NUMBER_FIELDS);
+    this.#vote = new BigUint64Array(memory, VOTE_OFFSET, 1);
   }
 
-  /** Goes on where `createWal` or `openWal` has left off: all of that is on disk. */
+  /** Initializes the tail from the result of `createWal` or `openWal`, all of which is durable. */
   begin({ segment, offset, crc, lastIndex, hardState, snapshotIndex }: WalPosition): void {
     this.sequence = segment.sequence;
     this.firstIndex = segment.firstIndex;
@@ -34,10 +34,10 @@ export class WalTail {
     this.snapshotIndex = snapshotIndex;
     this.startIndex = snapshotIndex;
     this.isSynced = true;
-    this.appendBytes = 0;
+    this.meanAppendBytes = 0;
   }
 
-  /** Number of the segment that is appended to. */
+  /** Sequence number of the last segment. */
   get sequence(): number {
     return this.#numbers[0] as number;
   }
@@ -55,7 +55,7 @@ export class WalTail {
     this.#numbers[1] = index;
   }
 
-  /** Byte offset in the segment at which the next record goes. */
+  /** Byte offset of the next record in that segment. */
   get offset(): number {
     return this.#numbers[2] as number;
   }
@@ -81,7 +81,7 @@ export class WalTail {
     this.#numbers[4] = index;
   }
 
-  /** The newest one that was written. */
+  /** The last hard state written. */
   get hardState(): HardState {
     const [term, commit] = [this.#numbers[5] as number, this.#numbers[6] as number];
     return HardState.create({ term, commit, vote: this.#vote[0] as bigint });
@@ -93,7 +93,7 @@ export class WalTail {
     this.#vote[0] = vote;
   }
 
-  /** Commit index that a restart is sure to find. Invariant: syncedCommit <= hardState.commit. */
+  /** The last durable commit index. Invariant: syncedCommit <= hardState.commit. */
   get syncedCommit(): LogIndex {
     return this.#numbers[7] as number;
   }
@@ -111,7 +111,10 @@ export class WalTail {
     this.#numbers[8] = index;
   }
 
-  /** Snapshot that a restart may have to begin with. Invariant: startIndex <= syncedCommit. */
+  /**
+   * Index of the newest snapshot that a restart is guaranteed to be able to use. Invariant:
+   * startIndex <= syncedCommit.
+   */
   get startIndex(): LogIndex {
     return this.#numbers[9] as number;
   }
@@ -120,7 +123,7 @@ export class WalTail {
     this.#numbers[9] = index;
   }
 
-  /** Whether all that was written is on disk. */
+  /** Whether everything written has been synced. */
   get isSynced(): boolean {
     return this.#numbers[10] === 1;
   }
@@ -129,12 +132,12 @@ export class WalTail {
     this.#numbers[10] = isSynced ? 1 : 0;
   }
 
-  /** Bytes of an append, as a mean of the last ones. */
-  get appendBytes(): number {
+  /** Moving average of the size of an append. */
+  get meanAppendBytes(): number {
     return this.#numbers[11] as number;
   }
 
-  set appendBytes(bytes: number) {
+  set meanAppendBytes(bytes: number) {
     this.#numbers[11] = bytes;
   }
 }

@@ -16,29 +16,32 @@ import type { WalPosition } from './wal-position.ts';
 import { TAIL_BYTES, WalTail } from './wal-tail.ts';
 
 /**
- * Appends larger than this part of a segment go to segments that are a hole instead of zeros
- * written ahead. To give blocks to a hole, the file system has to sync its journal, and with it
- * what others have just written. Zeros spare an append that, but cost the disk as much as the
- * entries themselves, which pays for small appends only.
+ * If the average append exceeds this fraction of a segment, new segments are sparse instead of
+ * zero-filled. Writing into a hole allocates blocks, so the sync must also commit the file system's
+ * journal, including other files' recent writes. Zero-filling avoids that but doubles the bytes
+ * written, which pays off only for small appends.
  */
-const PREPARED_APPEND_PART = 1 / 32;
+const SPARSE_APPEND_FRACTION = 1 / 32;
 
 export interface WalWriterOptions {
-  /** Throws FileError if so many bytes of the next segment should not be preallocated. */
+  /** Throws FileError if there is too little disk space to preallocate `bytes`. */
   readonly checkSpace?: ((directory: string, bytes: number) => void) | undefined;
   readonly files: FileSystem;
   readonly logger: Logger;
   /** Segment size; tests use a small one. */
   readonly segmentBytes?: number;
-  /** Memory of a tail that has begun at the position, if somebody else may append behind it, too. */
+  /**
+   * The shared buffer of a WalTail, already initialized to the position, if another thread also
+   * appends.
+   */
   readonly tail?: SharedArrayBuffer | undefined;
 }
 
 /**
- * Appends to the log. Synchronous: when a call returns, what it promises is on disk.
+ * Appends to the WAL. Synchronous: each method's durability guarantee holds when it returns.
  *
- * Methods throw WalError. After any throw the writer is dead and refuses with WAL_FAILED: what
- * reached the disk is not known, and a repeated sync may report success for bytes that are lost.
+ * Methods throw WalError. After any error, all further calls fail with WAL_FAILED: the contents of
+ * the disk are unknown, and a retried sync may report success for data that was lost.
  */
 export class WalWriter {
   readonly #files: FileSystem;
@@ -51,11 +54,11 @@ export class WalWriter {
   readonly #tail: WalTail;
   readonly #appender: Appender;
   #file: FileHandle;
-  /** False while there is no space for the next segment; then it is made when it is needed. */
-  #preparesAhead = true;
+  /** False after preallocation failed. The next segment is then created only at the cut. */
+  #canPreallocate = true;
   #state: 'open' | 'failed' | 'closed' = 'open';
 
-  /** `position` comes from `createWal` or `openWal`; the writer owns the log from here on. */
+  /** `position` comes from `createWal` or `openWal`. The writer takes ownership of the WAL. */
   constructor(options: WalWriterOptions, position: WalPosition) {
     this.#files = options.files;
     this.#logger = options.logger;
@@ -77,9 +80,9 @@ export class WalWriter {
   }
 
   /**
-   * Appends batches in order, with one write (or several, if they are large) and at most one sync
-   * for all of them. Entries, a new term and a new vote are on disk at return; a commit index alone
-   * may wait for the next sync.
+   * Appends batches in order, with one write (several if they are large) and at most one sync.
+   * Entries, a new term and a new vote are durable on return; a change of only the commit index may
+   * wait for the next sync.
    */
   append(batches: readonly WalBatch[]): void {
     this.#run(() => {
@@ -89,8 +92,8 @@ export class WalWriter {
   }
 
   /**
-   * Records that a snapshot is on disk, and syncs. Its .snap file must be durable by now. When it
-   * is ahead of the commit index, the append that raises the commit index to it will sync.
+   * Appends a snapshot record, and syncs. The .snap file must already be durable. If the snapshot
+   * is ahead of the commit index, the append that raises the commit index to it also syncs.
    */
   saveSnapshot(snapshot: WalSnapshot): void {
     assert(snapshot.confState !== undefined || snapshot.index === 0, 'a snapshot has a ConfState');
@@ -102,16 +105,16 @@ export class WalWriter {
     });
   }
 
-  /** Does one step of making the next segment ahead of need; false when no work is left. */
+  /** Does one step of preallocating the next segment. Returns false if there is nothing to do. */
   prepareNext(): boolean {
-    if (this.#state !== 'open' || !this.#preparesAhead || this.#next.isReady) return false;
-    if (this.#takesHoles) return false;
+    if (this.#state !== 'open' || !this.#canPreallocate || this.#next.isReady) return false;
+    if (this.#prefersSparse) return false;
     try {
       this.#checkSpace?.(this.#directory, this.#next.missingBytes);
       this.#next.prepare();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.#preparesAhead = false;
+      this.#canPreallocate = false;
       this.#logger.warn('failed to preallocate the next WAL segment', { error: error.message });
       this.#run(() => {
         this.#next.discard();
@@ -121,8 +124,8 @@ export class WalWriter {
   }
 
   /**
-   * Removes the oldest segments until `maxWals` are left, or until the next one is needed by
-   * a start from the newest usable snapshot; 0 removes none.
+   * Removes the oldest segments until `maxWals` remain; 0 keeps all. Never removes a segment that a
+   * restart from the newest usable snapshot needs.
    */
   purge(maxWals: number): void {
     this.#run(() => {
@@ -139,19 +142,20 @@ export class WalWriter {
           return true;
         });
         if (isRemoved === undefined) return;
-        // One by one: a removal that outlives an earlier one would leave a hole in the sequence.
+        // Sync after each removal: if only a later one survived a crash, the sequence would have a
+        // gap.
         this.#files.syncDirectory(this.#directory);
         this.#logger.info('purged', { path });
       }
     });
   }
 
-  /** Index of the newest snapshot that a start can use for sure. */
+  /** Index of the newest snapshot that a restart is guaranteed to be able to use. */
   get startIndex(): LogIndex {
     return this.#tail.startIndex;
   }
 
-  /** Syncs what is not yet on disk and lets go of the log. Closing again does nothing. */
+  /** Syncs any unsynced data and closes the WAL. Idempotent. */
   close(): void {
     if (this.#state === 'closed') return;
     this.#run(() => {
@@ -172,14 +176,15 @@ export class WalWriter {
   }
 
   /**
-   * Closes the segment and begins the next. The order keeps the log whole at every step: the old
-   * segment ends for good before the new one has its name, and the new one has its header.
+   * Closes the current segment and starts the next. The order keeps the WAL valid after a crash at
+   * any step: the old segment is truncated and synced, and the new one's header is synced, before
+   * the new one is renamed.
    */
   #cut(): void {
     const tail = this.#tail;
     this.#file.truncate(tail.offset);
     this.#appender.sync(this.#file);
-    const file = this.#next.take(this.#takesHoles || !this.#hasSpaceForNext());
+    const file = this.#next.take(this.#prefersSparse || !this.#hasSpaceForNext());
     const header = new RecordFramer(tail.crc);
     addSegmentHeader(header, { metadata: this.#metadata, hardState: tail.hardState });
     file.write(header.frames(), 0);
@@ -195,11 +200,14 @@ export class WalWriter {
     tail.firstIndex = segment.firstIndex;
     tail.offset = header.length;
     tail.crc = header.crc;
-    this.#preparesAhead = true;
+    this.#canPreallocate = true;
     this.#logger.info('created a new WAL segment', { path });
   }
 
-  /** If not, the segment is a sparse file, and records can still use the space that is left. */
+  /**
+   * Without enough space, the next segment is sparse, so that records can use the space that is
+   * left.
+   */
   #hasSpaceForNext(): boolean {
     try {
       this.#checkSpace?.(this.#directory, this.#next.missingBytes);
@@ -210,8 +218,8 @@ export class WalWriter {
     }
   }
 
-  get #takesHoles(): boolean {
-    return this.#tail.appendBytes > this.#segmentBytes * PREPARED_APPEND_PART;
+  get #prefersSparse(): boolean {
+    return this.#tail.meanAppendBytes > this.#segmentBytes * SPARSE_APPEND_FRACTION;
   }
 
   #path(segment: SegmentName): string {

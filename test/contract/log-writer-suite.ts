@@ -16,22 +16,22 @@ import { RecordingLogger } from '../support/recording-logger.ts';
 import { entries, entry, hardState, SEGMENT_BYTES, snapshot } from '../support/wal-fixture.ts';
 
 export interface LogWriterUnderTest {
-  /** A writer on a new log. */
+  /** A writer on a new WAL. */
   readonly writer: LogWriter;
   readonly files: FileSystem;
   readonly walDirectory: string;
   readonly snapshotDirectory: string;
-  /** Makes every further change of a file fail. */
+  /** Makes all further file modifications fail. */
   breakFiles(): void;
 }
 
-/** Defines the tests of the contract for one implementation; `make` is called once a test. */
+/** Defines the contract tests for one implementation. `make` is called once per test. */
 export function logWriterSuite(name: string, make: () => LogWriterUnderTest): void {
   const check = (title: string, run: (under: LogWriterUnderTest) => Promise<void>): void => {
     test(`log writer (${name}): ${title}`, () => run(make()));
   };
 
-  check('appends -> done in order, later, without an error; all in the log', async (under) => {
+  check('appends -> complete asynchronously and in order; all are in the WAL', async (under) => {
     const order: number[] = [];
     for (let index = 1; index <= 50; index++) {
       under.writer.append(encodeBatch([entry(index)], hardState(1, index)), (error) => {
@@ -50,25 +50,28 @@ export function logWriterSuite(name: string, make: () => LogWriterUnderTest): vo
     assert.deepEqual(read(under).entries, entries(1, 50));
   });
 
-  check('snapshot between appends -> both files, in order, and purge follows', async (under) => {
-    for (let index = 1; index <= 300; index++) {
-      under.writer.append(encodeBatch([entry(index)], hardState(1, index)), ok);
-      if (index % 100 === 0) under.writer.saveSnapshot(snapshot(index), ok);
-    }
-    under.writer.purge({ maxWals: 1, maxSnapshots: 1 }, ok);
-    await close(under.writer);
-    const valid = validSnapshots(under.files, under.walDirectory);
-    assert.equal(valid.at(-1)?.index, 300);
-    const snapshots = new SnapshotFiles({
-      files: under.files,
-      logger: new RecordingLogger(),
-      directory: under.snapshotDirectory,
-    });
-    assert.deepEqual(snapshots.loadNewest(valid), snapshot(300));
-    assert.equal(under.files.list(under.snapshotDirectory).length, 1);
-    assert.ok(under.files.list(under.walDirectory).length <= 2);
-    assert.deepEqual(read(under, { index: 300, term: 1 }).entries, []);
-  });
+  check(
+    'snapshots between appends -> .snap file and WAL record; purge keeps the newest',
+    async (under) => {
+      for (let index = 1; index <= 300; index++) {
+        under.writer.append(encodeBatch([entry(index)], hardState(1, index)), ok);
+        if (index % 100 === 0) under.writer.saveSnapshot(snapshot(index), ok);
+      }
+      under.writer.purge({ maxWals: 1, maxSnapshots: 1 }, ok);
+      await close(under.writer);
+      const valid = validSnapshots(under.files, under.walDirectory);
+      assert.equal(valid.at(-1)?.index, 300);
+      const snapshots = new SnapshotFiles({
+        files: under.files,
+        logger: new RecordingLogger(),
+        directory: under.snapshotDirectory,
+      });
+      assert.deepEqual(snapshots.loadNewest(valid), snapshot(300));
+      assert.equal(under.files.list(under.snapshotDirectory).length, 1);
+      assert.ok(under.files.list(under.walDirectory).length <= 2);
+      assert.deepEqual(read(under, { index: 300, term: 1 }).entries, []);
+    },
+  );
 
   check('large batches -> several segments, nothing lost', async (under) => {
     const text = 'x'.repeat(3 * SEGMENT_BYTES);
@@ -79,7 +82,7 @@ export function logWriterSuite(name: string, make: () => LogWriterUnderTest): vo
     assert.equal(read(under).entries.length, 4);
   });
 
-  check('files refuse -> every pending command gets the error, later ones too', async (under) => {
+  check('file system error -> all pending and later commands fail', async (under) => {
     await append(under.writer, 1);
     under.breakFiles();
     const errors: (WalError | undefined)[] = [];
@@ -106,20 +109,23 @@ export function logWriterSuite(name: string, make: () => LogWriterUnderTest): vo
     });
   });
 
-  check('more than LOG_COMMANDS_MAX pending, or one after close -> asserted', async (under) => {
-    for (let index = 1; index < LOG_COMMANDS_MAX; index++) {
-      under.writer.append(encodeBatch([entry(index)]), ok);
-    }
-    const closed = close(under.writer);
-    for (let i = 0; i < 2; i++) {
-      assert.throws(() => {
-        under.writer.append(encodeBatch([entry(LOG_COMMANDS_MAX)]), ok);
-      }, InvariantError);
-      await closed;
-    }
-  });
+  check(
+    'more than LOG_COMMANDS_MAX pending, or a command after close -> assertion fails',
+    async (under) => {
+      for (let index = 1; index < LOG_COMMANDS_MAX; index++) {
+        under.writer.append(encodeBatch([entry(index)]), ok);
+      }
+      const closed = close(under.writer);
+      for (let i = 0; i < 2; i++) {
+        assert.throws(() => {
+          under.writer.append(encodeBatch([entry(LOG_COMMANDS_MAX)]), ok);
+        }, InvariantError);
+        await closed;
+      }
+    },
+  );
 
-  check('a full queue -> the next command is asserted', async (under) => {
+  check('full queue -> the next command fails an assertion', async (under) => {
     await new Promise<void>((resolve) => {
       for (let index = 1; index <= LOG_COMMANDS_MAX; index++) {
         under.writer.append(encodeBatch([entry(index)]), (error) => {

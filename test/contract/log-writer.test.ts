@@ -94,14 +94,14 @@ logWriterSuite('thread', () => {
   };
 });
 
-/** Takes every disk for quick, so that the main thread appends whatever it may. */
+/** Treats every disk as fast, so that the main thread appends inline whenever it is allowed to. */
 class AlwaysQuick extends DiskPace {
   override isQuick(): boolean {
     return true;
   }
 }
 
-logWriterSuite('thread, and the main thread by turns', () => {
+logWriterSuite('thread, alternating with inline appends', () => {
   const log = threadLog(new WalMeters(), { pace: new AlwaysQuick() });
   return {
     ...log,
@@ -111,7 +111,7 @@ logWriterSuite('thread, and the main thread by turns', () => {
   };
 });
 
-test('log writer (thread): small batches one at a time -> in this turn, each on disk', async () => {
+test('log writer (thread): small batches one at a time -> each is written inline, within the same turn', async () => {
   const segmentBytes = 64 * SEGMENT_BYTES;
   const { files, walDirectory, writer } = threadLog(new WalMeters(), {
     pace: new AlwaysQuick(),
@@ -156,7 +156,7 @@ test('log writer (thread): first failure -> onFatal once, after the callbacks', 
   );
 });
 
-test('log writer (thread): log cannot be opened -> onFatal, although nothing is pending', async () => {
+test('log writer (thread): WAL cannot be opened -> onFatal, although nothing is pending', async () => {
   const { files, walDirectory, snapshotDirectory, writer } = threadLog();
   await new Promise<void>((resolve) => {
     writer.close(() => {
@@ -174,7 +174,7 @@ test('log writer (thread): log cannot be opened -> onFatal, although nothing is 
   assert.equal(error.code, 'WAL_IO');
 });
 
-test('log writer (thread): lines it logs -> come out on the main side', async () => {
+test('log writer (thread): log lines of the thread -> forwarded to the main thread', async () => {
   const { logger, writer } = threadLog();
   writer.append(encodeBatch([entry(1, 1, 'x'.repeat(SEGMENT_BYTES))]), () => undefined);
   await new Promise<void>((resolve) => {
@@ -188,7 +188,7 @@ test('log writer (thread): lines it logs -> come out on the main side', async ()
   );
 });
 
-test('log writer (thread): thread crashes -> WAL_FAILED to the pending, then onFatal', async () => {
+test('log writer (thread): thread crashes -> pending commands fail with WAL_FAILED, then onFatal', async () => {
   const errors: (string | undefined)[] = [];
   const files = new NodeFileSystem();
   const directory = `${fs.mkdtempSync(path.join(scratch, 'crash-'))}/wal`;
@@ -196,7 +196,7 @@ test('log writer (thread): thread crashes -> WAL_FAILED to the pending, then onF
   const position = createWal({ files, directory, metadata: METADATA, segmentBytes });
   await new Promise<void>((resolve) => {
     const writer = new WalThread({
-      // The next segment cannot begin without them.
+      // Without metadata, writing the next segment's header throws.
       position: { ...position, metadata: undefined } as unknown as WalPosition,
       segmentBytes,
       snapshotDirectory: scratch,
@@ -213,7 +213,7 @@ test('log writer (thread): thread crashes -> WAL_FAILED to the pending, then onF
   assert.deepEqual(errors, ['WAL_FAILED', 'WAL_FAILED']);
 });
 
-test('log writer (thread): what it measures -> seen on the main side', async () => {
+test('log writer (thread): metrics of the thread -> visible on the main thread', async () => {
   const meters = new WalMeters();
   const { writer } = threadLog(meters);
   const batch = encodeBatch([entry(1, 1, 'x')]);

@@ -40,8 +40,8 @@ before(async () => {
   worn = await wornDisks();
 });
 
-describe('a damaged .snap file', () => {
-  it('bits flipped, cut -> set aside, the snapshot before it serves', async (t) => {
+describe('a corrupt .snap file', () => {
+  it('bits flipped, or truncated -> renamed to .broken, the previous snapshot is used', async (t) => {
     const [older, newest] = snapshotPaths(worn.disks.files);
     assert.ok(older !== undefined && newest !== undefined);
     const content = worn.disks.files.readFile(newest);

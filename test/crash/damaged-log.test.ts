@@ -1,6 +1,6 @@
 /**
- * The log of a member with state, cut at every byte of its last records, and with every bit of them
- * flipped: the durable prefix, or a refusal that says where or why.
+ * Truncates a member's WAL at every byte of its last records, and flips every bit of them. The
+ * member must recover the durable prefix, or fail to start with the location or the reason.
  */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -20,17 +20,19 @@ import {
   wornDisks,
 } from './worn-disks.ts';
 
-/** A record and its place, as a refusal names it. */
+/** The location of a corrupt record, as the error message gives it. */
 const DAMAGED_RECORD = /: in file '[0-9a-f]{16}-[0-9a-f]{16}\.wal' at position: \d+$/;
 const BACKEND_AHEAD = /^the backend has applied entry \d+, but the WAL ends at entry \d+\. /;
-/** Checksum and metadata: a segment has its name only when they are on disk. */
+/** The crc and metadata records, which are synced before a segment is renamed. */
 const HEADER_RECORDS = 2;
-/** Records at the end of the log whose bits are flipped. */
+/** Number of records at the end of the WAL whose bits are flipped. */
 const FLIPPED_RECORDS = 6;
-/** Records at the end of the log that are cut, beside the header of their segment. */
+/**
+ * Number of records at the end of the WAL that are truncated, in addition to the segment header.
+ */
 const CUT_RECORDS = 15;
 
-/** How far the state is behind the log, as batches that never reached the disk. */
+/** How far the backend lags the WAL, in batches that never reached the disk. */
 const BACKENDS = [
   { name: 'the backend has every entry', missing: 0 },
   { name: 'the backend is 6 batches behind', missing: 6 },
@@ -39,7 +41,7 @@ const BACKENDS = [
 let worn: Remains;
 let path: string;
 let content: Uint8Array;
-/** Of the last segment. */
+/** The frames of the last segment. */
 let frames: readonly Frame[];
 
 before(async () => {
@@ -50,7 +52,10 @@ before(async () => {
   frames = survivingLog(files).frames.filter((frame) => frame.path === path);
 });
 
-/** The worn disks with this last segment. */
+/**
+ * A copy of `worn` with `bytes` as its last segment, and without its last `missing` backend
+ * batches.
+ */
 function withLog(bytes: Uint8Array, missing: number): Remains {
   return damaged(worn, ({ files, backend }) => {
     replaceFile(files, path, bytes);
@@ -66,9 +71,9 @@ function cutPoints(): number[] {
   return points.filter((point) => point < headerEnd || point >= lastRecords);
 }
 
-describe('the log cut at every byte of its last records, and of its header', () => {
+describe('the WAL truncated at every byte of its last records, and of its header', () => {
   for (const { name, missing } of BACKENDS) {
-    it(`${name} -> the durable prefix, or refused when the backend is ahead`, async (t) => {
+    it(`${name} -> the durable prefix, or rejected if the backend is ahead`, async (t) => {
       const found = { recovered: 0, ahead: 0, header: 0 };
       let recoveredFrom = -1;
       for (const point of cutPoints()) {
@@ -86,7 +91,7 @@ describe('the log cut at every byte of its last records, and of its header', () 
           } else {
             assert.ok('lastIndex' in opened, JSON.stringify(opened));
             assert.equal(opened.lastIndex, last);
-            // One cut in each record is followed through; the others of it open to the same.
+            // Run the full recovery once per record; other offsets in it yield the same WAL.
             if (recoveredFrom !== records.length) await assertRecovers(cut, ALL_LOST);
             recoveredFrom = records.length;
             found.recovered++;
@@ -100,7 +105,7 @@ describe('the log cut at every byte of its last records, and of its header', () 
 });
 
 describe('every bit of the last records flipped', () => {
-  it('refused with its place, or a bit that says nothing', async (t) => {
+  it('rejected with file and offset, unless the bit is unused', async (t) => {
     const found = { refused: 0, unused: 0 };
     const whole = survivingLog(worn.disks.files).entries;
     const flipped = frames.slice(-FLIPPED_RECORDS);
@@ -114,7 +119,7 @@ describe('every bit of the last records flipped', () => {
           found.refused++;
           return;
         }
-        // Padding, or beyond the 32 bits of a checksum: no reader looks at it.
+        // The bit is padding, or beyond the 32 bits of a checksum, so readers ignore it.
         assert.deepEqual(survivingLog(bad.disks.files).entries, whole);
         if (found.unused === 0) {
           await assertRecovers({ ...bad, knowledge: worn.knowledge }, 'kill');

@@ -1,6 +1,6 @@
 /**
- * The log as its bytes say it is, by a second reader that is simpler than the member's own: it
- * follows frames and checksums, stops at the first that is wrong, and refuses nothing.
+ * An independent WAL reader, simpler than the member's: it follows frames and checksums, stops at
+ * the first invalid record, and never rejects a WAL.
  */
 import { crc32c } from '../../src/base/crc32c.ts';
 import type { FileSystem } from '../../src/base/ports/file-system.ts';
@@ -10,7 +10,7 @@ import { segmentPaths } from './disk-paths.ts';
 const ENTRY = 2;
 const CRC = 4;
 
-/** A sound record: bytes [start, end) of its file, padding included. */
+/** A valid record: bytes [start, end) of its file, including padding. */
 export interface Frame {
   readonly path: string;
   readonly start: number;
@@ -68,7 +68,7 @@ function recordAt(
   }
 }
 
-/** An entry replaces the one of its index and all behind it. */
+/** An entry overwrites the entry at its index, and discards all later ones. */
 function addEntry(entries: Map<number, Entry>, entry: Entry): void {
   for (const index of entries.keys()) if (index >= entry.index) entries.delete(index);
   entries.set(entry.index, entry);

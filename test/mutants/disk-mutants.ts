@@ -19,8 +19,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: 'repair-cuts-good-record',
     file: 'src/wal/open-wal.ts',
-    text: '  cutTornTail(files, path, offset);',
-    replacement: '  cutTornTail(files, path, Math.max(0, offset - 512));',
+    text: '  truncateTornTail(files, path, offset);',
+    replacement: '  truncateTornTail(files, path, Math.max(0, offset - 512));',
     breaks: 'the repair of an interrupted write takes records before it, too',
   },
   {

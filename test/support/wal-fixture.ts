@@ -1,4 +1,4 @@
-/** Small logs in memory, for the tests of src/wal. */
+/** Small in-memory WALs, for the tests of src/wal. */
 
 import type { FileSystem } from '../../src/base/ports/file-system.ts';
 import { utf8Bytes } from '../../src/base/utf8.ts';
@@ -24,7 +24,7 @@ export const WAL = '/data/wal';
 export const FIRST_SEGMENT = `${WAL}/0000000000000000-0000000000000000.wal`;
 export const SEGMENT_BYTES = 4096;
 
-/** An id as etcd draws them: a random 64-bit number. */
+/** A realistic member ID, which uses all 64 bits. */
 export const NODE_ID = 0x8e9e05c52164694dn;
 export const METADATA: Uint8Array = WalMetadata.encode({ nodeID: NODE_ID, clusterID: 1n });
 
@@ -72,13 +72,13 @@ export function writerAt(files: FileSystem, position: WalPosition): WalWriter {
   return new WalWriter({ files, logger, segmentBytes: SEGMENT_BYTES }, position);
 }
 
-/** A new log in a new file system. */
+/** A new WAL in a new file system. */
 export function newLog(): { files: MemoryFileSystem; writer: WalWriter } {
   const files = memoryFiles();
   return { files, writer: writerAt(files, create(files)) };
 }
 
-/** Appends entries of term 1 one batch each, committing each. */
+/** Appends and commits entries of term 1, one batch per entry. */
 export function appendEach(writer: WalWriter, first: number, last: number): void {
   for (let index = first; index <= last; index++) {
     writer.append([encodeBatch([entry(index)], hardState(1, index))]);
@@ -97,15 +97,15 @@ export function patch(
   file.close();
 }
 
-/** Carries out one step of a history, and idles once. */
-export function carryOut(writer: WalWriter, step: Step): void {
+/** Executes one step of a history, then one step of preallocation. */
+export function executeStep(writer: WalWriter, step: Step): void {
   if (step.kind === 'snapshot') writer.saveSnapshot(step.snapshot);
   else writer.append([encodeBatch(step.entries, step.hardState)]);
   writer.prepareNext();
   writer.checkInvariants();
 }
 
-/** Opens a log as a start does: from the newest snapshot it may use. */
+/** Opens a WAL as a restart does: from the newest valid snapshot. */
 export function openNewest(files: FileSystem): OpenedWal {
   return open(files, validSnapshots(files, WAL).at(-1));
 }

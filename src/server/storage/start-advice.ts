@@ -67,7 +67,7 @@ export function adviseOnMixedFiles(
 function isBreakBetweenSegments(error: unknown): error is WalError {
   if (!(error instanceof WalError)) return false;
   if (error.code === 'WAL_SEQUENCE') return true;
-  return error.code === 'WAL_CRC_MISMATCH' && error.place?.offset === 0;
+  return error.code === 'WAL_CRC_MISMATCH' && error.location?.offset === 0;
 }
 
 function moveCommand(path: string, suffix: string): string {

@@ -1,4 +1,7 @@
-/** Files cut and bits flipped: a prefix or a refusal, never anything that was not written. */
+/**
+ * A truncated or bit-flipped WAL is read as a prefix or rejected. It never yields data that was not
+ * written.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -7,10 +10,10 @@ import { WalError } from '../../../src/wal/wal-error.ts';
 import type { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { type Item, itemsOf, replay, type Step } from '../../support/raft-history.ts';
 import {
-  carryOut,
   create,
   entries,
   entry,
+  executeStep,
   hardState,
   memoryFiles,
   open,
@@ -24,7 +27,7 @@ interface Log {
   readonly files: MemoryFileSystem;
   readonly last: string;
   readonly items: readonly Item[];
-  /** Ends of frames in the last segment, each with the number of items up to there. */
+  /** End offsets of the steps in the last segment, each with the number of items written so far. */
   readonly ends: readonly { readonly items: number; readonly offset: number }[];
   /** Where the header of the last segment ends. */
   readonly headerEnd: number;
@@ -35,13 +38,13 @@ function makeLog(steps: readonly Step[]): Log {
   const files = memoryFiles();
   const writer = writerAt(files, create(files));
   const first = { kind: 'append', entries: [entry(1, 1, 'x'.repeat(SEGMENT_BYTES))] } as const;
-  carryOut(writer, first);
+  executeStep(writer, first);
   const items: Item[] = [...first.entries];
   const last = `${WAL}/0000000000000001-0000000000000002.wal`;
   const headerEnd = open(files).position.offset;
   const ends = [{ items: items.length, offset: headerEnd }];
   for (const step of steps) {
-    carryOut(writer, step);
+    executeStep(writer, step);
     items.push(...itemsOf(step));
     ends.push({ items: items.length, offset: open(files).position.offset });
   }
@@ -57,7 +60,7 @@ const PLAIN: readonly Step[] = [
   { kind: 'append', entries: [entry(5, 3)] },
 ];
 
-/** The same disk with another content of the last segment. */
+/** A copy of the disk in which the last segment has `content`. */
 function withLast(log: Log, content: Uint8Array): MemoryFileSystem {
   const files = memoryFiles();
   files.makeDirectory(WAL);
@@ -70,8 +73,8 @@ function withLast(log: Log, content: Uint8Array): MemoryFileSystem {
 }
 
 /**
- * The largest number of items that the log can be taken to hold; undefined when it is refused.
- * Content that is not that of any number of items fails.
+ * The length of the longest prefix of `items` that matches what the WAL reads as; undefined if the
+ * WAL is rejected. Fails if no prefix matches.
  */
 function itemsRead(files: MemoryFileSystem, items: readonly Item[]): number | undefined {
   try {
@@ -83,7 +86,9 @@ function itemsRead(files: MemoryFileSystem, items: readonly Item[]): number | un
   }
 }
 
-/** The largest number of items that reads the same as the first `count`. */
+/**
+ * The length of the longest prefix of `items` that replays to the same result as the first `count`.
+ */
 function sameAs(items: readonly Item[], count: number): number {
   return largestEqual(items, replay(items.slice(0, count), 0));
 }
@@ -95,7 +100,7 @@ function largestEqual(items: readonly Item[], content: ReturnType<typeof replay>
   return assert.fail('reads as something that was never written');
 }
 
-test('wal: WAL-I6 last segment cut at every byte -> exactly the whole records before', () => {
+test('wal: WAL-I6 last segment truncated at any byte -> exactly the complete records before it', () => {
   const log = makeLog(PLAIN.flatMap(oneRecordSteps));
   const content = log.files.readFile(log.last);
   const end = log.ends.at(-1)?.offset ?? 0;
@@ -116,7 +121,7 @@ function oneRecordSteps(step: Step): Step[] {
     : [...steps, { kind: 'append', entries: [], hardState: state }];
 }
 
-test('wal: WAL-I5 every bit of the last segment flipped -> refused, or the same content', () => {
+test('wal: WAL-I5 any bit of the last segment flipped -> rejected, or the same content', () => {
   const log = makeLog(PLAIN);
   const content = log.files.readFile(log.last);
   const end = log.ends.at(-1)?.offset ?? 0;
@@ -132,7 +137,7 @@ test('wal: WAL-I5 every bit of the last segment flipped -> refused, or the same 
   assert.ok(same < end / 2, `${same} flips changed nothing: padding only`);
 });
 
-test('wal: bits flipped in a record with a zero sector -> refused, or cut off as if torn', () => {
+test('wal: bits flipped in a record with a zero sector -> rejected, or truncated as a torn write', () => {
   const zeros = Entry.create({ index: 6, term: 3, data: new Uint8Array(1100) });
   const log = makeLog([...PLAIN, { kind: 'append', entries: [zeros] }]);
   const content = log.files.readFile(log.last);
@@ -151,7 +156,7 @@ test('wal: bits flipped in a record with a zero sector -> refused, or cut off as
   assert.ok(torn > 0);
 });
 
-test('wal: any sector of the last batch lost -> what was before it', () => {
+test('wal: any sectors of the last batch lost -> everything before the batch survives', () => {
   const before = makeLog(PLAIN);
   const batch: Step = {
     kind: 'append',

@@ -4,11 +4,18 @@ import fc from 'fast-check';
 import { validSnapshots } from '../../../src/wal/valid-snapshots.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Item, itemsOf, RaftHistory, replay } from '../../support/raft-history.ts';
-import { carryOut, create, memoryFiles, open, WAL, writerAt } from '../../support/wal-fixture.ts';
+import {
+  create,
+  executeStep,
+  memoryFiles,
+  open,
+  WAL,
+  writerAt,
+} from '../../support/wal-fixture.ts';
 
 const PARAMETERS = { seed: Number(process.env['SEED'] ?? 20261120), numRuns: 100 };
 
-test('wal: WAL-I1 random history, cuts, purges and restarts -> reads as the model', () => {
+test('wal: WAL-I1 random history with segment cuts, purges and restarts -> matches the reference model', () => {
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 120 }), (seed, steps) => {
       const random = new SeededRandom(seed);
@@ -18,7 +25,7 @@ test('wal: WAL-I1 random history, cuts, purges and restarts -> reads as the mode
       let writer = writerAt(files, create(files));
       for (let i = 0; i < steps; i++) {
         const step = history.next();
-        carryOut(writer, step);
+        executeStep(writer, step);
         items.push(...itemsOf(step));
         const chance = random.below(20);
         if (chance === 0) writer.purge(1 + random.below(3));

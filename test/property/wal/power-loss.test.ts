@@ -1,4 +1,7 @@
-/** Crashes at every call: what was promised is there, and a log is never refused. */
+/**
+ * Crashes at every file system call: everything reported durable survives, and the WAL always
+ * opens.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch } from '../../../src/wal/batch.ts';
@@ -8,9 +11,9 @@ import { type MemoryFileSystem, PowerLossError } from '../../sim/memory-file-sys
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Item, itemsOf, RaftHistory, replay, type Step } from '../../support/raft-history.ts';
 import {
-  carryOut,
   create,
   entry,
+  executeStep,
   memoryFiles,
   openNewest,
   WAL,
@@ -22,14 +25,14 @@ const STEPS = 40;
 
 interface Run {
   readonly files: MemoryFileSystem;
-  /** Records handed to the log, in order. */
+  /** Records passed to the writer, in order. */
   readonly items: readonly Item[];
-  /** How many of them were promised to be on disk; -1 when not even the log was. */
+  /** How many of them were reported durable; -1 if `createWal` did not complete. */
   readonly durable: number;
   readonly error: unknown;
 }
 
-/** One history, until it ends or the files refuse. */
+/** Writes one random history, until it ends or a file operation fails. */
 function run(seed: number, prepare: (files: MemoryFileSystem) => void): Run {
   const random = new SeededRandom(seed);
   const history = new RaftHistory(random);
@@ -44,8 +47,8 @@ function run(seed: number, prepare: (files: MemoryFileSystem) => void): Run {
     for (let i = 0; i < STEPS; i++) {
       const step = history.next();
       items.push(...itemsOf(step));
-      carryOut(writer, step);
-      if (isPromised(step, term)) durable = items.length;
+      executeStep(writer, step);
+      if (mustBeDurable(step, term)) durable = items.length;
       if (step.kind === 'append') term = step.hardState?.term ?? term;
       if (random.below(10) === 0) writer.purge(2);
     }
@@ -55,13 +58,16 @@ function run(seed: number, prepare: (files: MemoryFileSystem) => void): Run {
   }
 }
 
-function isPromised(step: Step, term: number): boolean {
+function mustBeDurable(step: Step, term: number): boolean {
   if (step.kind === 'snapshot' || step.entries.length > 0) return true;
   return step.hardState !== undefined && step.hardState.term !== term;
 }
 
-/** Opens what a restart finds; it must be a prefix of the history that has all promises. */
-function checkFound(found: MemoryFileSystem, { items, durable }: Run): void {
+/**
+ * Opens the WAL after a crash. It must be a prefix of the history that includes all durable
+ * records.
+ */
+function checkRecovered(found: MemoryFileSystem, { items, durable }: Run): void {
   if (!walExists(found, WAL)) {
     assert.equal(durable, -1);
     return;
@@ -83,8 +89,8 @@ function checkFound(found: MemoryFileSystem, { items, durable }: Run): void {
   );
 }
 
-/** The log goes on after the crash, and its end hides no remains. */
-function checkGoesOn(found: MemoryFileSystem): void {
+/** Appending works after the crash, and brings back no leftovers of a lost write. */
+function checkCanAppend(found: MemoryFileSystem): void {
   if (!walExists(found, WAL)) return;
   const opened = openNewest(found);
   const writer = writerAt(found, opened.position);
@@ -94,7 +100,7 @@ function checkGoesOn(found: MemoryFileSystem): void {
   assert.deepEqual(openNewest(found).entries, [...opened.entries, entry(index, 1000)]);
 }
 
-test('wal: WAL-I2 power lost at any call -> all that was promised, nothing else', () => {
+test('wal: WAL-I2 power loss at any call -> a prefix that includes everything reported durable', () => {
   for (let seed = SEED; seed < SEED + 3; seed++) {
     for (let count = 0; ; count++) {
       const crashed = run(seed, (files) => {
@@ -103,15 +109,15 @@ test('wal: WAL-I2 power lost at any call -> all that was promised, nothing else'
       assert.ok(crashed.error === undefined || crashed.error instanceof PowerLossError);
       for (let loss = 0; loss < 4; loss++) {
         const found = crashed.files.afterPowerLoss(new SeededRandom(loss));
-        checkFound(found, crashed);
-        if (loss === 0) checkGoesOn(found);
+        checkRecovered(found, crashed);
+        if (loss === 0) checkCanAppend(found);
       }
       if (crashed.error === undefined) break;
     }
   }
 });
 
-test('wal: WAL-I6 power lost again at any call of the repair -> the next start repairs', () => {
+test('wal: WAL-I6 second power loss at any call of the repair -> the next start repairs the WAL', () => {
   let repairs = 0;
   for (let loss = 0; loss < 80; loss++) {
     const crashed = run(SEED + loss, (files) => {
@@ -127,14 +133,14 @@ test('wal: WAL-I6 power lost again at any call of the repair -> the next start r
         break;
       } catch (error) {
         assert.ok(error instanceof PowerLossError);
-        checkFound(found.afterPowerLoss(new SeededRandom(count)), crashed);
+        checkRecovered(found.afterPowerLoss(new SeededRandom(count)), crashed);
       }
     }
   }
   assert.ok(repairs > 5, `${repairs} repairs seen`);
 });
 
-test('wal: WAL-I2 process killed at any call, then power lost -> all that the restart read', () => {
+test('wal: WAL-I2 process killed at any call, restart, power loss -> everything the restart read survives', () => {
   for (let count = 0; ; count++) {
     const killed = run(SEED, (files) => {
       files.losePowerAfter(count);
@@ -153,7 +159,7 @@ test('wal: WAL-I2 process killed at any call, then power lost -> all that the re
   }
 });
 
-test('wal: WAL-I8 any call fails -> WAL_IO, and after a restart all that was promised', () => {
+test('wal: WAL-I8 any call fails -> WAL_IO, and everything reported durable survives a restart', () => {
   for (let nth = 1; ; nth++) {
     const failed = run(SEED, (files) => {
       files.failCall(nth, nth % 2 === 0 ? 'FILE_IO' : 'FILE_NO_SPACE');
@@ -163,7 +169,7 @@ test('wal: WAL-I8 any call fails -> WAL_IO, and after a restart all that was pro
       assert.equal(failed.error.code, 'WAL_IO');
     }
     for (let loss = 0; loss < 3; loss++) {
-      checkFound(failed.files.afterPowerLoss(new SeededRandom(loss)), failed);
+      checkRecovered(failed.files.afterPowerLoss(new SeededRandom(loss)), failed);
     }
     if (failed.files.calls < nth) return;
   }

@@ -12,7 +12,7 @@ function records(batch: WalBatch): { type: number; data: number[] }[] {
   return found;
 }
 
-test('batch: entries and hard state -> entries in order, then the state', () => {
+test('batch: entries and hard state -> entries in order, then the hard state', () => {
   const batch = encodeBatch(entries(7, 9), hardState(1, 8));
   assert.equal(batch.lastIndex, 9);
   assert.deepEqual(records(batch), [
@@ -30,11 +30,11 @@ test('batch: hard state alone -> no last index', () => {
   );
 });
 
-test('batch: empty hard state, as raft means "unchanged" -> not written', () => {
+test('batch: empty hard state, which means unchanged -> not written', () => {
   assert.deepEqual(records(encodeBatch([], HardState.create())), []);
 });
 
-test('batch: small or large -> owns its buffer, to be handed to another thread', () => {
+test('batch: small or large -> owns its buffer, so it can be transferred to another thread', () => {
   const small = encodeBatch([entry(1)]);
   const large = encodeBatch([entry(1, 1, 'x'.repeat(200_000))]);
   const next = encodeBatch([entry(2)]);
@@ -45,6 +45,6 @@ test('batch: small or large -> owns its buffer, to be handed to another thread',
   assert.equal(records(next).length, 1);
 });
 
-test('batch: entries with a gap -> refused', () => {
+test('batch: entries with a gap -> assertion fails', () => {
   assert.throws(() => encodeBatch([entry(1), entry(3)]), InvariantError);
 });

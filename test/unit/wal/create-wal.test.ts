@@ -15,7 +15,7 @@ import {
 const isCode = (code: WalErrorCode) => (error: unknown) =>
   error instanceof WalError && error.code === code;
 
-test('createWal: new folder -> one preallocated segment that begins as etcd begins it', () => {
+test('createWal: new directory -> one preallocated segment with the same first records as in etcd', () => {
   const files = memoryFiles();
   const position = create(files);
   const bytes = files.readFile(FIRST_SEGMENT);
@@ -35,14 +35,14 @@ test('createWal: then open -> empty log at the same position', () => {
   assert.deepEqual(opened.entries, []);
 });
 
-test('createWal: where a log is -> WAL_EXISTS, log untouched', () => {
+test('createWal: WAL already exists -> WAL_EXISTS, WAL unchanged', () => {
   const files = memoryFiles();
   create(files);
   assert.throws(() => create(files), isCode('WAL_EXISTS'));
   open(files);
 });
 
-test('createWal: remains of an attempt that crashed -> replaced', () => {
+test('createWal: leftovers of a crashed attempt -> replaced', () => {
   const files = memoryFiles();
   files.makeDirectory(`${WAL}.tmp`);
   files.open(`${WAL}.tmp/0000000000000000-0000000000000000.wal`, 'create').close();
@@ -51,7 +51,7 @@ test('createWal: remains of an attempt that crashed -> replaced', () => {
   open(files);
 });
 
-test('createWal: folder with other files -> they stay; what a crash left does not', () => {
+test('createWal: directory with other files -> they are kept; leftovers of a crash are removed', () => {
   const files = memoryFiles();
   files.makeDirectory(WAL);
   files.open(`${WAL}/notes`, 'create').close();
@@ -61,7 +61,7 @@ test('createWal: folder with other files -> they stay; what a crash left does no
   assert.ok(files.list(WAL).includes('notes'));
 });
 
-test('createWal: every call fails once -> WAL_IO, and a second attempt succeeds', () => {
+test('createWal: each file system call fails in turn -> WAL_IO, and a second attempt succeeds', () => {
   for (let nth = 1; ; nth++) {
     const files = memoryFiles();
     files.failCall(nth, 'FILE_NO_SPACE');
@@ -78,7 +78,7 @@ test('createWal: every call fails once -> WAL_IO, and a second attempt succeeds'
   }
 });
 
-test('createWal: default size -> 64 000 000 bytes', () => {
+test('createWal: default size -> 64,000,000 bytes', () => {
   const files = memoryFiles();
   createWal({ files, directory: WAL, metadata: METADATA });
   assert.equal(files.stat(FIRST_SEGMENT)?.sizeBytes, 64_000_000);

@@ -14,7 +14,7 @@ function indexesBefore({ files }: ReturnType<typeof newLog>, index: number, term
   return entriesBefore({ files, directory: WAL, start: { index, term } }).map((one) => one.index);
 }
 
-test('entriesBefore: an own snapshot -> the entries up to it; none for another term', () => {
+test('entriesBefore: local snapshot -> the entries up to it; none if the term differs', () => {
   const log = newLog();
   appendEach(log.writer, 1, 4);
   log.writer.saveSnapshot(walSnapshot(3));
@@ -22,7 +22,7 @@ test('entriesBefore: an own snapshot -> the entries up to it; none for another t
   assert.deepEqual(indexesBefore(log, 3, 2), []);
 });
 
-test("entriesBefore: entries that a leader's snapshot has overruled -> left out", () => {
+test("entriesBefore: entries superseded by a leader's snapshot -> omitted", () => {
   const log = newLog();
   log.writer.append([encodeBatch([entry(1, 1), entry(2, 1)], hardState(1, 0))]);
   log.writer.saveSnapshot(walSnapshot(2, 2));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FileWindow } from '../../../src/wal/file-window.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 
-test('file window: any view, also across pieces and beyond the end -> the bytes of the file', () => {
+test('file window: any view, even across chunks or past the end -> the bytes of the file', () => {
   const bytes = new Uint8Array(1_000_000).map((_, i) => i % 251);
   const file = new MemoryFileSystem().open('/a', 'create');
   file.write(bytes, 0);
@@ -23,7 +23,7 @@ test('file window: any view, also across pieces and beyond the end -> the bytes 
   }
 });
 
-test('file window: bytes in reach -> read from the file once', () => {
+test('file window: buffered bytes -> read from the file only once', () => {
   const file = new MemoryFileSystem().open('/a', 'create');
   file.write(new Uint8Array(1000), 0);
   let reads = 0;

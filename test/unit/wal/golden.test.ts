@@ -1,4 +1,4 @@
-/** A data folder that etcd 3.5.30 left behind at kill -9; the WAL's trailing zeros are cut off. */
+/** A data directory of etcd 3.5.30 after kill -9, with the WAL's trailing zeros removed. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -77,7 +77,7 @@ test('golden 3.5.30: whole log -> bootstrap entry, elections, puts', () => {
   assert.ok(latin1(opened.entries.at(-1)?.data ?? new Uint8Array(0)).includes('key9'));
 });
 
-test('golden 3.5.30: snapshots -> the newest .snap that the log knows, and entries after it', () => {
+test('golden 3.5.30: snapshots -> the newest .snap recorded in the WAL, and the entries after it', () => {
   const files = goldenFiles();
   const valid = validSnapshots(files, WAL);
   assert.deepEqual(
@@ -98,7 +98,7 @@ test('golden 3.5.30: snapshots -> the newest .snap that the log knows, and entri
   );
 });
 
-test('golden 3.5.30: written again by us -> the very same bytes', () => {
+test('golden 3.5.30: WAL rewritten by etcd-ts -> identical bytes', () => {
   const files = goldenFiles();
   const framer = new RecordFramer(0);
   readLog({ files, directory: WAL }, [FIRST], (record) => {
@@ -115,7 +115,7 @@ test('golden 3.5.30: written again by us -> the very same bytes', () => {
   assert.deepEqual(files.readFile(`${SNAP}/${SNAPSHOT}`), snapshotBytes);
 });
 
-test('golden 3.5.30: each record decoded and encoded by us -> the very same data', () => {
+test('golden 3.5.30: each record decoded and re-encoded -> identical data', () => {
   const again: Partial<Record<number, (data: Uint8Array) => Uint8Array>> = {
     [RecordType.metadata]: (data) => WalMetadata.encode(WalMetadata.decode(data)),
     [RecordType.entry]: (data) => Entry.encode(Entry.decode(data)),

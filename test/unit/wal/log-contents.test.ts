@@ -45,7 +45,7 @@ const START = WalSnapshot.create();
 const indexes = (contents: LogContents): number[] => contents.entries.map((e) => e.index);
 const terms = (contents: LogContents): number[] => contents.entries.map((e) => e.term);
 
-test('log contents: entries and states in a row -> all entries, the last state', () => {
+test('log contents: sequence of entries and hard states -> all entries, the last hard state', () => {
   const contents = contentsOf([
     START,
     ...entries(1, 3),
@@ -58,14 +58,14 @@ test('log contents: entries and states in a row -> all entries, the last state',
   assert.equal(contents.lastIndex, 4);
 });
 
-test('log contents: WAL-I4 entry with a known index -> replaces the tail', () => {
+test('log contents: WAL-I4 entry with an existing index -> overwrites the tail', () => {
   const contents = contentsOf([START, ...entries(1, 5), hardState(1, 2), entry(3, 2), entry(4, 2)]);
   assert.deepEqual(indexes(contents), [1, 2, 3, 4]);
   assert.deepEqual(terms(contents), [1, 1, 2, 2]);
   assert.equal(contents.lastIndex, 4);
 });
 
-test('log contents: WAL-I4 entry behind a gap -> WAL_GAP (text as etcd words it)', () => {
+test("log contents: WAL-I4 entry after a gap -> WAL_GAP, with etcd's message", () => {
   fails('WAL_GAP', [START, entry(1), entry(3)]);
   assert.throws(
     () => contentsOf([START, entry(1), entry(3)]),
@@ -73,7 +73,7 @@ test('log contents: WAL-I4 entry behind a gap -> WAL_GAP (text as etcd words it)
   );
 });
 
-test('log contents: from a snapshot on -> only the entries after it', () => {
+test('log contents: read from a snapshot -> only the entries after it', () => {
   const contents = contentsOf(
     [START, ...entries(1, 4), hardState(1, 3), walSnapshot(3), entry(5)],
     { index: 3, term: 1 },
@@ -81,7 +81,7 @@ test('log contents: from a snapshot on -> only the entries after it', () => {
   assert.deepEqual(indexes(contents), [4, 5]);
 });
 
-test('log contents: snapshot ahead of the log -> entries go on behind it', () => {
+test('log contents: snapshot ahead of the log -> entries continue after it', () => {
   const items = [START, ...entries(1, 4), walSnapshot(9, 2), hardState(2, 9), entry(10, 2)];
   assert.deepEqual(indexes(contentsOf(items, { index: 9, term: 2 })), [10]);
   fails('WAL_GAP', items);
@@ -93,21 +93,21 @@ test('log contents: snapshot that replaced a diverged log -> not readable across
   assert.deepEqual(terms(contentsOf(items, { index: 3, term: 2 })), [2]);
 });
 
-test('log contents: WAL-I7 a crash before the snapshot counts -> the diverged log is still the log', () => {
+test('log contents: WAL-I7 crash before the commit index reaches the snapshot -> the conflicting entries remain', () => {
   const items = [START, ...entries(1, 4), hardState(1, 2), walSnapshot(3, 2)];
   assert.deepEqual(terms(contentsOf(items)), [1, 1, 1, 1]);
-  // The next leader has the log replaced in the usual way, and commits.
+  // The next leader overwrites the entries with a normal append, and commits.
   const later = [...items, entry(3, 2), hardState(2, 3)];
   assert.deepEqual(terms(contentsOf(later)), [1, 1, 2]);
   assert.deepEqual(terms(contentsOf(later, { index: 3, term: 2 })), []);
 });
 
-test('log contents: WAL-I7 a crash right after the snapshot counts -> what diverged is gone', () => {
+test('log contents: WAL-I7 crash right after the commit index reaches the snapshot -> the conflicting entries are discarded', () => {
   const items = [START, ...entries(1, 4), hardState(1, 2), walSnapshot(3, 2), hardState(2, 3)];
   assert.deepEqual(terms(contentsOf(items, { index: 3, term: 2 })), []);
 });
 
-test('log contents: WAL-I4 an entry up to the snapshot is replaced -> all behind it, too', () => {
+test('log contents: WAL-I4 entry at or before the snapshot is overwritten -> all later entries are discarded', () => {
   const items = [START, ...entries(1, 4), entry(2, 2), walSnapshot(2, 2), hardState(2, 2)];
   assert.deepEqual(terms(contentsOf(items, { index: 2, term: 2 })), []);
 });
@@ -138,7 +138,7 @@ test('log contents: unknown record type -> WAL_UNKNOWN_RECORD', () => {
   fails('WAL_UNKNOWN_RECORD', [START, { type: 0, data: Uint8Array.of(1) }]);
 });
 
-test('log contents: WAL-I5 what raft cannot have written -> WAL_CORRUPT', () => {
+test('log contents: WAL-I5 records that raft cannot have written -> WAL_CORRUPT', () => {
   const bases = [START, ...entries(1, 3, 2), hardState(2, 2)];
   const impossible: Item[] = [
     entry(4, 1),
@@ -155,7 +155,7 @@ test('log contents: WAL-I5 what raft cannot have written -> WAL_CORRUPT', () => 
   for (const item of impossible) fails('WAL_CORRUPT', [...bases, item]);
 });
 
-test('log contents: state taken for an entry, entry taken for a state -> WAL_CORRUPT', () => {
+test('log contents: hard state and entry record types swapped -> WAL_CORRUPT', () => {
   const bases = [START, ...entries(1, 3), hardState(1, 3)];
   const asEntry = { type: RecordType.entry, data: HardState.encode(hardState(1, 3)) };
   const asState = { type: RecordType.state, data: Entry.encode(entry(4, 1)) };
@@ -163,7 +163,7 @@ test('log contents: state taken for an entry, entry taken for a state -> WAL_COR
   fails('WAL_CORRUPT', [...bases, asState]);
 });
 
-test('log contents: the record of a committed snapshot behind all entries, as backups have it -> the entries count', () => {
+test('log contents: committed snapshot recorded after all entries, as by etcdutl backup -> the entries are kept', () => {
   const start = { index: 3, term: 1 };
   const contents = contentsOf([START, ...entries(4, 6), hardState(1, 6), walSnapshot(3)], start);
   assert.deepEqual(indexes(contents), [4, 5, 6]);

@@ -24,7 +24,7 @@ const append = (index: number, text?: string): LogCommand => ({
   batch: encodeBatch([entry(index, 1, text)]),
 });
 
-/** How many commands each call of `completed` was for, and the writing calls in a row. */
+/** The counts passed to `completed`, and the sequence of mutating file system calls. */
 function execute(commands: readonly LogCommand[]): { groups: number[]; calls: string } {
   const { files, session: made } = session();
   const before = files.calls;
@@ -35,14 +35,14 @@ function execute(commands: readonly LogCommand[]): { groups: number[]; calls: st
   return { groups, calls: calls.join(' ') };
 }
 
-test('log session: appends in a row -> one group, one write, one sync', () => {
+test('log session: consecutive appends -> one group commit: one write, one sync', () => {
   assert.deepEqual(execute([append(1), append(2), append(3)]), {
     groups: [3],
     calls: 'write sync',
   });
 });
 
-test('log session: other commands between appends -> order kept, groups apart', () => {
+test('log session: other commands between appends -> executed in order, in separate groups', () => {
   const bytes = Snapshot.encode(snapshot(1));
   const commands: LogCommand[] = [
     append(1),

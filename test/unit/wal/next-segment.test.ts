@@ -17,7 +17,7 @@ function folder(): MemoryFileSystem {
 const make = (files: MemoryFileSystem, segmentBytes: number): NextSegment =>
   new NextSegment({ files, directory: '/wal', segmentBytes });
 
-test('next segment: prepared in small steps, each of them synced', () => {
+test('next segment: preallocated in small steps, each synced', () => {
   const files = folder();
   const next = make(files, 2.5 * STEP);
   const sizes: number[] = [];
@@ -31,7 +31,7 @@ test('next segment: prepared in small steps, each of them synced', () => {
   assert.equal(found.stat('/wal/0.tmp')?.sizeBytes, 2.5 * STEP);
 });
 
-test('next segment: taken as a hole -> what is not prepared takes one call', () => {
+test('next segment: taken as a sparse file -> extended to full size in one call', () => {
   const files = folder();
   const next = make(files, 2 * MIB);
   next.prepare();
@@ -40,7 +40,7 @@ test('next segment: taken as a hole -> what is not prepared takes one call', () 
   assert.deepEqual(files.trace.slice(before), ['truncate /wal/0.tmp']);
 });
 
-test('next segment: taken before it is ready -> finished first; names take turns', () => {
+test('next segment: taken before it is ready -> preallocation finishes first; temporary names alternate', () => {
   const next = make(folder(), 2 * MIB);
   const first = next.take(false);
   assert.equal(first.path, '/wal/0.tmp');
@@ -49,7 +49,7 @@ test('next segment: taken before it is ready -> finished first; names take turns
   assert.equal(next.take(false).path, '/wal/1.tmp');
 });
 
-test('next segment: remains of an earlier run -> never reused', () => {
+test('next segment: leftovers of an earlier process -> never reused', () => {
   const files = folder();
   for (const name of ['0.tmp', '1.tmp']) {
     files.open(`/wal/${name}`, 'create').write(Uint8Array.of(1), 0);
@@ -60,7 +60,7 @@ test('next segment: remains of an earlier run -> never reused', () => {
   assert.ok(files.readFile('/wal/0.tmp').every((byte) => byte === 0));
 });
 
-test('next segment: discarded -> the file is gone', () => {
+test('next segment: discarded -> the file is removed', () => {
   const files = folder();
   const next = make(files, 4096);
   next.prepare();

@@ -24,7 +24,7 @@ import {
 const isCode = (code: WalErrorCode) => (error: unknown) =>
   error instanceof WalError && error.code === code;
 
-test('openWal: after appends -> what was appended, and appending goes on', () => {
+test('openWal: after appends -> returns what was appended, and appending can continue', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 2))]);
   writer.close();
@@ -37,7 +37,7 @@ test('openWal: after appends -> what was appended, and appending goes on', () =>
   assert.equal(open(files).entries.length, 4);
 });
 
-test('openWal: a killed process left un-synced bytes -> what is found is on disk', () => {
+test('openWal: a killed process left unsynced bytes -> everything returned is durable', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 2))]);
   // A new commit index alone waits for the next sync.
@@ -54,7 +54,7 @@ test('openWal: entry data -> owned, not a view of the read buffer', () => {
   for (const { data } of open(files).entries) assert.ok((data?.buffer.byteLength ?? 0) < 100);
 });
 
-test('openWal: several segments -> begins at the one that a snapshot needs', () => {
+test('openWal: several segments -> starts at the segment that the snapshot needs', () => {
   const { files, writer } = newLog();
   appendEach(writer, 1, 160);
   writer.saveSnapshot(walSnapshot(155));
@@ -69,7 +69,7 @@ test('openWal: several segments -> begins at the one that a snapshot needs', () 
   assert.throws(() => open(files), isCode('WAL_NO_SEGMENT'));
 });
 
-test('openWal: WAL-I6 interrupted last write -> cut off once, kept as .broken, logged', () => {
+test('openWal: WAL-I6 torn last write -> truncated once, copied to .broken, logged', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 3))]);
   const soundBytes = files.readFile(FIRST_SEGMENT).findLastIndex((byte) => byte !== 0) + 8;
@@ -109,7 +109,7 @@ test('openWal: WAL-I6 lost first sector of a write -> later sectors are cleared'
   assert.ok(rest.every((byte) => byte === 0));
 });
 
-test('openWal: damage to an earlier segment -> refused, nothing changed', () => {
+test('openWal: corruption in an earlier segment -> rejected, nothing changed', () => {
   const { files, writer } = newLog();
   appendEach(writer, 1, 60);
   const before = files.readFile(FIRST_SEGMENT);
@@ -122,7 +122,7 @@ test('openWal: damage to an earlier segment -> refused, nothing changed', () => 
   assert.deepEqual(files.readFile(FIRST_SEGMENT), damaged);
 });
 
-test('openWal: segment lost in the middle -> WAL_SEQUENCE', () => {
+test('openWal: middle segment missing -> WAL_SEQUENCE', () => {
   const { files, writer } = newLog();
   appendEach(writer, 1, 160);
   writer.close();
@@ -130,7 +130,7 @@ test('openWal: segment lost in the middle -> WAL_SEQUENCE', () => {
   assert.throws(() => open(files), isCode('WAL_SEQUENCE'));
 });
 
-test('readWal: WAL-I6 interrupted last write -> what was before it, and the log is as it was', () => {
+test('readWal: WAL-I6 torn last write -> returns the records before it, WAL unchanged', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 2))]);
   writer.append([encodeBatch([entry(4, 1, 'x'.repeat(1500))])]);
@@ -149,13 +149,13 @@ test('readWal: WAL-I6 interrupted last write -> what was before it, and the log 
   assert.throws(() => readWal({ files, directory: '/data/other', start }), isCode('WAL_NOT_FOUND'));
 });
 
-test('openWal: no log -> WAL_NOT_FOUND', () => {
+test('openWal: no WAL -> WAL_NOT_FOUND', () => {
   const { files } = newLog();
   files.removeTree(WAL);
   assert.throws(() => open(files), isCode('WAL_NOT_FOUND'));
 });
 
-test('openWal: file system refuses -> WAL_IO with the cause', () => {
+test('openWal: file system error -> WAL_IO with the cause', () => {
   const { files, writer } = newLog();
   writer.close();
   files.failCall(1, 'FILE_IO');

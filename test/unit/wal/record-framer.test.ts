@@ -5,7 +5,7 @@ import { crc32c } from '../../../src/base/crc32c.ts';
 import { parseRecord, RecordType, readFrameHeader } from '../../../src/wal/record.ts';
 import { RecordFramer } from '../../../src/wal/record-framer.ts';
 
-test('record framer: checksum record of an empty log -> bytes as etcd writes them', () => {
+test('record framer: crc record of an empty WAL -> the same bytes as etcd', () => {
   const framer = new RecordFramer(0);
   framer.addCrc();
   assert.equal(Buffer.from(framer.frames()).toString('hex'), '04000000000000840804100000000000');
@@ -18,7 +18,7 @@ test('record framer: empty data -> no data field, checksum unchanged', () => {
   assert.equal(framer.crc, 7);
 });
 
-test('record framer: records in a row -> each checksum covers all data before', () => {
+test('record framer: consecutive records -> each checksum covers all previous data', () => {
   const framer = new RecordFramer(0x1234);
   let crc = 0x1234;
   let at = 0;
@@ -35,7 +35,7 @@ test('record framer: records in a row -> each checksum covers all data before', 
   assert.equal(framer.crc, crc);
 });
 
-test('record framer: cleared after dirty use -> padding is zero, chain goes on', () => {
+test('record framer: buffer reused after clear -> padding is zero, the checksum chain continues', () => {
   const framer = new RecordFramer(0);
   framer.add(RecordType.entry, new Uint8Array(5_000_000).fill(0xff));
   framer.clear();
@@ -50,7 +50,7 @@ test('record framer: cleared after dirty use -> padding is zero, chain goes on',
   assert.equal(framer.crc, crc32c(data));
 });
 
-test('record framer: checksum record with data -> refused', () => {
+test('record framer: crc record with data -> assertion fails', () => {
   assert.throws(() => {
     new RecordFramer(0).add(RecordType.crc, Uint8Array.of(1));
   }, InvariantError);

@@ -11,7 +11,7 @@ function header(...bytes: number[]): DataView {
   return new DataView(Uint8Array.from(bytes).buffer);
 }
 
-test('frame header: every length -> padding makes it a multiple of 8, and reads back', () => {
+test('frame header: any length -> padded to a multiple of 8, and round-trips', () => {
   for (let length = 1; length <= 64; length++) {
     assert.equal((length + paddingFor(length)) % 8, 0);
     const view = new DataView(new ArrayBuffer(8));
@@ -20,7 +20,7 @@ test('frame header: every length -> padding makes it a multiple of 8, and reads 
   }
 });
 
-test('frame header: bytes as etcd writes them', () => {
+test('frame header: the same bytes as etcd', () => {
   const view = new DataView(new ArrayBuffer(8));
   writeFrameHeader(view, 0, 0x71);
   assert.deepEqual([...new Uint8Array(view.buffer)], [0x71, 0, 0, 0, 0, 0, 0, 0x87]);
@@ -28,12 +28,12 @@ test('frame header: bytes as etcd writes them', () => {
   assert.deepEqual([...new Uint8Array(view.buffer)], [0x10, 0, 0, 0, 0, 0, 0, 0]);
 });
 
-test('frame header: 56-bit length -> whole number', () => {
+test('frame header: 56-bit length -> decoded in full', () => {
   assert.equal(readFrameHeader(header(0, 0, 0, 0, 1, 0, 0, 0)), 2 ** 32);
   assert.equal(readFrameHeader(header(0, 0, 0, 0, 0, 0, 0, 0)), 0);
 });
 
-test('frame header: padding that does not fit the length -> undefined', () => {
+test('frame header: padding that does not match the length -> undefined', () => {
   const cases = [
     [0x71, 0, 0, 0, 0, 0, 0, 0x86],
     [0x71, 0, 0, 0, 0, 0, 0, 0x07],
@@ -50,7 +50,7 @@ test('parseRecord: all fields -> type, crc, data', () => {
   assert.deepEqual(parseRecord(bytes, 9), { type: 2, crc: 300, data: Uint8Array.of(7, 9) });
 });
 
-test('parseRecord: zero fields left out, as etcd 3.7 does -> read as zero', () => {
+test('parseRecord: zero fields omitted, as in etcd 3.7 -> read as zero', () => {
   assert.deepEqual(parseRecord(Uint8Array.of(0x08, 4, 0, 0, 0, 0, 0, 0), 2), {
     type: 4,
     crc: 0,
@@ -69,7 +69,7 @@ test('parseRecord: data that does not fill the record, unknown field -> malforme
   assert.equal(parseRecord(Uint8Array.of(0x08, 2, 0x20, 1, 0, 0, 0, 0), 4), 'malformed');
 });
 
-test('parseRecord: file ends inside -> cut, unless it contradicts the length', () => {
+test('parseRecord: file ends inside the record -> cut, unless the record contradicts its length', () => {
   assert.equal(parseRecord(Uint8Array.of(0x08, 2, 0x1a, 9, 7), 13), 'cut');
   assert.equal(parseRecord(Uint8Array.of(0x08, 2, 0x1a, 1, 7, 0, 0), 5), 'cut', 'padding cut');
   assert.equal(parseRecord(new Uint8Array(0), 13), 'cut');

@@ -24,7 +24,7 @@ function fails(code: WalErrorCode, message: string): (error: unknown) => boolean
   return (error) => error instanceof WalError && error.code === code && error.message === message;
 }
 
-test('segment name: sequence and index -> 16 hex digits each, and back', () => {
+test('segment name: sequence and index -> 16 hex digits each, and round-trips', () => {
   const text = name(26, 0x1_2345_6789);
   assert.equal(text, '000000000000001a-0000000123456789.wal');
   assert.deepEqual(parseSegmentName(text), { sequence: 26, firstIndex: 0x1_2345_6789 });
@@ -49,7 +49,7 @@ test('listSegments: other files between them -> segments only, in order', () => 
   ]);
 });
 
-test('listSegments: no segment or no folder -> WAL_NOT_FOUND', () => {
+test('listSegments: no segment or no directory -> WAL_NOT_FOUND', () => {
   const notFound = fails('WAL_NOT_FOUND', 'wal: file not found');
   assert.throws(() => listSegments(withNames('0.tmp'), '/wal'), notFound);
   assert.throws(() => listSegments(new MemoryFileSystem(), '/wal'), notFound);
@@ -83,7 +83,7 @@ test('segmentAt: snapshot index -> the last segment that begins at or below it',
   );
 });
 
-test('walExists: only with a segment', () => {
+test('walExists: true only if there is a segment', () => {
   assert.equal(walExists(withNames(name(0, 0)), '/wal'), true);
   assert.equal(walExists(withNames('0.tmp'), '/wal'), false);
   assert.equal(walExists(new MemoryFileSystem(), '/wal'), false);

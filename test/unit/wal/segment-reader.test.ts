@@ -12,12 +12,12 @@ const DATA = [40, 700, 9].map((length) => new Uint8Array(length).fill(length));
 
 interface Segment {
   readonly bytes: Uint8Array;
-  /** Offset of each record's frame, and the end. */
+  /** Offset of each record's frame, followed by the end offset. */
   readonly offsets: readonly number[];
   readonly crc: number;
 }
 
-/** A segment of five records and `spareBytes` of zeros, its chain beginning at `crc`. */
+/** A segment of five records and `spareBytes` of zeros, whose checksum chain starts at `crc`. */
 function segment(spareBytes = 4096, crc = 0): Segment {
   const framer = new RecordFramer(crc);
   const offsets = [0];
@@ -54,7 +54,7 @@ function fails(code: WalErrorCode, offset: number, run: () => unknown): void {
   assert.throws(run, (error) => {
     assert.ok(error instanceof WalError);
     assert.equal(error.code, code, error.message);
-    assert.deepEqual(error.place, { file: NAME, offset });
+    assert.deepEqual(error.location, { file: NAME, offset });
     return true;
   });
 }
@@ -69,7 +69,7 @@ test('segment reader: zeros or end of file after the records -> all records, the
   }
 });
 
-test('segment reader: data -> as written, with its place', () => {
+test('segment reader: record -> data as written, with its file and offset', () => {
   const { bytes, offsets } = segment();
   const file = new MemoryFileSystem().open('/segment', 'create');
   file.write(bytes, 0);
@@ -81,7 +81,7 @@ test('segment reader: data -> as written, with its place', () => {
   }
 });
 
-test('segment reader: chain of the segment before -> must go on (text as etcd words it)', () => {
+test("segment reader: checksum chain must continue from the previous segment, else etcd's error message", () => {
   const { bytes, crc } = segment(0, 0xabc);
   assert.equal(read(bytes, { crc: 0xabc }).reader.crc, crc);
   assert.throws(
@@ -94,7 +94,7 @@ test('segment reader: chain of the segment before -> must go on (text as etcd wo
   );
 });
 
-test('segment reader: flipped data -> WAL_CRC_MISMATCH at that record', () => {
+test('segment reader: flipped data bit -> WAL_CRC_MISMATCH at that record', () => {
   const { bytes, offsets } = segment();
   const at = offsets[3] as number;
   bytes[at + 300] = 0;
@@ -109,7 +109,7 @@ test('segment reader: lost sector in the last record -> WAL_TORN, in the last se
   fails('WAL_CRC_MISMATCH', at, () => read(bytes.slice(0, offsets[4]), { isLast: false }));
 });
 
-test('segment reader: cut at every byte of an entry -> WAL_TORN; in the header -> WAL_CORRUPT', () => {
+test('segment reader: truncated at any byte of an entry -> WAL_TORN; of the header -> WAL_CORRUPT', () => {
   const { bytes, offsets } = segment(0);
   const headerEnd = offsets[2] as number;
   for (let end = 0; end < bytes.length; end++) {
@@ -128,14 +128,14 @@ test('segment reader: length that reaches into the preallocated zeros -> WAL_COR
   fails('WAL_CORRUPT', at, () => read(bytes));
 });
 
-test('segment reader: length beyond the end of the file -> WAL_CORRUPT unless the file is cut there', () => {
+test('segment reader: length beyond the end of the file -> WAL_CORRUPT unless the record is really truncated', () => {
   const { bytes, offsets } = segment();
   const at = offsets[3] as number;
   bytes[at + 4] = 0x01;
   fails('WAL_CORRUPT', at, () => read(bytes));
 });
 
-test('segment reader: length lost, record not -> WAL_CORRUPT', () => {
+test('segment reader: length field zeroed but record present -> WAL_CORRUPT', () => {
   const { bytes, offsets } = segment();
   const at = offsets[4] as number;
   bytes.fill(0, at, at + 8);
@@ -149,7 +149,7 @@ test('segment reader: malformed padding -> WAL_CORRUPT', () => {
   fails('WAL_CORRUPT', at, () => read(bytes));
 });
 
-test('segment reader: record types out of their place -> WAL_CORRUPT', () => {
+test('segment reader: record types at the wrong position -> WAL_CORRUPT', () => {
   const typeAt = (offset: number): number => offset + 8 + 1;
   const { bytes, offsets } = segment();
   const cases: [record: number, type: number][] = [

@@ -19,7 +19,7 @@ function on(files: MemoryFileSystem, logger = new RecordingLogger()): SnapshotFi
 const fails = (code: WalErrorCode) => (error: unknown) =>
   error instanceof WalError && error.code === code;
 
-test('snapshot files: saved -> loaded again, under the name etcd gives it', () => {
+test("snapshot files: saved -> has etcd's file name, and can be loaded", () => {
   const files = memoryFiles();
   const saved = snapshot(0x1b, 3);
   on(files).save(saved);
@@ -27,7 +27,7 @@ test('snapshot files: saved -> loaded again, under the name etcd gives it', () =
   assert.deepEqual(on(files).loadNewest([id(0x1b, 3)]), saved);
 });
 
-test('snapshot files: several -> the newest of those the log knows', () => {
+test('snapshot files: several -> loads the newest that is recorded in the WAL', () => {
   const files = memoryFiles();
   const snapshots = on(files);
   for (const [index, term] of [
@@ -42,7 +42,7 @@ test('snapshot files: several -> the newest of those the log knows', () => {
   assert.equal(snapshots.loadNewest([id(0, 0)]), undefined);
 });
 
-test('snapshot files: damaged newest -> set aside as .broken, the next one is used', () => {
+test('snapshot files: newest is corrupt -> renamed to .broken, the previous one is used', () => {
   const files = memoryFiles();
   const logger = new RecordingLogger();
   const snapshots = on(files, logger);
@@ -58,7 +58,7 @@ test('snapshot files: damaged newest -> set aside as .broken, the next one is us
   assert.equal(logger.lines[0]?.message, 'renamed to a broken snap file');
 });
 
-test('snapshot files: every bit flipped, cut at every byte -> an error or the same content', () => {
+test('snapshot files: any bit flipped, or truncated at any byte -> an error or the same content', () => {
   const sound = SnapshotFile.encode({ crc: 1, data: new Uint8Array(0) });
   assert.throws(() => decodeSnapshotFile(sound), fails('SNAP_EMPTY'));
   assert.throws(() => decodeSnapshotFile(new Uint8Array(0)), fails('SNAP_EMPTY'));
@@ -70,7 +70,7 @@ test('snapshot files: every bit flipped, cut at every byte -> an error or the sa
     const changed = bytes.slice();
     changed[bit >> 3] = (changed[bit >> 3] as number) ^ (1 << (bit & 7));
     try {
-      // The highest bits of the checksum's last byte mean nothing.
+      // The high bits of the checksum's last varint byte are ignored.
       assert.deepEqual(decodeSnapshotFile(changed), snapshot(1));
     } catch (error) {
       assert.ok(error instanceof WalError);
@@ -81,7 +81,7 @@ test('snapshot files: every bit flipped, cut at every byte -> an error or the sa
   }
 });
 
-test('snapshot files: WAL-I9 power lost at any call of save -> the old one, or both', () => {
+test('snapshot files: WAL-I9 power loss at any call of save -> the old snapshot survives, or both do', () => {
   for (let count = 0; ; count++) {
     const files = memoryFiles();
     on(files).save(snapshot(10));
@@ -104,7 +104,7 @@ test('snapshot files: WAL-I9 power lost at any call of save -> the old one, or b
   }
 });
 
-test('snapshot files: purge -> the newest stay, and what a start may need', () => {
+test('snapshot files: purge -> keeps the newest files, and those that a restart may need', () => {
   const files = memoryFiles();
   const snapshots = on(files);
   for (const index of [10, 20, 30, 40]) snapshots.save(snapshot(index));
@@ -119,7 +119,7 @@ test('snapshot files: purge -> the newest stay, and what a start may need', () =
   assert.deepEqual(indexes(), [30, 40]);
 });
 
-test('snapshot files: other names in the folder -> left alone', () => {
+test('snapshot files: other files in the directory -> untouched', () => {
   const files = memoryFiles();
   for (const name of ['db', '000000000000000a.snap.db', 'x.snap']) {
     files.open(`${SNAP}/${name}`, 'create').close();
@@ -131,7 +131,7 @@ test('snapshot files: other names in the folder -> left alone', () => {
   assert.equal(files.list(SNAP).length, 4);
 });
 
-test('snapshot files: file system refuses -> WAL_IO', () => {
+test('snapshot files: file system error -> WAL_IO', () => {
   const files = memoryFiles();
   files.failCall(1, 'FILE_NO_SPACE');
   assert.throws(() => {

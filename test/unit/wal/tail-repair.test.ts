@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clearTail, cutTornTail } from '../../../src/wal/tail-repair.ts';
+import { clearTail, truncateTornTail } from '../../../src/wal/tail-repair.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 
 function withFile(bytes: Uint8Array): MemoryFileSystem {
@@ -14,21 +14,21 @@ function withFile(bytes: Uint8Array): MemoryFileSystem {
 
 const CONTENT = new Uint8Array(2_500_000).map((_, i) => (i % 250) + 1);
 
-test('cutTornTail: sound part stays, the whole file is kept as .broken', () => {
+test('truncateTornTail: keeps the valid prefix, and copies the whole file to .broken', () => {
   const files = withFile(CONTENT);
-  cutTornTail(files, '/wal/a.wal', 1000);
+  truncateTornTail(files, '/wal/a.wal', 1000);
   assert.deepEqual(files.readFile('/wal/a.wal'), CONTENT.slice(0, 1000));
   assert.deepEqual(files.readFile('/wal/a.wal.broken'), CONTENT);
 });
 
-test('cutTornTail: .broken of an earlier repair -> replaced', () => {
+test('truncateTornTail: .broken of an earlier repair -> replaced', () => {
   const files = withFile(Uint8Array.of(1, 2, 3));
-  cutTornTail(files, '/wal/a.wal', 2);
-  cutTornTail(files, '/wal/a.wal', 1);
+  truncateTornTail(files, '/wal/a.wal', 2);
+  truncateTornTail(files, '/wal/a.wal', 1);
   assert.deepEqual(files.readFile('/wal/a.wal.broken'), Uint8Array.of(1, 2));
 });
 
-test('clearTail: remains of lost writes -> zeros up to the size of a segment', () => {
+test('clearTail: leftovers of lost writes -> zeroed up to the segment size', () => {
   const files = withFile(CONTENT);
   const file = files.open('/wal/a.wal', 'write');
   clearTail(file, 1000, 3_000_000);

@@ -25,7 +25,7 @@ test('looksTorn: zeros that no lost sector explains -> not torn', () => {
   assert.equal(looksTorn(filled(1500, [300, 812]), 8, RECORD), false);
 });
 
-test('looksTorn: head contradicts the frame -> torn only if a sector under the head is zero', () => {
+test('looksTorn: record head contradicts the frame -> torn only if a zero sector overlaps the head', () => {
   assert.equal(looksTorn(filled(1500, [504, 1016]), 8, 'malformed'), false);
   assert.equal(looksTorn(filled(1500, [0, 504]), 8, 'malformed'), true);
   assert.equal(looksTorn(filled(1500, [8, 520]), 504, 'malformed'), true);

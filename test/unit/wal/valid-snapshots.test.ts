@@ -22,7 +22,7 @@ import {
 
 const EMPTY = { index: 0, term: 0, confState: undefined };
 
-test('validSnapshots: new log -> the empty snapshot', () => {
+test('validSnapshots: new WAL -> the empty snapshot', () => {
   assert.deepEqual(validSnapshots(newLog().files, WAL), [EMPTY]);
 });
 
@@ -38,7 +38,7 @@ test('validSnapshots: records over several segments -> all, oldest first', () =>
   );
 });
 
-test('validSnapshots: WAL-I7 record beyond the commit index -> left out until it is reached', () => {
+test('validSnapshots: WAL-I7 record beyond the commit index -> omitted until the commit index reaches it', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 3), hardState(1, 3))]);
   writer.saveSnapshot(walSnapshot(9, 2));
@@ -47,7 +47,7 @@ test('validSnapshots: WAL-I7 record beyond the commit index -> left out until it
   assert.deepEqual(validSnapshots(files, WAL), [EMPTY, walSnapshot(9, 2)]);
 });
 
-test('validSnapshots: interrupted last write -> what is before it; other damage -> refused', () => {
+test('validSnapshots: torn last write -> the snapshots before it; other corruption -> rejected', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch([entry(1)], hardState(1, 1))]);
   writer.saveSnapshot(walSnapshot(1));
@@ -58,7 +58,7 @@ test('validSnapshots: interrupted last write -> what is before it; other damage 
   assert.throws(() => validSnapshots(files, WAL), WalError);
 });
 
-test('validSnapshots: a sound record that holds no snapshot, or no state -> WAL_CORRUPT with its place', () => {
+test('validSnapshots: undecodable snapshot or hard state with a valid checksum -> WAL_CORRUPT with its location', () => {
   for (const type of [RecordType.snapshot, RecordType.state]) {
     const files = memoryFiles();
     const framer = new RecordFramer(0);
@@ -70,7 +70,9 @@ test('validSnapshots: a sound record that holds no snapshot, or no state -> WAL_
     assert.throws(
       () => validSnapshots(files, WAL),
       (error) =>
-        error instanceof WalError && error.code === 'WAL_CORRUPT' && error.place?.offset === offset,
+        error instanceof WalError &&
+        error.code === 'WAL_CORRUPT' &&
+        error.location?.offset === offset,
     );
   }
 });

@@ -27,7 +27,7 @@ import {
 const isCode = (code: WalErrorCode) => (error: unknown) =>
   error instanceof WalError && error.code === code;
 
-/** Number of writing calls that `operation` makes. */
+/** Number of mutating file system calls that `operation` makes. */
 function callsOf(files: MemoryFileSystem, operation: () => void): number {
   const before = files.calls;
   operation();
@@ -67,7 +67,7 @@ test('wal writer: WAL-I2 commit index alone -> written, not synced; the next syn
   assert.equal(open(files.afterPowerLoss(new SeededRandom(1))).hardState.commit, 2);
 });
 
-test('wal writer: nothing to write -> no call', () => {
+test('wal writer: nothing to write -> no file system call', () => {
   const { files, writer } = newLog();
   const calls = callsOf(files, () => {
     writer.append([encodeBatch([])]);
@@ -75,7 +75,7 @@ test('wal writer: nothing to write -> no call', () => {
   assert.equal(calls, 0);
 });
 
-test('wal writer: several batches at once -> one write, one sync, one log', () => {
+test('wal writer: several batches at once -> one write, one sync, and all are in the WAL', () => {
   const { files, writer } = newLog();
   const batches = [1, 2, 3].map((index) => encodeBatch([entry(index)], hardState(1, index)));
   const calls = callsOf(files, () => {
@@ -99,7 +99,7 @@ test('wal writer: WAL-I3 segment full -> cut, chained, named by sequence and nex
   assert.deepEqual(opened.hardState, hardState(1, 3));
 });
 
-test('wal writer: prepared ahead -> the cut has no space left to take', () => {
+test('wal writer: next segment preallocated -> the cut allocates no space', () => {
   const { files, writer } = newLog();
   while (writer.prepareNext());
   assert.equal(files.stat(`${WAL}/0.tmp`)?.sizeBytes, SEGMENT_BYTES);
@@ -107,7 +107,7 @@ test('wal writer: prepared ahead -> the cut has no space left to take', () => {
   const calls = callsOf(files, () => {
     writer.append([big]);
   });
-  // write, sync | truncate, sync | header, sync | rename, sync of the folder
+  // write, sync | truncate, sync | header, sync | rename, directory sync
   assert.equal(calls, 8);
   appendEach(writer, 2, 30);
   assert.equal(writer.prepareNext(), true);
@@ -115,7 +115,7 @@ test('wal writer: prepared ahead -> the cut has no space left to take', () => {
   assert.ok(files.list(WAL).every((name) => name.endsWith('.wal')));
 });
 
-test('wal writer: large appends -> nothing is prepared ahead, until they are small again', () => {
+test('wal writer: large appends -> no preallocation until appends are small again', () => {
   const { files, writer } = newLog();
   const large = (index: number): WalBatch =>
     encodeBatch([entry(index, 1, 'x'.repeat(SEGMENT_BYTES))]);
@@ -128,7 +128,7 @@ test('wal writer: large appends -> nothing is prepared ahead, until they are sma
   assert.equal(writer.prepareNext(), true);
 });
 
-test('wal writer: no space ahead -> logged, tried again at the cut, where it is fatal', () => {
+test('wal writer: no space to preallocate -> logged, and retried at the cut, where failure is fatal', () => {
   const files = memoryFiles();
   const logger = new RecordingLogger();
   const writer = new WalWriter({ files, logger, segmentBytes: SEGMENT_BYTES }, create(files));
@@ -192,7 +192,7 @@ test('wal writer: WAL-I8 any failed call -> WAL_IO, and nothing is written after
   }
 });
 
-test('wal writer: closed -> WAL_CLOSED for all but closing again', () => {
+test('wal writer: closed -> WAL_CLOSED for every call except close', () => {
   const { writer } = newLog();
   writer.close();
   writer.close();
@@ -214,7 +214,7 @@ test('wal writer: snapshot ahead of the commit index -> the append that reaches 
   assert.deepEqual(open(found, { index: 9, term: 1 }).entries, []);
 });
 
-test('wal writer: WAL-I7 purge -> the newest stay, and all that the newest snapshot needs', () => {
+test('wal writer: WAL-I7 purge -> keeps the newest segments, and all that the newest snapshot needs', () => {
   const { files, writer } = newLog();
   const count = (): number => files.list(WAL).filter((name) => name.endsWith('.wal')).length;
   appendEach(writer, 1, 300);
@@ -237,7 +237,7 @@ test('wal writer: WAL-I7 purge -> the newest stay, and all that the newest snaps
   assert.throws(() => open(files, { index: 250, term: 1 }), isCode('WAL_NO_SEGMENT'));
 });
 
-test('wal writer: purge interrupted by a power loss -> no hole in the sequence', () => {
+test('wal writer: purge interrupted by a power loss -> no gap in the sequence', () => {
   for (let count = 0; count < 12; count++) {
     const { files, writer } = newLog();
     appendEach(writer, 1, 300);
@@ -256,7 +256,7 @@ test('wal writer: purge interrupted by a power loss -> no hole in the sequence',
   }
 });
 
-test('wal writer: purge after a restart -> what lies before the opened snapshot may go', () => {
+test('wal writer: purge after a restart -> may remove segments before the snapshot it was opened at', () => {
   const { files, writer } = newLog();
   appendEach(writer, 1, 300);
   writer.saveSnapshot(walSnapshot(290));
@@ -266,7 +266,7 @@ test('wal writer: purge after a restart -> what lies before the opened snapshot 
   assert.ok(files.list(WAL).length <= 2);
 });
 
-test('wal writer: no segment to write -> WAL_IO', () => {
+test('wal writer: last segment cannot be opened -> WAL_IO', () => {
   const files = memoryFiles();
   const position = create(files);
   files.remove(FIRST_SEGMENT);

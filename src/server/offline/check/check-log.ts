@@ -15,12 +15,12 @@ import {
 } from '../../../pb/index.ts';
 import {
   decodeSnapshotFile,
+  type ReadWalResult,
   readWal,
   type SnapshotId,
   startSnapshot,
   validSnapshots,
   type WalContents,
-  type WalReading,
 } from '../../../wal/index.ts';
 import { decodeEntry } from '../../apply/entry-data.ts';
 import { logIdentity } from '../../storage/log-checks.ts';
@@ -100,9 +100,9 @@ async function soundSnapshots(
   return sound;
 }
 
-function noteTail({ torn }: WalReading, findings: Findings, wal: string): void {
-  if (torn?.place === undefined) return;
-  const { file, offset } = torn.place;
+function noteTail({ torn }: ReadWalResult, findings: Findings, wal: string): void {
+  if (torn?.location === undefined) return;
+  const { file, offset } = torn.location;
   findings.note(
     `${wal}/${file}`,
     `the last write, at offset ${offset}, was interrupted; the next start truncates it`,
