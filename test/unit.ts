@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
  */
 const SLOW = [
   'bench/',
-  'mvcc/backend/batch-seal',
+  'mvcc/backend/batch-marker',
   'mvcc/range/range-reader',
   'mvcc/watch/catch-up',
   'server/authn/web-tokens',

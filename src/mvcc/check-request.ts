@@ -1,8 +1,8 @@
 /**
- * Checks of a KV request at the gateway, before it is proposed or read: in etcd's order, because a
- * client sees which mistake is named first.
+ * Validates a KV request before it is proposed or served. The checks run in etcd's order, because
+ * the client sees only the first error.
  *
- * Each check returns the first mistake, or undefined for a good request.
+ * Each function returns the first error, or undefined for a valid request.
  */
 import {
   type DeleteRangeRequest,
@@ -27,7 +27,7 @@ export function checkRangeRequest(request: RangeRequest): MvccError | undefined 
   return undefined;
 }
 
-/** Whether a request is good, and asks for no more and no less than the newest row of one key. */
+/** Whether the request is valid, and asks for exactly the latest KeyValue of one key. */
 export function isPlainGet(request: RangeRequest): boolean {
   const { rangeEnd, revision, keysOnly, countOnly } = request;
   if (rangeEnd.length > 0 || revision > 0 || keysOnly || countOnly) return false;
@@ -39,8 +39,8 @@ export function isPlainGet(request: RangeRequest): boolean {
  * by key is rejected, and so is a revision filter. A sort target without an order is accepted.
  */
 export function checkRangeStreamRequest(request: RangeRequest): MvccError | undefined {
-  const mistake = checkRangeRequest(request);
-  if (mistake !== undefined) return mistake;
+  const error = checkRangeRequest(request);
+  if (error !== undefined) return error;
   const { sortOrder, sortTarget } = request;
   const isByKey = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   if (sortOrder !== SortOrder.NONE && !isByKey) {
@@ -68,13 +68,13 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): MvccError 
 }
 
 /**
- * Checks sizes and nested requests depth first, and only then, as it costs more, that no two
- * writes of a branch can hit one key. `opsMax` bounds the longest of the three lists of a txn;
- * a nested txn gets what the longest list of its parent leaves of it.
+ * Validates sizes and nested requests depth first, then runs the more expensive duplicate-key check
+ * on each branch. `opsMax` limits the longest of the txn's three lists. A nested txn's limit is its
+ * parent's minus the length of the parent's longest list.
  */
 export function checkTxnRequest(request: TxnRequest, opsMax: number): MvccError | undefined {
-  const mistake = checkTxnShape(request, opsMax);
-  if (mistake !== undefined) return mistake;
+  const error = checkTxnShape(request, opsMax);
+  if (error !== undefined) return error;
   if (hasOverlappingWrites(request.success) || hasOverlappingWrites(request.failure)) {
     return new MvccError('MVCC_DUPLICATE_KEY', 'two writes of one txn branch share a key');
   }
@@ -92,12 +92,12 @@ function checkTxnShape(request: TxnRequest, opsMax: number): MvccError | undefin
   }
   for (const { key } of compare) if (key.length === 0) return emptyKey();
   for (const op of success) {
-    const mistake = checkOp(op, opsMax - longest);
-    if (mistake !== undefined) return mistake;
+    const error = checkOp(op, opsMax - longest);
+    if (error !== undefined) return error;
   }
   for (const op of failure) {
-    const mistake = checkOp(op, opsMax - longest);
-    if (mistake !== undefined) return mistake;
+    const error = checkOp(op, opsMax - longest);
+    if (error !== undefined) return error;
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Removes compacted history from index and backend in the background: one compaction after the
- * other, in slices, with pauses. The floor itself moves in apply, before a job is queued here.
+ * Removes compacted history from the index and the backend in the background: one compaction at a
+ * time, in slices, with pauses. The compact revision itself advances during apply, before a job is
+ * queued here.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -15,34 +16,34 @@ import { RemovalPass } from './removal-pass.ts';
 import type { StorePorts, StoreTask } from './store-ports.ts';
 
 /**
- * Most compactions that wait for their turn. One more takes the place of the last of them: its
- * floor is higher, so that it removes what the other would have.
+ * Maximum number of queued compactions. Beyond it, a new compaction replaces the last queued one:
+ * its revision is higher, so it removes the same rows and more.
  */
 export const COMPACTIONS_QUEUED_MAX = 64;
 
 export interface CompactorOptions {
-  /** Rows looked at between two pauses. */
+  /** Rows scanned between two pauses. */
   readonly batchLimit: number;
   readonly sliceKeysMax: number;
   /** The size of bucket `key`. */
   readonly rowBytes: () => number;
-  /** Whether a range that reads below `floor` is still going on. */
-  readonly hasReadBelow: (floor: Revision) => boolean;
+  /** Whether a read at a revision below `compactRev` is still in progress. */
+  readonly hasReadBelow: (compactRev: Revision) => boolean;
 }
 
-/** A floor, and the one before it (-1 without one). */
-export interface FloorStep {
-  readonly floor: Revision;
-  readonly formerFloor: Revision;
+/** A compaction's revision, and that of the previous compaction (-1 if there was none). */
+export interface CompactionStep {
+  readonly compactRev: Revision;
+  readonly prevCompactRev: Revision;
 }
 
-/** One compaction, queued or being worked on. */
+/** A queued or running compaction. */
 interface Job {
-  floor: Revision;
-  readonly formerFloor: Revision;
-  /** Whether all that earlier floors made unreachable was gone when this one was set. */
+  compactRev: Revision;
+  readonly prevCompactRev: Revision;
+  /** Whether to store its hash: only if all earlier compactions had finished when it was queued. */
   readonly isHashed: boolean;
-  /** Resolves when the job is done or given up. */
+  /** Resolves when the job has finished or is aborted. */
   readonly ended: Promise<void>;
   readonly end: () => void;
 }
@@ -51,7 +52,7 @@ export class Compactor {
   readonly #options: CompactorOptions;
   readonly #ports: StorePorts;
   readonly #hashes: Hashes;
-  /** The compactions by ascending floor; the first is being worked on. */
+  /** Compactions by ascending revision. The first one is running. */
   readonly #jobs: Job[] = [];
   #pass: RemovalPass | undefined;
   #removedBytes = 0;
@@ -59,7 +60,7 @@ export class Compactor {
   #isStalled = false;
   /** Wake the callers of {@link settled} when a compaction begins to wait for disk space. */
   readonly #onStall = new Set<() => void>();
-  /** The run over the jobs; undefined when there is none. */
+  /** The loop that processes the jobs; undefined when idle. */
   #running: Promise<void> | undefined;
 
   constructor(options: CompactorOptions, ports: StorePorts, hashes: Hashes) {
@@ -69,7 +70,7 @@ export class Compactor {
     this.#hashes = hashes;
   }
 
-  /** Keys and values of the rows of bucket `key` that compactions have removed. */
+  /** Total size, keys and values, of the rows that compactions have removed from bucket `key`. */
   get removedBytes(): number {
     return this.#removedBytes;
   }
@@ -77,28 +78,28 @@ export class Compactor {
   get task(): StoreTask | undefined {
     const [job] = this.#jobs;
     if (job === undefined) return undefined;
-    const done = Math.max(0, (this.#pass?.reached ?? 0) - job.formerFloor);
-    return { kind: 'compaction', done, total: job.floor - job.formerFloor };
+    const done = Math.max(0, (this.#pass?.reached ?? 0) - job.prevCompactRev);
+    return { kind: 'compaction', done, total: job.compactRev - job.prevCompactRev };
   }
 
   /** Queues the removal of the rows that a compaction makes unreachable. Revisions must ascend. */
-  enqueue(step: FloorStep): void {
-    // As in etcd, only what a compaction sees after a finished one is worth comparing.
+  enqueue(step: CompactionStep): void {
+    // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
     this.#enqueue(step, this.#jobs.length === 0);
   }
 
-  /** Queues again a compaction that a crash cut short. */
-  resume(step: FloorStep): void {
+  /** Requeues a compaction that a crash interrupted. */
+  resume(step: CompactionStep): void {
     this.#enqueue(step, false);
   }
 
-  #enqueue(step: FloorStep, isHashed: boolean): void {
+  #enqueue(step: CompactionStep, isHashed: boolean): void {
     if (this.#isClosed) return;
-    const { floor } = step;
+    const { compactRev } = step;
     const last = this.#jobs.at(-1);
-    assert(last === undefined || last.floor < floor, 'floors only rise');
+    assert(last === undefined || last.compactRev < compactRev, 'floors only rise');
     if (last !== undefined && this.#jobs.length > COMPACTIONS_QUEUED_MAX) {
-      last.floor = floor;
+      last.compactRev = compactRev;
       return;
     }
     this.#jobs.push(newJob(step, isHashed));
@@ -120,7 +121,7 @@ export class Compactor {
     await this.#ports.buffer.flush();
   }
 
-  /** Stops after the slice being worked on; what is left is done after the next restore. */
+  /** Stops after the current slice. The remaining work resumes after the next restore. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
@@ -161,22 +162,22 @@ export class Compactor {
   }
 
   /** Does one job, unless the store closes meanwhile. */
-  async #compact({ floor, formerFloor, isHashed }: Job): Promise<void> {
+  async #compact({ compactRev, prevCompactRev, isHashed }: Job): Promise<void> {
     const { buffer, compactionObserver } = this.#ports;
-    // A range that began before the floor moved goes on in the index as it was.
-    while (this.#options.hasReadBelow(floor)) await this.#ports.compactionPause();
+    // A range that started before this compaction still needs the uncompacted index.
+    while (this.#options.hasReadBelow(compactRev)) await this.#ports.compactionPause();
     compactionObserver.began();
-    await this.#forget(floor);
+    await this.#compactIndex(compactRev);
     await buffer.flush();
     let removedRows = 0;
-    const span = { compactRevision: formerFloor, revision: floor };
+    const span = { compactRevision: prevCompactRev, revision: compactRev };
     const pass = new RemovalPass(
       {
         span,
         batchLimit: this.#options.batchLimit,
         rowBytes: this.#options.rowBytes(),
         isAwaited: () => this.#onStall.size > 0,
-        goesOn: () => !this.#isClosed,
+        shouldContinue: () => !this.#isClosed,
         onStall: (isStalled) => this.#setStalled(isStalled),
         removed: (bytes) => {
           removedRows++;
@@ -187,28 +188,28 @@ export class Compactor {
     );
     this.#pass = pass;
     if (!(await pass.run())) return;
-    buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(floor, 0));
+    buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
     const { hash, isComparable } = pass;
-    if (isHashed) this.#hashes.remember({ ...span, hash, isComparable });
-    compactionObserver.ended({ revision: floor, removedRows, hash });
+    if (isHashed) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
+    compactionObserver.ended({ revision: compactRev, removedRows, hash });
   }
 
-  /** Has the index forget what the floor makes unreachable. */
-  async #forget(floor: Revision): Promise<void> {
+  /** Removes the superseded revisions from the index. */
+  async #compactIndex(compactRev: Revision): Promise<void> {
     const keysMax = this.#options.sliceKeysMax;
     for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined; ) {
       await this.#ports.yieldTurn();
       if (this.#isClosed) return;
       const slice = { from, keysMax };
       this.#ports.compactionObserver.slice('index', () => {
-        from = this.#ports.index.compact(floor, slice, this.#report);
+        from = this.#ports.index.compact(compactRev, slice, this.#report);
       });
     }
   }
 
   readonly #report = {
-    // The pass over the rows finds out by itself which of them go.
-    forgot: (): void => {},
+    // Nothing to do: `RemovalPass` determines by itself which rows to delete.
+    removed: (): void => {},
     freed: (slot: Slot): void => {
       assert(this.#ports.values.view(slot) === undefined, 'a deleted key has no value in memory');
     },
@@ -216,16 +217,16 @@ export class Compactor {
 
   checkInvariants(): void {
     let last = -Infinity;
-    for (const { floor } of this.#jobs) {
-      assert(floor > last, 'floors rise along the queue');
-      last = floor;
+    for (const { compactRev } of this.#jobs) {
+      assert(compactRev > last, 'floors rise along the queue');
+      last = compactRev;
     }
     assert(this.#jobs.length <= COMPACTIONS_QUEUED_MAX + 1, 'the queue is bounded');
     assert(this.#jobs.length === 0 || this.#running !== undefined, 'a queued job is worked on');
   }
 }
 
-function newJob(step: FloorStep, isHashed: boolean): Job {
+function newJob(step: CompactionStep, isHashed: boolean): Job {
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => {
     end = resolve;

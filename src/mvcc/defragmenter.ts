@@ -1,6 +1,6 @@
 /**
- * Gives the space of removed rows back to the disk, step by step along the revisions: the
- * backend's own background work waits for a step, and writes may come to wait for that.
+ * Reclaims the disk space of removed rows, one range of revisions at a time. Steps are kept small
+ * because each one delays the backend's own background work, which in turn can stall writes.
  */
 import {
   type Backend,
@@ -15,7 +15,7 @@ import type { RevisionState } from './revision-state.ts';
 import type { StoreTask } from './store-ports.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
-/** Bytes on disk that one step covers, if all revisions take about the same. */
+/** Bytes on disk that one step covers, assuming that revisions are of similar size. */
 export const DEFRAGMENT_STEP_BYTES: number = 64 * 1024 * 1024;
 
 export interface DefragmenterPorts {
@@ -28,7 +28,7 @@ export class Defragmenter {
   readonly #ports: DefragmenterPorts;
   readonly #revisions: RevisionState;
   #running: Promise<void> | undefined;
-  /** The run that begins when `#running` has ended. */
+  /** The defragmentation that starts when `#running` has finished. */
   #following: Promise<void> | undefined;
   #isClosed = false;
 
@@ -38,15 +38,16 @@ export class Defragmenter {
   }
 
   /**
-   * Resolves when a run that began after this call has ended; calls made while one is going on
-   * share the next. Rejects with MVCC_CLOSED when the store closes, or with BackendError.
+   * Resolves when a defragmentation that started after this call has finished. Calls made while one
+   * is in progress share the next. Rejects with MVCC_CLOSED if the store closes, or with
+   * BackendError.
    */
   run(): Promise<void> {
     this.#following ??= this.#runFollowing();
     return this.#following;
   }
 
-  /** Stops after the step being worked on. */
+  /** Stops after the current step. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.allSettled([this.#running, this.#following]);
@@ -67,28 +68,29 @@ export class Defragmenter {
   async #steps(): Promise<void> {
     const { backend, buffer } = this.#ports;
     this.#assertOpen();
-    // The removals of a compaction must be on disk before their space can be given back.
+    // A compaction's deletes must be on disk before their space can be reclaimed.
     await buffer.flush();
     const bytes = await backend.sizeBytes();
     const { current } = this.#revisions;
     const count = Math.min(Math.ceil(bytes / DEFRAGMENT_STEP_BYTES) || 1, current);
-    const place = (step: number): BackendPlace => {
+    const boundary = (step: number): BackendPlace => {
       return { bucket: Bucket.key, key: revisionKey(Math.floor((current * step) / count), 0) };
     };
     let noSpace: BackendError | undefined;
     for (let step = 0; step < count; step++) {
       this.#assertOpen();
       this.task = { kind: 'defragmentation', done: step, total: count };
-      // The rows of other buckets, which are few, go with the first and the last revisions.
+      // The other buckets are small, and are covered by the first and the last step.
       const span = {
-        from: step > 0 ? place(step) : undefined,
-        to: step < count - 1 ? place(step + 1) : undefined,
+        from: step > 0 ? boundary(step) : undefined,
+        to: step < count - 1 ? boundary(step + 1) : undefined,
       };
       try {
         await backend.compact(span);
       } catch (error) {
         if (!isNoSpace(error)) throw error;
-        // Later steps may need less space, and free what the next run needs for this one.
+        // Continue: later steps may need less space, and free enough for this one to succeed next
+        // time.
         noSpace = error;
       }
     }

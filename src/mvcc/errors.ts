@@ -1,4 +1,4 @@
-/** The closed set of answers the store gives instead of a result. */
+/** The errors that the store returns for a request. */
 import { CodedError } from '../base/coded-error.ts';
 
 export type MvccErrorCode =
@@ -10,9 +10,9 @@ export type MvccErrorCode =
   | 'MVCC_LEASE_PROVIDED'
   /** Sort order or target outside its enum. */
   | 'MVCC_INVALID_SORT_OPTION'
-  /** A range in an order other than that of its keys, to be answered as a stream. */
+  /** A RangeStream request with a sort order other than ascending by key. */
   | 'MVCC_STREAM_SORTED'
-  /** A range with bounds on revisions, to be answered as a stream. */
+  /** A RangeStream request with a revision filter. */
   | 'MVCC_STREAM_FILTERED'
   /** A txn, or one nested in it, beyond the limit on operations. */
   | 'MVCC_TOO_MANY_OPS'
@@ -21,19 +21,19 @@ export type MvccErrorCode =
   /** ignore_value or ignore_lease on a key that does not exist; an empty txn operation. */
   | 'MVCC_KEY_NOT_FOUND'
   | 'MVCC_LEASE_NOT_FOUND'
-  /** The revision asked for lies below the compaction floor. */
+  /** The requested revision is below the compact revision. */
   | 'MVCC_COMPACTED'
-  /** The revision asked for is not written yet. */
+  /** The requested revision is above the current revision. */
   | 'MVCC_FUTURE_REVISION'
-  /** As many reads as the store allows are already waiting for the disk. */
+  /** The limit on reads that wait for the disk is reached. */
   | 'MVCC_TOO_MANY_READS'
-  /** The caller of a read no longer waits for it. */
+  /** The caller cancelled the read. */
   | 'MVCC_CANCELLED'
-  /** The store is closing, or has closed, and gave the work up. */
+  /** The store is closing or closed, and aborted the operation. */
   | 'MVCC_CLOSED';
 
 /**
- * Answered (as a value, see {@link OrMvccError}) when a request cannot be served. A failing request
+ * Returned (not thrown, see {@link OrMvccError}) when a request cannot be served. A failing request
  * changed nothing, and fails in the same way on every member that applies it.
  */
 export class MvccError extends CodedError<MvccErrorCode> {
@@ -45,8 +45,7 @@ export class MvccError extends CodedError<MvccErrorCode> {
 }
 
 /**
- * The result of a request, or the user's mistake: that is returned, never thrown, as apply goes on
- * after it.
+ * A request's result or its error. The error is returned, never thrown, because apply continues.
  */
 export type OrMvccError<T> = T | MvccError;
 

@@ -11,7 +11,7 @@ import type { RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
 import type { StoredValues } from './stored-values.ts';
 
-/** Rows that one read from the backend brings. */
+/** Rows per backend read. */
 const SCAN_ROWS = 256;
 
 export interface ValueLookup {
@@ -38,39 +38,45 @@ export class HistoryReader {
     to: Revision,
     bytesMax: number,
   ): HistoryRow[] | Promise<HistoryRow[]> {
-    const cut = new RowsCut(bytesMax);
+    const collector = new RowCollector(bytesMax);
     if (from.main < this.#ports.buffer.memoryFrom)
-      return this.#opened(this.#fromDisk(from, to, cut));
-    return this.#fromMemory(from, to, cut);
+      return this.#track(this.#fromDisk(from, to, collector));
+    return this.#fromMemory(from, to, collector);
   }
 
-  #fromMemory(from: RevisionPair, to: Revision, cut: RowsCut): HistoryRow[] {
+  #fromMemory(from: RevisionPair, to: Revision, collector: RowCollector): HistoryRow[] {
     for (let next = from; ; ) {
       const part = { fromSub: next.sub, rowsMax: LONG_REVISION_ROWS };
       const rows = this.#ports.buffer.rowsInMemory(next.main, to, part);
       const last = rows[LONG_REVISION_ROWS - 1];
-      if (!cut.addAll(rows) || last === undefined) return cut.rows;
+      if (!collector.addAll(rows) || last === undefined) return collector.rows;
       next = { main: last.main, sub: last.sub + 1 };
     }
   }
 
   /**
-   * Reads the disk up to where memory begins, then memory. Rows move from memory to the disk
-   * meanwhile, never back: so where memory begins is looked up again after each wait.
+   * Reads from disk up to `memoryFrom`, then from memory. Rows may be evicted from memory
+   * meanwhile, so `memoryFrom` is checked again after each await.
    */
-  async #fromDisk(from: RevisionPair, to: Revision, cut: RowsCut): Promise<HistoryRow[]> {
+  async #fromDisk(
+    from: RevisionPair,
+    to: Revision,
+    collector: RowCollector,
+  ): Promise<HistoryRow[]> {
     const { buffer } = this.#ports;
     let next = from;
     while (next.main < buffer.memoryFrom) {
       const end = Math.min(to + 1, buffer.memoryFrom);
-      if (!(await this.#scan(next, end, cut)) || end > to) return cut.rows;
+      if (!(await this.#scan(next, end, collector)) || end > to) return collector.rows;
       next = { main: end, sub: 0 };
     }
-    return this.#fromMemory(next, to, cut);
+    return this.#fromMemory(next, to, collector);
   }
 
-  /** Adds the rows on disk from `from` on, with main below `end`; false when one was left out. */
-  async #scan(from: RevisionPair, end: Revision, cut: RowsCut): Promise<boolean> {
+  /**
+   * Adds the rows on disk from `from` up to revision `end`, exclusive. False if the limit is hit.
+   */
+  async #scan(from: RevisionPair, end: Revision, collector: RowCollector): Promise<boolean> {
     // The backend verifies only scans of a whole bucket, and a watcher must not skip lost rows.
     const before = from.sub === 0 ? from.main - 1 : from.main;
     const gaps = new RevisionGaps(Math.max(before, this.#revisions.compact));
@@ -84,7 +90,7 @@ export class HistoryReader {
         const rows = (await cursor.next(SCAN_ROWS)).map(historyRow);
         if (rows.length === 0) break;
         for (const { main } of rows) gaps.accept(main);
-        if (!cut.addAll(rows)) return false;
+        if (!collector.addAll(rows)) return false;
       }
       gaps.accept(end);
       return true;
@@ -99,19 +105,19 @@ export class HistoryReader {
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
     const found: (Uint8Array | undefined)[] = [];
     const misses: RevisionPair[] = [];
-    const missPlaces: number[] = [];
+    const missIndexes: number[] = [];
     for (const lookup of lookups) {
       const value = this.#valueInMemory(lookup);
       if (value === undefined || value instanceof Uint8Array) {
         found.push(value);
         continue;
       }
-      missPlaces.push(found.length);
+      missIndexes.push(found.length);
       misses.push(value);
       found.push(undefined);
     }
     if (misses.length === 0) return found;
-    return this.#opened(this.#addMisses(found, misses, missPlaces));
+    return this.#track(this.#addMisses(found, misses, missIndexes));
   }
 
   /** Resolves when nothing is being read. */
@@ -119,14 +125,16 @@ export class HistoryReader {
     await Promise.allSettled(this.#open);
   }
 
-  #opened<T>(read: Promise<T>): Promise<T> {
+  #track<T>(read: Promise<T>): Promise<T> {
     const forget = (): void => void this.#open.delete(read);
     this.#open.add(read);
     read.then(forget, forget);
     return read;
   }
 
-  /** An owned copy of the value, its place when it is not in memory, undefined for no value. */
+  /**
+   * An owned copy of the value; its revision if it is not in memory; undefined if there is none.
+   */
   #valueInMemory({ key, revision }: ValueLookup): Uint8Array | RevisionPair | undefined {
     if (revision < this.#revisions.compact) return undefined;
     const { index, buffer } = this.#ports;
@@ -140,12 +148,12 @@ export class HistoryReader {
   async #addMisses(
     found: (Uint8Array | undefined)[],
     misses: readonly RevisionPair[],
-    places: readonly number[],
+    indexes: readonly number[],
   ): Promise<(Uint8Array | undefined)[]> {
     const pinned = this.#ports.buffer.pin();
     try {
       const values = await this.#values.fromBackend(misses, pinned.view);
-      for (const [i, place] of places.entries()) found[place] = values[i];
+      for (const [i, index] of indexes.entries()) found[index] = values[i];
       return found;
     } finally {
       await pinned.close();
@@ -153,8 +161,8 @@ export class HistoryReader {
   }
 }
 
-/** Takes rows in order, up to where `History.changes` ends. */
-class RowsCut {
+/** Collects rows in order, up to the limits of `History.changes`. */
+class RowCollector {
   readonly rows: HistoryRow[] = [];
   /** Rows of the last revision. */
   #revisionRows = 0;
@@ -164,7 +172,7 @@ class RowsCut {
     this.#bytesLeft = bytesMax;
   }
 
-  /** False when a row was left out: there is no need to bring more. */
+  /** Returns false once a limit is reached, so that the caller can stop reading. */
   addAll(rows: readonly HistoryRow[]): boolean {
     for (const row of rows) {
       const isNextRevision = row.main !== this.rows.at(-1)?.main;
@@ -179,7 +187,7 @@ class RowsCut {
 }
 
 function historyRow({ key, value }: BackendRow): HistoryRow {
-  // No spread: it takes V8 a microsecond, and these are many.
+  // Hot path: an object spread would cost V8 a microsecond per row.
   const { main, sub, tombstone } = readRevisionKey(key);
   return { main, sub, tombstone, kv: value };
 }

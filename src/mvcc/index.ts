@@ -1,4 +1,4 @@
-export { BATCH_NUMBER_KEY } from './backend/batch-seal.ts';
+export { BATCH_NUMBER_KEY } from './backend/batch-marker.ts';
 export { type BackendMeta, loadMeta, MetaKey } from './backend/meta.ts';
 export { type RevisionKey, readRevisionKey, revisionKey } from './backend/revision-key.ts';
 export {
@@ -16,8 +16,8 @@ export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.t
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { Caller, ChangeSink, ResponseRoom } from './ports.ts';
-export { encodeGetResponse, type RangeAnswer } from './range/range-answer.ts';
 export type { RangeResult } from './range/range-reader.ts';
+export { type EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
 export type { RangePart } from './range/range-scan.ts';
 export { RowPages } from './range/row-pages.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';

@@ -1,6 +1,6 @@
 /**
- * The index as a person looks through it: keys by position, folders, the revisions of a key. Each call is
- * one short step on the state of its turn. `spans` are in order and do not overlap.
+ * Index queries for the console's key browser: keys by position, folders, and a key's revisions.
+ * Each call is short, and reads the current state. `spans` must be sorted and must not overlap.
  */
 import { compareBytes } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
@@ -15,7 +15,7 @@ const STEP_BYTES = 1024 * 1024;
 export interface ListedKey {
   readonly key: Uint8Array;
   readonly revision: Revision;
-  /** Bytes of the value; -1, and no lease, when it is not in memory. */
+  /** The value's size. If the value is not in memory, `size` is -1 and `lease` is 0. */
   readonly size: number;
   readonly lease: bigint;
 }
@@ -75,7 +75,9 @@ export class KeyBrowser {
     return { key, revision, size: kv?.value.length ?? -1, lease: kv?.lease ?? 0n };
   }
 
-  /** Visits up to `limit` keys, deleted ones that have a history too; returns the key to go on from. */
+  /**
+   * Visits up to `limit` keys, including deleted keys with history. Returns the key to resume at.
+   */
   walk(
     span: KeySpan,
     limit: number,

@@ -1,14 +1,13 @@
 /**
- * The in-memory key index: every key that has a revision above the compaction floor, in byte
- * order, with its revisions. Nothing here is an object, a string or a promise per key; see
- * `index/README.md` for the parts.
+ * The in-memory key index: all keys with their uncompacted revisions, in byte order. It allocates
+ * no object, string or promise per key. See `index/README.md` for its components.
  */
 import { assert } from '../base/assert.ts';
 import { ByteSlabs, type SlabRef } from '../base/byte-slabs.ts';
 import { compareBytes } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
-import { type Compaction, type ForgottenRevision, KeyCompactor } from './index/key-compactor.ts';
+import { type Compaction, KeyCompactor, type RemovedRevision } from './index/key-compactor.ts';
 import { KeyTree } from './index/key-tree.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
 import { isTombstone, type RevisionTag, SUBS_MAX, subOf, tagOf } from './index/revision-tag.ts';
@@ -38,9 +37,9 @@ export interface StoredRevision extends RevisionPair {
   readonly tombstone: boolean;
 }
 
-/** Told by {@link KeyIndex.compact} of what it drops. */
+/** Callbacks for what {@link KeyIndex.compact} removes. */
 export interface CompactionReport {
-  readonly forgot: (revision: ForgottenRevision) => void;
+  readonly removed: (revision: RemovedRevision) => void;
   /** The slot's columns and key can still be read. */
   readonly freed: (slot: Slot) => void;
 }
@@ -58,9 +57,7 @@ export interface KeyIndexOptions {
   readonly slabBytes?: number;
 }
 
-/**
- * Most sparse key slabs that one slice of a compaction cleans; what is left waits for the next.
- */
+/** Maximum number of sparse key slabs that one compaction slice cleans. */
 const CLEANED_SLABS_MAX = 4;
 
 export class KeyIndex {
@@ -70,9 +67,9 @@ export class KeyIndex {
   readonly #tree: KeyTree;
   readonly #table: SlotTable;
   readonly #compactor: KeyCompactor = new KeyCompactor(this.#columns, this.#history);
-  /** The key that was looked up last, and what was found, until keys are added or removed. */
-  #sought: Uint8Array | undefined;
-  #found: Slot = NO_SLOT;
+  /** The last key looked up, and its result. Reset when a key is added or removed. */
+  #lastKey: Uint8Array | undefined;
+  #lastSlot: Slot = NO_SLOT;
   /** While true, the tree is empty, and keys are found only by the hash table. */
   #isLoading = false;
 
@@ -90,12 +87,12 @@ export class KeyIndex {
     return this.#tree.liveKeys;
   }
 
-  /** Live keys and those that are tombstones still above the floor. */
+  /** Number of keys in the index: live keys, and deleted keys that are not compacted yet. */
   get heldKeys(): number {
     return this.#columns.used;
   }
 
-  /** Revisions held, newest ones and older ones. */
+  /** Number of revisions in the index, over all keys. */
   get heldRevisions(): number {
     return this.#columns.used + this.#history.used;
   }
@@ -107,14 +104,15 @@ export class KeyIndex {
   }
 
   /**
-   * The slot of `key`, live or tombstone; NO_SLOT when not held. A key that is written after it was
-   * looked up, as most are, is not searched twice: for that, the bytes of `key` must not change.
+   * The slot of `key`, live or tombstone; NO_SLOT if it is not in the index. The last lookup is
+   * cached by object identity, since a write usually follows, so the bytes of `key` must not
+   * change.
    */
   find(key: Uint8Array): Slot {
-    if (key === this.#sought) return this.#found;
-    this.#found = this.#table.find(key) ?? this.#findInTree(key);
-    this.#sought = key;
-    return this.#found;
+    if (key === this.#lastKey) return this.#lastSlot;
+    this.#lastSlot = this.#table.find(key) ?? this.#findInTree(key);
+    this.#lastKey = key;
+    return this.#lastSlot;
   }
 
   /** Records a put at (main, sub), newer than anything held for the key; copies the key. */
@@ -253,7 +251,7 @@ export class KeyIndex {
     return Math.max(this.#endRank(span) - this.#startRank(span), 0);
   }
 
-  /** Up to `limit` live slots of the span in key order (limit 0 = all), behind the first `skip`. */
+  /** Up to `limit` live slots of the span in key order (limit 0 = all), after the first `skip`. */
   liveSlots(span: KeySpan, limit: number, skip = 0): Slot[] {
     const start = this.#startRank(span) + skip;
     const count = this.#endRank(span) - start;
@@ -279,20 +277,22 @@ export class KeyIndex {
   }
 
   /**
-   * One slice of a compaction at `floor`, from the key `from` on: forgets every revision <= floor
-   * but the newest of each key, and that one too when it is a tombstone with main < floor.
-   * Reports each forgotten revision and frees keys with none left (`freed` gets the slot before
-   * it is reused). Ends after `keysMax` keys, or when `keysMax` revisions are forgotten, maybe in
-   * the middle of a key's. Returns the key to continue from, undefined at the end. Between slices
-   * the index may change, and answers for revisions >= floor are right at all times.
+   * Runs one slice of a compaction at `compactRev`, starting at the key `from`. For each key it
+   * removes all revisions <= compactRev except the newest, and that one too if it is a tombstone
+   * with main < compactRev. It reports each removed revision, and frees keys that have none left
+   * (`freed` is called before the slot is reused).
+   *
+   * Stops after `keysMax` keys or `keysMax` removed revisions, possibly in the middle of a key.
+   * Returns the key to continue from, or undefined at the end. The index may change between slices,
+   * and lookups at revisions >= compactRev are correct throughout.
    */
   compact(
-    floor: Revision,
+    compactRev: Revision,
     slice: { from: Uint8Array; keysMax: number },
     report: CompactionReport,
   ): Uint8Array | undefined {
     assert(slice.keysMax > 0, 'index: a slice of at least one key');
-    const compaction: Compaction = { floor, budget: slice.keysMax, forgot: report.forgot };
+    const compaction: Compaction = { compactRev, budget: slice.keysMax, removed: report.removed };
     const empty: Slot[] = [];
     let slot = this.#slotFrom(slice.from);
     for (let visited = 0; slot !== NO_SLOT && visited < slice.keysMax; visited++) {
@@ -343,14 +343,14 @@ export class KeyIndex {
     return this.#history.checkList(page.older(rowOf(slot)), main, tag);
   }
 
-  /** For a key whose hash too many others have. That ends a load early. */
+  /** The fallback for a key with too many hash collisions. It finishes a bulk load early. */
   #findInTree(key: Uint8Array): Slot {
     if (this.#isLoading) runSteps(this.finishLoading());
     return this.#tree.seek(key);
   }
 
   #insert(key: Uint8Array, first: FirstRevision): Slot {
-    // Before the keys take a new slab, space that compaction left is won back.
+    // Reclaim the space that compaction freed before allocating a new slab.
     if (this.#slabs.growth(key.length) > 0) this.#slabs.clean();
     const slot = this.#columns.allocate();
     const page = this.#columns.page(slot);
@@ -365,11 +365,11 @@ export class KeyIndex {
       this.#tree.insert(slot, !isTombstone(first.tag));
     }
     this.#table.add(slot, key);
-    this.#sought = undefined;
+    this.#lastKey = undefined;
     return slot;
   }
 
-  /** Makes (main, tag) the newest revision of a held key, and the former one an older one. */
+  /** Makes (main, tag) the key's newest revision, and pushes the previous one onto its history. */
   #setNewest(slot: Slot, main: Revision, tag: RevisionTag): void {
     const page = this.#columns.page(slot);
     const row = rowOf(slot);
@@ -386,7 +386,7 @@ export class KeyIndex {
     this.#seekSlot(slot);
     this.#tree.remove();
     this.#table.remove(slot);
-    this.#sought = undefined;
+    this.#lastKey = undefined;
     this.#slabs.free(this.#keyRef(slot));
     this.#columns.free(slot);
   }
@@ -395,7 +395,7 @@ export class KeyIndex {
     return this.#columns.page(slot).key(rowOf(slot));
   }
 
-  /** Goes to a held slot. Ranges are deleted in key order: then it is the next one. */
+  /** Moves the cursor to `slot`. In a range delete that is the next slot, which needs no search. */
   #seekSlot(slot: Slot): void {
     if (this.#tree.advanceTo(slot)) return;
     const found = this.#tree.seek(this.#slabs.view(this.#keyRef(slot)));
@@ -421,7 +421,7 @@ export class KeyIndex {
     return this.#tree.rank();
   }
 
-  /** Follows bytes that the slabs have moved. */
+  /** Updates the reference to a key or separator that the slabs have relocated. */
   #moved(owner: number, from: SlabRef, to: SlabRef): void {
     if (isKeyOwner(owner)) {
       const slot = ownerNumber(owner);

@@ -1,4 +1,4 @@
-/** The ports between store, lessor and watch hub; the server plugs them together. */
+/** The interfaces between the store, the lessor and the watch hub. The server connects them. */
 import type { LeaseId, Revision } from '../base/ids.ts';
 import type { Spool } from '../base/spool.ts';
 
@@ -14,14 +14,14 @@ export interface LeaseAttacher {
   detach(slot: number): void;
 }
 
-/** The client of a read. Its read stops when it is cancelled, and waits for {@link ResponseRoom}. */
+/** The client of a read. The read stops if it cancels, and is subject to {@link ResponseRoom}. */
 export interface Caller {
   readonly cancelled: boolean;
   /** Set by a caller that decodes the rows, so that they must not be spooled. */
   readonly readsRows?: boolean;
 }
 
-/** The memory for responses that clients have not read yet. */
+/** Backpressure for reads: the memory budget for responses that clients have not read yet. */
 export interface ResponseRoom {
   /** Whether a response of `bytes` may be sent now. */
   hasRoomFor(bytes: number): boolean;
@@ -37,32 +37,33 @@ export interface Change {
   readonly key: Uint8Array;
   /** Encoded mvccpb.KeyValue; of a delete: key and mod_revision only. */
   readonly kv: Uint8Array;
-  /** Encoded former KeyValue, if there was one and `interest` asked for it. */
+  /** The encoded previous KeyValue, if there was one and `interest` requested it. */
   readonly prevKv: Uint8Array | undefined;
 }
 
-/** How much of a change the watch hub wants to be told. */
+/** What the watch hub needs for a change to a key. */
 export type Interest = 'none' | 'event' | 'event-with-prev';
 
 /** The watch hub, as the store sees it. */
 export interface ChangeSink {
-  /** Asked for each key about to change, so that nothing is built for events nobody reads. */
+  /** Called before each key changes, so that no event is built for an unwatched key. */
   interest(key: Uint8Array): Interest;
   /**
-   * Called with the changes so far, each time a write yields its turn. They are delivered with the
-   * rest, which {@link committed} brings.
+   * Called with the changes so far each time a write yields. They are delivered together with the
+   * remaining changes, which are passed to {@link committed}.
    */
   stage(revision: Revision, changes: readonly Change[]): void;
   /**
    * Called once for each new revision, in order, when all its changes are visible to reads;
-   * `changes` holds those that met interest, in sub-revision order, and may be empty.
+   * `changes` holds those for which `interest` was not `none`, in sub-revision order, and may be
+   * empty.
    */
   committed(revision: Revision, changes: readonly Change[]): void;
-  /** The store now refuses revisions below `revision`. */
+  /** The compact revision has advanced to `revision`. */
   compacted(revision: Revision): void;
 }
 
-/** One stored change as history keeps it. */
+/** One stored revision of a key. */
 export interface HistoryRow {
   readonly main: Revision;
   readonly sub: number;
@@ -74,14 +75,14 @@ export interface HistoryRow {
 /** A revision with more changes is read from history, and prepared for watchers, in slices. */
 export const LONG_REVISION_ROWS = 4096;
 
-/** The store, as the watch hub sees it when it brings late watchers up to date. */
+/** The store, as the watch hub uses it to catch up unsynced watchers. */
 export interface History {
   readonly currentRevision: Revision;
   readonly compactRevision: Revision;
   /**
-   * All changes with revision in [from, to], in order; when `bytesMax` of their values have come,
-   * it ends after the revision that brought them. It also ends after {@link LONG_REVISION_ROWS} rows of
-   * one revision; `fromSub` continues there. Returns no promise if all of them are still in memory.
+   * The changes with a revision in [from, to], in order. Stops after the revision at which their
+   * values reach `bytesMax`. Also stops after {@link LONG_REVISION_ROWS} rows of one revision; pass
+   * `fromSub` to resume there. Returns synchronously if all changes are in memory.
    */
   changes(
     from: Revision,
@@ -90,8 +91,8 @@ export interface History {
     fromSub?: number,
   ): HistoryRow[] | Promise<HistoryRow[]>;
   /**
-   * Encoded KeyValue of each key as of the revision beside it, undefined where it had none or
-   * history was compacted away. Answers at once when all are in memory.
+   * The encoded KeyValue of each key at its given revision; undefined if the key did not exist or
+   * the revision is compacted. Returns synchronously if all values are in memory.
    */
   valuesAt(
     lookups: readonly { key: Uint8Array; revision: Revision }[],

@@ -1,9 +1,9 @@
 /**
- * One pass over the rows of bucket `key` up to a floor, in slices with pauses: takes all of them
- * into the hash that members compare, and removes those that the floor makes unreachable.
+ * The backend phase of a compaction: one pass over bucket `key` up to the compact revision, in
+ * slices with pauses. It adds every row to the compaction hash, and deletes the superseded rows.
  *
- * Up to the floor nobody else changes rows, so the pass goes on from where it was, without a view
- * of the backend that would keep removed rows on the disk while it lasts.
+ * Nothing else changes these rows, so each batch resumes at the last key. No backend view is held,
+ * since it would keep deleted rows on disk for the whole pass.
  */
 import { copyBytes, keySuccessor } from '../base/bytes.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
@@ -14,37 +14,38 @@ import { SCAN_ROWS } from './hash/row-scan.ts';
 import type { StorePorts } from './store-ports.ts';
 
 /**
- * While the member takes writes, a pass rests after each so many bytes, since the batch limit counts
- * only rows. A large store gets longer stretches, so that a pass has at most `RESTS_MAX` rests.
+ * While the member is applying writes, a pass takes a long pause after this many bytes, because the
+ * batch limit bounds only the number of rows. In a large store the interval grows, so that a pass
+ * has at most `LONG_PAUSES_MAX` long pauses.
  */
-const REST_BYTES_MIN = 256 * 1024;
-const RESTS_MAX = 400;
-/** The length of a rest, in compaction pauses. */
-const REST_PAUSES = 3;
+const LONG_PAUSE_BYTES_MIN = 256 * 1024;
+const LONG_PAUSES_MAX = 400;
+/** The length of a long pause, in compaction pauses. */
+const LONG_PAUSE_FACTOR = 3;
 /**
- * After so many batches of rows a pass no longer rests, and each pause runs alongside its batch.
+ * After this many batches a pass takes no more long pauses, and each pause overlaps its batch.
  * Otherwise millions of rows would not be removed before the next compaction is due.
  */
-const HURRY_AFTER_BATCHES = 500;
+const THROTTLED_BATCHES_MAX = 500;
 
 export interface RemovalPassOptions {
   readonly span: HashSpan;
-  /** Rows looked at between two pauses. */
+  /** Rows scanned between two pauses. */
   readonly batchLimit: number;
   /** The size of bucket `key`. */
   readonly rowBytes: number;
-  /** Whether a client waits for the pass, which then does not rest. */
+  /** Whether a client waits for the pass, which then takes no long pauses. */
   readonly isAwaited: () => boolean;
-  /** Asked once a turn; the pass ends early when it says no. */
-  readonly goesOn: () => boolean;
+  /** Checked once per turn. The pass stops if it returns false. */
+  readonly shouldContinue: () => boolean;
   /** Called when the pass begins to wait for disk space, and when it resumes. */
   readonly onStall: (isStalled: boolean) => void;
-  /** Told of each row removed, by the bytes of its key and value. */
+  /** Called for each deleted row, with the size of its key and value. */
   readonly removed: (bytes: number) => void;
 }
 
 export class RemovalPass {
-  /** The revision that the pass has come to. */
+  /** The last revision scanned. */
   reached = 0;
   readonly #options: RemovalPassOptions;
   readonly #ports: StorePorts;
@@ -52,19 +53,19 @@ export class RemovalPass {
   readonly #hash: KvHash;
   #rows = 0;
   #hasLiveRow = false;
-  /** Bytes scanned since the last rest, and the applied index at its start. */
-  #stretch: { bytes: number; readonly appliedIndex: number };
+  /** Bytes scanned since the last long pause, and the applied index when that pause started. */
+  #sinceLongPause: { bytes: number; readonly appliedIndex: number };
 
-  /** All rows up to the span's revision, which is the floor, are on disk. */
+  /** All rows up to the span's revision, which is the compact revision, must be on disk. */
   constructor(options: RemovalPassOptions, ports: StorePorts) {
     this.#options = options;
     this.#ports = ports;
     this.#kept = new KeptRows(ports.index, options.span.revision);
     this.#hash = new KvHash(options.span);
-    this.#stretch = { bytes: 0, appliedIndex: ports.buffer.appliedIndex };
+    this.#sinceLongPause = { bytes: 0, appliedIndex: ports.buffer.appliedIndex };
   }
 
-  /** Hash of the rows as they were before the pass; complete when that is over. */
+  /** The hash of the rows as they were before the pass. Final once the pass has finished. */
   get hash(): number {
     return this.#hash.value;
   }
@@ -77,64 +78,72 @@ export class RemovalPass {
     return this.#options.span.compactRevision < 0 || this.#hasLiveRow;
   }
 
-  /** Resolves to false when the pass ended early; what it has removed by then stays removed. */
+  /** Resolves to false if the pass was stopped early. Its deletes so far are not undone. */
   async run(): Promise<boolean> {
     const to = revisionKey(this.#options.span.revision + 1, 0);
     for (let from = revisionKey(0, 0); ; ) {
       if (!this.#hasAmpleSpace()) await this.#waitForSpace();
-      if (!this.#options.goesOn()) return false;
-      const pausing = this.#isInHurry ? this.#ports.compactionPause() : undefined;
+      if (!this.#options.shouldContinue()) return false;
+      const pausing = this.#isUnthrottled ? this.#ports.compactionPause() : undefined;
       const last = await this.#batch(from, to);
-      if (!this.#options.goesOn()) return false;
+      if (!this.#options.shouldContinue()) return false;
       if (last === undefined) return true;
       await (pausing ?? this.#pause());
       from = keySuccessor(last);
     }
   }
 
-  get #isInHurry(): boolean {
-    return this.#rows >= HURRY_AFTER_BATCHES * this.#options.batchLimit;
+  get #isUnthrottled(): boolean {
+    return this.#rows >= THROTTLED_BATCHES_MAX * this.#options.batchLimit;
   }
 
-  get #needsRest(): boolean {
-    if (this.#isInHurry) return false;
-    const { bytes, appliedIndex } = this.#stretch;
-    if (bytes < Math.max(REST_BYTES_MIN, this.#options.rowBytes / RESTS_MAX)) return false;
+  get #needsLongPause(): boolean {
+    if (this.#isUnthrottled) return false;
+    const { bytes, appliedIndex } = this.#sinceLongPause;
+    if (bytes < Math.max(LONG_PAUSE_BYTES_MIN, this.#options.rowBytes / LONG_PAUSES_MAX))
+      return false;
     return this.#ports.buffer.appliedIndex > appliedIndex && !this.#options.isAwaited();
   }
 
   async #pause(): Promise<void> {
-    const rests = this.#needsRest;
-    if (rests) this.#stretch = { bytes: 0, appliedIndex: this.#ports.buffer.appliedIndex };
-    for (let left = rests ? REST_PAUSES : 1; left > 0 && this.#options.goesOn(); left--) {
+    const isLong = this.#needsLongPause;
+    if (isLong) this.#sinceLongPause = { bytes: 0, appliedIndex: this.#ports.buffer.appliedIndex };
+    for (
+      let left = isLong ? LONG_PAUSE_FACTOR : 1;
+      left > 0 && this.#options.shouldContinue();
+      left--
+    ) {
       await this.#ports.compactionPause();
     }
   }
 
-  /** Whether a slice fits on the disk beside all removals that may be on their way there. */
+  /**
+   * Whether the disk has space for one more slice of deletes, in addition to the unflushed ones.
+   */
   #hasAmpleSpace(): boolean {
     const { backend, buffer } = this.#ports;
     return backend.hasSpaceToRemove(buffer.unflushedOperations + SCAN_ROWS);
   }
 
   /**
-   * Resolves when one slice fits on the disk. Removals share their batch with applied entries, so
-   * a write of them that failed would end the member.
+   * Resolves when the disk has space for one slice of deletes. They share a batch with applied
+   * entries, so a failed write would be fatal to the member.
    */
   async #waitForSpace(): Promise<void> {
     const { backend, buffer } = this.#ports;
-    const { goesOn, onStall } = this.#options;
+    const { shouldContinue, onStall } = this.#options;
     await buffer.flush();
     if (backend.hasSpaceToRemove(SCAN_ROWS)) return;
     onStall(true);
-    while (goesOn() && !backend.hasSpaceToRemove(SCAN_ROWS)) await this.#ports.compactionPause();
-    if (goesOn()) onStall(false);
+    while (shouldContinue() && !backend.hasSpaceToRemove(SCAN_ROWS))
+      await this.#ports.compactionPause();
+    if (shouldContinue()) onStall(false);
   }
 
-  /** Takes the next batch of rows; returns the key of its last one, undefined at the end. */
+  /** Processes the next batch of rows. Returns its last key, or undefined at the end. */
   async #batch(from: Uint8Array, to: Uint8Array): Promise<Uint8Array | undefined> {
     const { backend, buffer } = this.#ports;
-    const { batchLimit, goesOn } = this.#options;
+    const { batchLimit, shouldContinue } = this.#options;
     let last: Uint8Array | undefined;
     const cursor = backend.scan({ bucket: Bucket.key, from, to, isTransient: true });
     try {
@@ -142,17 +151,17 @@ export class RemovalPass {
         const rows = await cursor.next(Math.min(left, SCAN_ROWS));
         if (rows.length === 0) return undefined;
         await this.#ports.yieldTurn();
-        if (!goesOn()) return undefined;
+        if (!shouldContinue()) return undefined;
         this.#ports.compactionObserver.slice('rows', () => {
-          for (const row of rows) this.#take(row);
+          for (const row of rows) this.#processRow(row);
         });
         left -= rows.length;
         last = copyBytes((rows.at(-1) as BackendRow).key);
         // Nothing else flushes between two entries: without this a large compaction on an idle
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();
-        // The wait comes after the cursor is closed, which keeps space from being freed.
-        if (!this.#hasAmpleSpace() || this.#needsRest) break;
+        // Close the cursor before waiting: an open cursor prevents space from being freed.
+        if (!this.#hasAmpleSpace() || this.#needsLongPause) break;
       }
     } finally {
       await cursor.close();
@@ -160,16 +169,16 @@ export class RemovalPass {
     return last;
   }
 
-  #take({ key: rowKey, value }: BackendRow): void {
+  #processRow({ key: rowKey, value }: BackendRow): void {
     const { main, sub, tombstone } = readRevisionKey(rowKey);
     const row = { main, sub, tombstone, rowKey, value };
     this.reached = main;
     this.#rows++;
-    this.#stretch.bytes += value.length;
-    const isLeft = this.#kept.isLeft(row);
-    this.#hash.add(row, () => isLeft);
-    if (isLeft && !tombstone) this.#hasLiveRow = true;
-    if (isLeft) return;
+    this.#sinceLongPause.bytes += value.length;
+    const isKept = this.#kept.isKept(row);
+    this.#hash.add(row, () => isKept);
+    if (isKept && !tombstone) this.#hasLiveRow = true;
+    if (isKept) return;
     this.#ports.buffer.removeRevision(row);
     this.#options.removed(rowKey.length + value.length);
   }

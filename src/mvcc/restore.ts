@@ -10,30 +10,30 @@ import { SUBS_MAX } from './index/revision-tag.ts';
 import { COMPACT_NONE, REVISION_EMPTY, type RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
 
-/** Rows taken in one turn: about two milliseconds of work. */
+/** Rows restored per turn: about two milliseconds of work. */
 const SLICE_ROWS = 1000;
 
-/** How far a restore has come. */
+/** The progress of a restore. */
 export interface RestoreProgress {
   readonly rows: number;
   /** Main revision of the last row. */
   readonly revision: Revision;
-  /** Keys and values of the rows so far. */
+  /** Total size, keys and values, of the rows so far. */
   readonly rowBytes: number;
 }
 
 export interface RestoredState extends RevisionState {
-  /** Keys and values of all rows of the bucket. */
+  /** Total size, keys and values, of all rows in the bucket. */
   readonly rowBytes: number;
 }
 
-/** The last compaction that began and the last that ended, as `loadMeta` found them. */
+/** The last scheduled and the last finished compaction, from `loadMeta`. */
 export type CompactionMeta = Pick<BackendMeta, 'scheduledCompactRev' | 'finishedCompactRev'>;
 
 /**
- * Scans the bucket in slices into an empty index and an empty cache. Leases are attached as far
- * as they exist, so the lessor must be restored before.
- * Rejects with BACKEND_CORRUPT when a row cannot be read or a revision above the floor is missing.
+ * Scans the bucket in slices into an empty index and an empty cache. Keys are attached only to
+ * leases that exist, so the lessor must be restored first. Rejects with BACKEND_CORRUPT if a row
+ * cannot be decoded, or a revision above the compact revision is missing.
  */
 export async function restoreState(
   ports: StorePorts,
@@ -49,7 +49,7 @@ export async function restoreState(
   let next = cursor.next(SLICE_ROWS);
   try {
     for (let rows = await next; rows.length > 0; rows = await next) {
-      // The disk brings the next rows while these are taken in.
+      // Read ahead while these rows are processed.
       next = cursor.next(SLICE_ROWS);
       await run(ports.index.reserve(rows.length));
       for (const row of rows) restorer.add(row);
@@ -60,7 +60,7 @@ export async function restoreState(
     await cursor.close();
   }
   await run(ports.index.finishLoading());
-  // The rows of the last revisions may be gone: deletes, compacted.
+  // The last revisions may have no rows, if they were deletes and have been compacted.
   const { revision, rowBytes } = restorer.progress;
   return { current: Math.max(REVISION_EMPTY, revision, compact), compact, rowBytes };
 }
@@ -81,7 +81,7 @@ class RowRestorer {
     return { rows: this.#rows, revision: this.#revision, rowBytes: this.#rowBytes };
   }
 
-  /** Takes the rows in order. */
+  /** Call for each row, in order. */
   add(row: KeyRow): void {
     const at = readRevisionKey(row.key);
     if (at.sub >= SUBS_MAX) {
@@ -114,9 +114,7 @@ class RowRestorer {
   }
 }
 
-/**
- * Throws BACKEND_CORRUPT unless what a row says of itself and of its key's past fits its revision.
- */
+/** Throws BACKEND_CORRUPT unless the row's revisions and version are consistent with its key. */
 function checkCounters({ createRevision, modRevision, version }: KeyValue, at: RevisionKey): void {
   const isOwn = modRevision === at.main;
   const isCreated = createRevision >= 1 && createRevision <= at.main && version >= 1;

@@ -1,17 +1,17 @@
-/** The two ends of readable history. */
+/** The current revision and the compact revision, which bound the readable history. */
 import { assert } from '../base/assert.ts';
 import type { Revision } from '../base/ids.ts';
 import { MvccError } from './errors.ts';
 
 /** Revision of a store that nothing was ever written to; its first write makes the next one. */
 export const REVISION_EMPTY: Revision = 1;
-/** Compaction floor of a store that was never compacted. */
+/** The compact revision of a store that was never compacted. */
 export const COMPACT_NONE: Revision = -1;
 
 export interface RevisionState {
   /** Main revision of the last write. */
   current: Revision;
-  /** Reads below this are refused. Invariant: compact <= current. */
+  /** Reads below this are rejected. Invariant: compact <= current. */
   compact: Revision;
   /**
    * Whether a suspended write has made some changes of revision `current + 1`. Readers must then
@@ -20,8 +20,8 @@ export interface RevisionState {
   isIndexAhead?: boolean;
 }
 
-/** Why `revision` cannot be read, undefined when it can. */
-export function unreadable(revision: Revision, state: RevisionState): MvccError | undefined {
+/** Returns the error for a read at `revision`, or undefined if it is readable. */
+export function checkReadable(revision: Revision, state: RevisionState): MvccError | undefined {
   const { current, compact } = state;
   if (revision > current) {
     return new MvccError(

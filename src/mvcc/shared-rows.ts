@@ -1,28 +1,29 @@
 /**
- * The newest rows of keys that were read lately, in memory that other threads read while the
- * store writes it. It has a fixed size: rows go round a ring, and a hash table has their places.
+ * The latest rows of recently read keys, in shared memory that other threads read while the store
+ * writes it. The size is fixed: rows are stored in a ring buffer, and a hash table has their
+ * offsets.
  *
  * A seqlock guards it: the counter is odd from the first change of a revision to its commit. A
- * reader keeps its copy only if the counter was even and has not changed. What it reads meanwhile may
- * be torn, so each length is checked and each loop bounded.
+ * reader keeps its copy only if the counter was even and has not changed. What it reads meanwhile
+ * may be torn, so each length is checked and each loop bounded.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { hashOf } from './index/slot-table.ts';
 
-/** Longest key and row, together, that are shared. */
+/** Maximum combined size of a key and its row. */
 export const SHARED_ROW_BYTES_MAX = 16_384;
 const RING_BYTES = 64 * 1024 * 1024;
 const RING_BYTES_PER_BUCKET = 512;
-/** Numbers of a bucket: hash and place of four rows. */
+/** Cells per bucket: a hash and an offset for each of four rows. */
 const BUCKET_CELLS = 8;
-/** Before each key: its length and that of its row, as words. */
+/** Each record starts with two 32-bit words: the lengths of the key and of the row. */
 const HEAD_BYTES = 8;
 const ATTEMPTS = 3;
 
-/** Header cells after the seqlock. A place is an offset in all bytes ever written, from 8. */
-const Cell = { REVISION: 1, OLDEST_PLACE: 2 } as const;
+/** Header cells after the seqlock. Offsets start at 8, and keep growing when the ring wraps. */
+const Cell = { REVISION: 1, OLDEST_OFFSET: 2 } as const;
 
 export interface SharedRowsMemory {
   readonly header: SharedArrayBuffer;
@@ -49,7 +50,7 @@ class SharedRows {
     this.#mask = this.buckets.length / BUCKET_CELLS - 1;
   }
 
-  /** The cell that has this hash, which only one has; else that of the oldest row of its bucket. */
+  /** The one cell with this hash or, if there is none, the cell of the bucket's oldest row. */
   protected cellFor(hash: number): number {
     const { buckets } = this;
     const first = (hash & this.#mask) * BUCKET_CELLS;
@@ -66,14 +67,14 @@ class SharedRows {
     const { buckets, header } = this;
     return (
       buckets[cell] === hash &&
-      (buckets[cell + 1] as number) >= (header[Cell.OLDEST_PLACE] as number)
+      (buckets[cell + 1] as number) >= (header[Cell.OLDEST_OFFSET] as number)
     );
   }
 }
 
-/** The store's end. */
+/** The writer, which the store uses on the main thread. */
 export class SharedRowsWriter extends SharedRows {
-  #nextPlace = HEAD_BYTES;
+  #nextOffset = HEAD_BYTES;
   #isChanging = false;
 
   /** `ringBytes` is a power of two. */
@@ -86,21 +87,25 @@ export class SharedRowsWriter extends SharedRows {
     assert(Number.isInteger(Math.log2(ringBytes)), 'shared rows: a power of two');
   }
 
-  /** Forgets all rows: they are those of another store from now on. */
+  /** Invalidates all rows, because another store takes over. */
   reset(revision: Revision): void {
     this.#begin();
-    this.header[Cell.OLDEST_PLACE] = this.#nextPlace;
+    this.header[Cell.OLDEST_OFFSET] = this.#nextOffset;
     this.commit(revision);
   }
 
-  /** Notes the encoded KeyValue of a key, empty if it has none. Nobody reads until {@link commit}. */
+  /**
+   * Stores a key's encoded KeyValue, empty if it does not exist. Readers miss until {@link commit}.
+   */
   set(key: Uint8Array, row: Uint8Array): void {
     this.#begin();
     const hash = hashOf(key);
     this.#store(this.cellFor(hash), hash, key, row);
   }
 
-  /** As {@link set}, if the key is here: keys that nobody reads cost no copy, and evict no others. */
+  /**
+   * Like {@link set}, but only if the key is present, so that unread keys cost no copy or eviction.
+   */
   update(key: Uint8Array, row: Uint8Array): void {
     this.#begin();
     const hash = hashOf(key);
@@ -125,42 +130,44 @@ export class SharedRowsWriter extends SharedRows {
     if (this.#isChanging) return;
     this.#isChanging = true;
     Atomics.add(this.version, 0, 1);
-    // On ARM a plain store may pass an atomic store before it, but not an atomic load behind that.
+    // On ARM a plain store may be reordered before an earlier atomic store, but not before an
+    // atomic load that follows that store.
     Atomics.load(this.version, 0);
   }
 
   #append(key: Uint8Array, row: Uint8Array): number {
     const { bytes, words, header } = this;
     const size = HEAD_BYTES + alignedLength(key) + alignedLength(row);
-    const left = bytes.length - (this.#nextPlace & (bytes.length - 1));
-    const place = this.#nextPlace + (size > left ? left : 0);
-    const at = place & (bytes.length - 1);
+    const left = bytes.length - (this.#nextOffset & (bytes.length - 1));
+    const offset = this.#nextOffset + (size > left ? left : 0);
+    const at = offset & (bytes.length - 1);
     words[at >> 2] = key.length;
     words[(at >> 2) + 1] = row.length;
     bytes.set(key, at + HEAD_BYTES);
     bytes.set(row, at + HEAD_BYTES + alignedLength(key));
-    this.#nextPlace = place + size;
-    const oldest = header[Cell.OLDEST_PLACE] as number;
-    header[Cell.OLDEST_PLACE] = Math.max(oldest, this.#nextPlace - bytes.length);
-    return place;
+    this.#nextOffset = offset + size;
+    const oldest = header[Cell.OLDEST_OFFSET] as number;
+    header[Cell.OLDEST_OFFSET] = Math.max(oldest, this.#nextOffset - bytes.length);
+    return offset;
   }
 }
 
-/** The end of one other thread. */
+/** The reader for one other thread. */
 export class SharedRowsReader extends SharedRows {
-  /** The store's revision at the last {@link read} that gave a row. */
+  /** The store's revision at the last {@link read} that returned a row. */
   revision: Revision = 0;
   readonly #copy = new Uint8Array(SHARED_ROW_BYTES_MAX);
   readonly #fence = new Int32Array(new SharedArrayBuffer(4));
 
-  /** Whether {@link read} is likely to know the key. */
+  /** Whether {@link read} is likely to find the key. */
   mayHave(key: Uint8Array): boolean {
     return this.#offsetOf(hashOf(key)) >= 0;
   }
 
   /**
-   * The encoded KeyValue of a key, empty if it has none; good until the next read. Undefined if the
-   * store has to be asked: the key is not here, or the store keeps writing.
+   * The key's encoded KeyValue, empty if it does not exist; valid until the next read. Undefined if
+   * the caller must fall back to the store: the key is absent, or writes interfered with every
+   * attempt.
    */
   read(key: Uint8Array): Uint8Array | undefined {
     const hash = hashOf(key);
@@ -168,7 +175,8 @@ export class SharedRowsReader extends SharedRows {
       const version = Atomics.load(this.version, 0);
       const row = this.#copied(key, this.#offsetOf(hash));
       this.revision = this.header[Cell.REVISION] as number;
-      // On ARM a plain load may pass an atomic load behind it, but not an atomic store before that.
+      // On ARM a plain load may be reordered after a later atomic load, but not after an atomic
+      // store that precedes that load.
       Atomics.store(this.#fence, 0, 0);
       if ((version & 1) === 0 && Atomics.load(this.version, 0) === version) return row;
     }
@@ -177,8 +185,8 @@ export class SharedRowsReader extends SharedRows {
 
   #offsetOf(hash: number): number {
     const cell = this.cellFor(hash);
-    const place = this.buckets[cell + 1] as number;
-    return this.holds(cell, hash) ? place & (this.bytes.length - 1) : -1;
+    const offset = this.buckets[cell + 1] as number;
+    return this.holds(cell, hash) ? offset & (this.bytes.length - 1) : -1;
   }
 
   #copied(key: Uint8Array, at: number): Uint8Array | undefined {
@@ -195,7 +203,7 @@ export class SharedRowsReader extends SharedRows {
   }
 }
 
-/** Rows begin at multiples of 8: V8 copies shared memory by words only where both sides do. */
+/** Rows are 8-byte aligned: V8 copies shared memory by words only if both sides are aligned. */
 function alignedLength({ length }: Uint8Array): number {
   return (length + 7) & ~7;
 }

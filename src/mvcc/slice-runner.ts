@@ -3,20 +3,21 @@
  * every turn, a turn would grow with their number, and a write needs several turns.
  */
 
-/** Slices of one turn: a few milliseconds, about the time that one connection's requests get. */
+/** Slices per turn: a few milliseconds, about the time that one connection's requests get. */
 export const TURN_SLICES_MAX = 4;
 /**
- * Slices that a read runs before it goes to the back of the queue. Most ranges complete within them,
- * so that few are half read at a time, and their pages are collected while they are young.
+ * Slices that a read runs before it goes to the back of the queue. Most ranges complete within
+ * them, so that few are half read at a time, and their pages are garbage-collected in the young
+ * generation.
  */
 export const QUANTUM_SLICES = 16;
-/** Waiting reads from which on the queue {@link SliceRunner.isLong | is long}. */
+/** The number of waiting reads at which the queue {@link SliceRunner.isLong | is long}. */
 export const LONG_QUEUE_RANGES = 32;
 
 export class SliceRunner {
   readonly #nextTurn: () => Promise<void>;
-  /** The member's own jobs, such as a compaction. No number of reads may starve them. */
-  readonly #own: (() => void)[] = [];
+  /** The member's background jobs, such as a compaction. Reads must not starve them. */
+  readonly #background: (() => void)[] = [];
   /** Reads within their quantum; they precede `#waiting`. */
   readonly #running: (() => void)[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -29,8 +30,8 @@ export class SliceRunner {
     return this.#waiting.length >= LONG_QUEUE_RANGES;
   }
 
-  /** Awaited by one of the member's own jobs before each slice; resolves in a later turn. */
-  readonly yieldTurn = (): Promise<void> => this.#wait(this.#own);
+  /** A background job awaits this before each slice. Resolves in a later turn. */
+  readonly yieldTurn = (): Promise<void> => this.#wait(this.#background);
 
   /** Returns the function that one client's read awaits before each slice. */
   join(): () => Promise<void> {
@@ -39,7 +40,7 @@ export class SliceRunner {
   }
 
   get #length(): number {
-    return this.#own.length + this.#running.length + this.#waiting.length;
+    return this.#background.length + this.#running.length + this.#waiting.length;
   }
 
   #wait(queue: (() => void)[]): Promise<void> {
@@ -49,13 +50,20 @@ export class SliceRunner {
     });
   }
 
-  /** Own jobs and reads alternate. Either kind gets the slices that the other does not use. */
+  /**
+   * Background jobs and reads alternate. Either kind gets the slices that the other does not use.
+   */
   async #serve(): Promise<void> {
     while (this.#length > 0) {
       await this.#nextTurn();
       for (let slice = 0; slice < TURN_SLICES_MAX; slice++) {
-        const own = slice % 2 === 0 ? this.#own.shift() : undefined;
-        (own ?? this.#running.shift() ?? this.#waiting.shift() ?? this.#own.shift())?.();
+        const background = slice % 2 === 0 ? this.#background.shift() : undefined;
+        (
+          background ??
+          this.#running.shift() ??
+          this.#waiting.shift() ??
+          this.#background.shift()
+        )?.();
       }
     }
   }

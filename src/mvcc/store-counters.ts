@@ -1,6 +1,6 @@
 /** Operations of the store since the member was started, counted as etcd counts them. */
 export class StoreCounters {
-  /** Reads of a key or range, compares of transactions and reads of former values among them. */
+  /** Reads of a key or range, including txn compares and reads of previous values. */
   ranges = 0;
   puts = 0;
   /** Deletes of a key or range, whether they found something or not. */
@@ -11,7 +11,7 @@ export class StoreCounters {
   putBytes = 0;
   #before = 0;
 
-  /** Operations of the request that began last. */
+  /** Operations of the current request. */
   get ofRequest(): number {
     return this.ranges + this.puts + this.deletes - this.#before;
   }
@@ -21,7 +21,7 @@ export class StoreCounters {
     this.#before = this.ranges + this.puts + this.deletes - operations;
   }
 
-  /** To be called when the request that began last has ended. */
+  /** To be called when the current request has completed. */
   end(): void {
     if (this.ofRequest > 1) this.txns++;
   }

@@ -1,4 +1,4 @@
-/** The parts that a store is built from, its ports to the outside and its options. */
+/** The store's components, injected dependencies and options. */
 import type { Revision } from '../base/ids.ts';
 import type { Backend } from '../base/ports/backend.ts';
 import type { KeyIndex } from './key-index.ts';
@@ -8,7 +8,7 @@ import type { StoreCounters } from './store-counters.ts';
 import type { ValueCache } from './value-cache.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
-/** Keys of a slice by default: less than a millisecond of work. */
+/** Default number of keys per slice: less than a millisecond of work. */
 export const SLICE_KEYS_MAX = 1024;
 
 export interface StorePorts {
@@ -18,9 +18,9 @@ export interface StorePorts {
   readonly buffer: WriteBuffer;
   readonly leases: LeaseAttacher;
   readonly sink: ChangeSink;
-  /** Without it, no response waits. */
+  /** Without it, responses are not subject to backpressure. */
   readonly responses?: ResponseRoom | undefined;
-  /** Resolves after the events that are waiting now have been handled: between slices of work. */
+  /** Yields to the event loop between slices: resolves after pending events have been handled. */
   yieldTurn(): Promise<void>;
   /** Resolves after the pause between two batches of a compaction (10 ms by default). */
   compactionPause(): Promise<void>;
@@ -28,29 +28,29 @@ export interface StorePorts {
   readonly onCompactionStall?: ((isStalled: boolean) => void) | undefined;
   /** A background job failed on the disk: the member must stop. */
   fatal(error: unknown): void;
-  /** Measures compactions, which the store has no clock for. */
+  /** Times compactions, since the store has no clock. */
   readonly compactionObserver: CompactionObserver;
-  /** Counters of the store whose place this one takes: it counts on in them. */
+  /** The counters of the store that this one replaces, which it keeps incrementing. */
   readonly counters?: StoreCounters | undefined;
 }
 
-/** Told of the removal of history: one compaction after the other. */
+/** Observes the background work of compactions, which run one at a time. */
 export interface CompactionObserver {
   began(): void;
-  /** Does a slice of the work: all else that the member does waits for it. */
+  /** Runs one slice of the work, which blocks the main thread. */
   slice(part: CompactedPart, work: () => void): void;
-  /** The compaction that began last is done; not told of one that a closing store gives up. */
+  /** The current compaction has finished. Not called if closing the store aborted it. */
   ended(compaction: FinishedCompaction): void;
 }
 
-/** The data that a slice of a compaction goes over: the index of keys, or the rows of history. */
+/** What a compaction slice works on: the key index, or the rows in the backend. */
 export type CompactedPart = 'index' | 'rows';
 
 export interface FinishedCompaction {
-  /** The floor: what only older revisions need is gone. */
+  /** The compact revision. */
   readonly revision: Revision;
   readonly removedRows: number;
-  /** Hash of the rows as they were before. */
+  /** Hash of the rows as they were before the compaction. */
   readonly hash: number;
 }
 
@@ -59,7 +59,7 @@ export interface StoreOptions {
   readonly compactionBatchLimit: number;
   /** Bytes that unfinished ranges may hold together; see RANGE_BYTES_MAX. */
   readonly rangeBytesMax: number;
-  /** Keys that one slice of a range or of a compaction looks at before it yields its turn. */
+  /** Keys that one slice of a range or a compaction visits before it yields. */
   readonly sliceKeysMax: number;
 }
 
@@ -69,7 +69,7 @@ export const STORE_OPTIONS_DEFAULT: StoreOptions = {
   sliceKeysMax: SLICE_KEYS_MAX,
 };
 
-/** Work in the background, and how far it has come. */
+/** A background task and its progress. */
 export interface StoreTask {
   readonly kind: 'compaction' | 'defragmentation';
   readonly done: number;

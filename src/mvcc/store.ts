@@ -1,11 +1,11 @@
 /**
- * The multi-version key-value store: what every member keeps the same, one applied entry after
- * the other. Writes happen in apply, within one turn unless they cover many keys; reads at any
- * time, at one revision. Unless a write `isAwaited` by a client of this member, its response has no
- * results of ranges and no previous values.
+ * The multi-version key-value store, which all members keep identical by applying the same entries
+ * in order. Writes run during apply, within one turn unless they cover many keys. Reads run at any
+ * time, each at one revision. Unless a write `isAwaited` by a client of this member, its response
+ * omits range results and previous values.
  *
- * A user's mistake is an {@link MvccError} that is returned. What is thrown or rejected is a
- * failing disk (BackendError) or a bug: either stops the member.
+ * An invalid request returns an {@link MvccError}. Only a disk failure (BackendError) or a bug
+ * throws or rejects, and either is fatal to the member.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -45,9 +45,9 @@ import {
 } from './restore.ts';
 import {
   COMPACT_NONE,
+  checkReadable,
   checkRevisionState,
   type RevisionState,
-  unreadable,
 } from './revision-state.ts';
 import type { SharedRowsWriter } from './shared-rows.ts';
 import { SliceRunner } from './slice-runner.ts';
@@ -63,7 +63,7 @@ import { isReadTxn } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
-/** Input of {@link Store.restore} beside the rows of bucket `key`. */
+/** Inputs of {@link Store.restore} other than the rows of bucket `key`. */
 export interface StoreStart {
   readonly meta: CompactionMeta;
   readonly onProgress: (progress: RestoreProgress) => void;
@@ -100,7 +100,7 @@ export class Store implements History {
     this.#restoredBytes = rowBytes;
     this.#walkOptions = {
       sliceKeysMax: options.sliceKeysMax,
-      goesOn: () => !this.#isClosed,
+      shouldContinue: () => !this.#isClosed,
     };
     this.#values = new StoredValues(ports);
     this.#ranges = new RangeReader(ports, this.#values, {
@@ -126,8 +126,8 @@ export class Store implements History {
         batchLimit: options.compactionBatchLimit,
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
-        hasReadBelow: (floor) =>
-          this.#ranges.hasReadBelow(floor) || this.#hashes.hasReadBelow(floor),
+        hasReadBelow: (compactRev) =>
+          this.#ranges.hasReadBelow(compactRev) || this.#hashes.hasReadBelow(compactRev),
       },
       ports,
       this.#hashes,
@@ -135,9 +135,9 @@ export class Store implements History {
   }
 
   /**
-   * Restores the store from an opened backend; index and cache must be empty, the lessor must
-   * know its leases. A compaction that a crash cut short goes on in the background.
-   * Rejects with BACKEND_CORRUPT when rows are damaged or missing.
+   * Restores the store from an open backend. The index and cache must be empty, and the lessor
+   * already restored. A compaction that a crash interrupted resumes in the background. Rejects with
+   * BACKEND_CORRUPT if rows are corrupt or missing.
    */
   static async restore(
     options: StoreOptions,
@@ -149,7 +149,7 @@ export class Store implements History {
     const { scheduledCompactRev: scheduled, finishedCompactRev } = start.meta;
     const finished = finishedCompactRev ?? COMPACT_NONE;
     if (scheduled !== undefined && scheduled > finished) {
-      store.#compactor.resume({ floor: scheduled, formerFloor: finished });
+      store.#compactor.resume({ compactRev: scheduled, prevCompactRev: finished });
     }
     return store;
   }
@@ -163,7 +163,7 @@ export class Store implements History {
     return [this.#compactor.task, this.#defragmenter.task].filter((task) => task !== undefined);
   }
 
-  /** Keys that have a value now. */
+  /** Number of live keys. */
   get keyCount(): number {
     return this.#ports.index.liveKeys;
   }
@@ -174,25 +174,26 @@ export class Store implements History {
   }
 
   /**
-   * Serves a checked range from the state of this turn: at once when memory holds all of it,
-   * else in slices. Of the header only the revision is set: the current one, not the one asked.
-   * With `part` only its first rows, of a request in key order and without filters.
+   * Serves a validated range as of this call: synchronously if all rows are in memory, else in
+   * slices. The header has only its revision set, to the current revision rather than the requested
+   * one. With `part`, returns only the first rows; the request must then be in key order and
+   * unfiltered.
    */
   range(request: RangeRequest, part?: RangePart, caller?: Caller): RangeResult {
     if (this.#isClosed) return closed();
     this.counters.ranges++;
     const { current } = this.#revisions;
-    const mistake =
-      request.revision > 0 ? unreadable(request.revision, this.#revisions) : undefined;
-    if (mistake !== undefined) return mistake;
+    const error =
+      request.revision > 0 ? checkReadable(request.revision, this.#revisions) : undefined;
+    if (error !== undefined) return error;
     const revision = request.revision > 0 ? request.revision : current;
     const spool = this.#ranges.spoolFor(caller);
     return this.#ranges.read({ request, revision, current, part, caller, spool });
   }
 
   /**
-   * Serves a checked txn of ranges only (see `isReadTxn`), all of it from the state of this turn.
-   * Waits for a suspended write.
+   * Serves a validated read-only txn (see `isReadTxn`) at a single revision, the current one. Waits
+   * for a suspended write first.
    */
   readTxn(
     request: TxnRequest,
@@ -201,13 +202,13 @@ export class Store implements History {
     assert(isReadTxn(request), 'a txn that writes goes through apply');
     if (this.#isClosed) return closed();
     if (this.#revisions.isIndexAhead === true) {
-      // Without a hold, the write was abandoned.
+      // If the buffer is not held, the suspended write was abandoned.
       return this.#ports.buffer.released?.then(() => this.readTxn(request, caller)) ?? closed();
     }
     return this.#readTxns.serve(request, caller);
   }
 
-  /** Keeps `rows` true to this store from now on, for other threads to read. */
+  /** Keeps `rows` in sync with this store from now on, for other threads to read. */
   shareRows(rows: SharedRowsWriter): void {
     this.#shared = rows;
     rows.reset(this.#revisions.current);
@@ -215,7 +216,7 @@ export class Store implements History {
 
   /**
    * The encoded KeyValue of `key` at the current revision, valid until the next write; empty if the
-   * key does not exist. Undefined if it takes a range to find out.
+   * key does not exist. Undefined on a cache miss, for which the caller must use `range`.
    */
   cachedRow(key: Uint8Array): Uint8Array | undefined {
     if (this.#isClosed || this.#revisions.isIndexAhead === true) return undefined;
@@ -242,13 +243,13 @@ export class Store implements History {
     const needed = new NeededValues(this.#ports);
     predict(needed);
     const fetching = this.#values.prefetch(needed.slots, () => !this.#isClosed);
-    return fetching && this.#tracked(fetching);
+    return fetching && this.#track(fetching);
   }
 
-  /** Applies a checked put. header.revision is the new revision. */
+  /** Applies a validated put. header.revision is the new revision. */
   put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> {
-    const mistake = this.#executor.checkPut(request);
-    if (mistake !== undefined) return mistake;
+    const error = this.#executor.checkPut(request);
+    if (error !== undefined) return error;
     const txn = this.#begin(isAwaited);
     const response = this.#executor.put(request, txn);
     this.#commit(txn);
@@ -256,8 +257,8 @@ export class Store implements History {
   }
 
   /**
-   * Applies a checked delete; without a match nothing changes, the revision included. No other
-   * write may begin before the last step.
+   * Applies a validated delete. If no key matches, the revision does not advance. No other write
+   * may start before the last step.
    */
   *deleteRange(request: DeleteRangeRequest, isAwaited = true): Steps<DeleteRangeResponse> {
     if (request.rangeEnd.length > 0)
@@ -269,8 +270,8 @@ export class Store implements History {
   }
 
   /**
-   * Applies a checked txn: compares first, then everything that can fail on the chosen path,
-   * then the writes. No other write may begin before the last step.
+   * Applies a validated txn: evaluates the compares, checks the chosen path for errors, then
+   * writes. No other write may start before the last step.
    */
   txn(request: TxnRequest, isAwaited = true): Steps<OrMvccError<TxnResponse>> {
     return this.#beginSliced(isAwaited).txn(request);
@@ -303,9 +304,9 @@ export class Store implements History {
   }
 
   /**
-   * Applies a compaction: the floor moves now, history goes in the background. For `physical`
-   * the caller then waits for `compactionsSettled`; as etcd does, also when the answer is
-   * MVCC_COMPACTED.
+   * Applies a compaction: the compact revision advances now, and history is removed in the
+   * background. For `physical`, the caller then awaits `compactionsSettled`, even after
+   * MVCC_COMPACTED, as in etcd.
    */
   compact({ revision }: CompactionRequest): OrMvccError<CompactionResponse> {
     assert(!this.#isClosed, 'nothing is applied to a closed store');
@@ -313,18 +314,18 @@ export class Store implements History {
     if (revision <= compact) {
       return new MvccError('MVCC_COMPACTED', `compacted at ${compact} already`);
     }
-    const mistake = unreadable(revision, this.#revisions);
-    if (mistake !== undefined) return mistake;
+    const error = checkReadable(revision, this.#revisions);
+    if (error !== undefined) return error;
     this.#revisions.compact = revision;
     this.#ports.buffer.put(Bucket.meta, MetaKey.scheduledCompactRev, revisionKey(revision, 0));
     this.#ports.sink.compacted(revision);
-    this.#compactor.enqueue({ floor: revision, formerFloor: compact });
+    this.#compactor.enqueue({ compactRev: revision, prevCompactRev: compact });
     return CompactionResponse.create({ header: ResponseHeader.create({ revision: current }) });
   }
 
   /**
-   * Resolves when the history below all floors so far is removed, on disk too. Rejects with
-   * MVCC_CLOSED when the store closes before that, with BackendError when the flush fails.
+   * Resolves when all compactions so far have finished and are on disk. Rejects with MVCC_CLOSED if
+   * the store closes first, or with BackendError if the flush fails.
    */
   compactionsSettled(): Promise<void> {
     return this.#compactor.settled();
@@ -332,20 +333,20 @@ export class Store implements History {
 
   /**
    * etcd's HashKV: the hash of bucket `key` as of `revision` (0: the current one), in the
-   * background. Answers MVCC_COMPACTED and MVCC_FUTURE_REVISION as a range does.
+   * background. Returns MVCC_COMPACTED and MVCC_FUTURE_REVISION as a range does.
    */
   hashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
     return this.#hashes.atRevision(revision);
   }
 
-  /** Like {@link hashKv}, but never the remembered hash of a compaction, which a restart loses. */
+  /** Like {@link hashKv}, but never uses a stored compaction hash, which a restart would lose. */
   scanHashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
     return this.#hashes.byScan(revision);
   }
 
   /** The hashes of the last compactions that were done, by ascending revision. */
   get compactionHashes(): readonly LocalHash[] {
-    return this.#hashes.remembered;
+    return this.#hashes.compactionHashes;
   }
 
   /** The hash of all replicated state, in the background. Applied writes are flushed before. */
@@ -354,8 +355,7 @@ export class Store implements History {
   }
 
   /**
-   * Gives the space of removed rows back to the disk while everything else goes on; see
-   * `Defragmenter.run`.
+   * Reclaims the disk space of removed rows while the store keeps serving. See `Defragmenter.run`.
    */
   defragment(): Promise<void> {
     return this.#defragmenter.run();
@@ -366,7 +366,7 @@ export class Store implements History {
    * the store closed before the end.
    */
   walkKeySizes(visit: VisitKey): Promise<boolean> {
-    return this.#tracked(walkKeySizes(this.#ports, this.#walkOptions, visit));
+    return this.#track(walkKeySizes(this.#ports, this.#walkOptions, visit));
   }
 
   /**
@@ -403,11 +403,11 @@ export class Store implements History {
   /** One step of a scrub; see `verifyRows`. */
   async verifyRows(from: Uint8Array, last: Revision): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
-    return this.#tracked(verifyRows(this.#ports.backend, from, last));
+    return this.#track(verifyRows(this.#ports.backend, from, last));
   }
 
   /** Makes {@link close} wait for `read`. */
-  async #tracked<T>(read: Promise<T>): Promise<T> {
+  async #track<T>(read: Promise<T>): Promise<T> {
     this.#reads.add(read);
     try {
       return await read;
@@ -452,8 +452,8 @@ export class Store implements History {
   }
 
   /**
-   * Refuses further reads with MVCC_CLOSED, stops the compaction after its slice, and resolves
-   * when nothing is going on in the store any more: then the backend can be closed.
+   * Rejects further reads with MVCC_CLOSED, and stops a compaction after its current slice.
+   * Resolves when no work is in progress any more, so that the backend can be closed.
    */
   async close(): Promise<void> {
     this.#isClosed = true;

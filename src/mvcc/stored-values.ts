@@ -30,7 +30,7 @@ export class StoredValues {
   }
 
   /**
-   * The put at `at` of `slot`, when it is in memory. A view: valid until the next write or turn.
+   * The slot's KeyValue at revision `at`, if in memory. A view, valid until the next write or turn.
    */
   inMemory(slot: Slot, at: RevisionPair, rows: RowSource): Uint8Array | undefined {
     if (isNewest(this.#ports.index, slot, at)) {
@@ -45,7 +45,7 @@ export class StoredValues {
     return this.#ports.values.view(slot);
   }
 
-  /** Newest value of a live slot; blocks on a miss, and then keeps what it read. A view. */
+  /** A view of a live slot's newest value. On a miss, blocks on the disk and caches the result. */
   newest(slot: Slot): Uint8Array {
     const { index, values } = this.#ports;
     const cached = values.view(slot);
@@ -58,7 +58,7 @@ export class StoredValues {
 
   /**
    * Caches a value that was read from the backend, if it is still the newest of its key. `isHot`
-   * says that this key alone was asked for; other values are only offered.
+   * means a single-key read; other values are cached only if that evicts nothing.
    */
   keep(miss: Miss, encoded: Uint8Array, isHot: boolean): void {
     const { index, values } = this.#ports;
@@ -68,18 +68,18 @@ export class StoredValues {
   }
 
   /** Caches the newest values of live slots; undefined if all are in memory. */
-  prefetch(slots: Iterable<Slot>, goesOn: () => boolean): Promise<void> | undefined {
+  prefetch(slots: Iterable<Slot>, shouldContinue: () => boolean): Promise<void> | undefined {
     const { index, buffer } = this.#ports;
     const misses = [...slots]
       .map((slot) => ({ slot, main: index.modMain(slot), sub: index.modSub(slot) }))
       .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined);
-    return misses.length === 0 ? undefined : this.#fetch(misses, goesOn);
+    return misses.length === 0 ? undefined : this.#fetch(misses, shouldContinue);
   }
 
-  async #fetch(misses: readonly Miss[], goesOn: () => boolean): Promise<void> {
+  async #fetch(misses: readonly Miss[], shouldContinue: () => boolean): Promise<void> {
     const { backend, values } = this.#ports;
     let bytesLeft = PREFETCH_SHARE * values.bytesMax;
-    for (let at = 0; at < misses.length && bytesLeft > 0 && goesOn(); at += PREFETCH_ROWS) {
+    for (let at = 0; at < misses.length && bytesLeft > 0 && shouldContinue(); at += PREFETCH_ROWS) {
       const step = misses.slice(at, at + PREFETCH_ROWS);
       const keys = step.map(({ main, sub }) => revisionKey(main, sub));
       for (const [i, row] of (await backend.getMany(Bucket.key, keys)).entries()) {
@@ -89,14 +89,16 @@ export class StoredValues {
     }
   }
 
-  /** The puts at `pairs`, off the main thread, in the same order. */
+  /** Reads the KeyValues at `pairs` off the main thread, and returns them in the same order. */
   async fromBackend(pairs: readonly RevisionPair[], view: BackendView): Promise<Uint8Array[]> {
     const keys = pairs.map(({ main, sub }) => revisionKey(main, sub));
     const rows = await this.#ports.backend.getMany(Bucket.key, keys, view);
     return rows.map((row, i) => row ?? missing(pairs[i]));
   }
 
-  /** The put at `at`, which is not in memory. Blocks: for the apply path. Owned by the caller. */
+  /**
+   * Reads the KeyValue at `at` from the backend, blocking; for the apply path. The caller owns it.
+   */
   fromDisk(at: RevisionPair): Uint8Array {
     const row = this.#ports.backend.getSync(Bucket.key, revisionKey(at.main, at.sub));
     return row ?? missing(at);

@@ -1,12 +1,13 @@
 /**
- * Cache of newest values: for a slot, its encoded mvccpb.KeyValue, in byte slabs.
+ * Cache of the newest encoded mvccpb.KeyValue of each slot, stored in byte slabs.
  *
- * Bounded by bytes. At the bound a clock hand goes over the slabs: values that were read or
- * written since it last came by stay, the others are evicted, and slabs that have become sparse
- * are cleaned. It knows nothing but its own calls, so it is the same in every run.
+ * It is bounded by bytes, with CLOCK eviction: the hand sweeps the slabs, spares values that were
+ * read or written since its last pass, evicts the others, and cleans sparse slabs. Its behaviour
+ * depends only on the calls made, so it is deterministic.
  *
- * The cache is for hot values; the OS page cache has the others. Values that pass by in bulk, in a
- * list, a restart or a stream of large writes, are only {@link ValueCache.offer}ed.
+ * The cache is for hot values; the OS page cache has the others. Values from bulk operations (a
+ * list, a restart, a stream of large writes) go through {@link ValueCache.offer}, which never
+ * evicts.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -26,17 +27,17 @@ export interface ValueCacheOptions {
   readonly slabBytes?: number;
 }
 
-/** Slabs that may be open or empty besides the closed ones that the bound leaves room for. */
+/** Slabs reserved out of `bytesMax` for those that are open or empty. */
 const RESERVED_SLABS = 2;
 const SLABS_MIN = 4;
 /** Slab references are 32 bits wide. */
 const BYTES_MAX = 2 ** 33;
-/** Slabs in which referenced values are spared in one eviction; the next one is emptied. */
+/** Slabs whose referenced values get a second chance in one eviction. The next slab is emptied. */
 export const SPARED_SLABS_MAX = 8;
 
 /** The part of the cache that long offered values may fill, so that a small store is all in memory. */
 const OFFERED_SHARE = 1 / 4;
-/** A miss costs the read of a whole chunk, so values up to this length gain most for their bytes. */
+/** A miss reads a whole chunk, so values up to this length benefit most per cached byte. */
 export const SHORT_BYTES_MAX = 2048;
 
 const PAGE_SHIFT = 12;
@@ -45,7 +46,7 @@ const ROW_MASK = PAGE_SLOTS - 1;
 
 class ValuePage {
   readonly ref: Uint32Array = new Uint32Array(PAGE_SLOTS).fill(NO_REF);
-  /** 1 when the value was used since the hand last came by. */
+  /** 1 if the value was used since the clock hand last passed. */
   readonly referenced: Uint8Array = new Uint8Array(PAGE_SLOTS);
 }
 
@@ -55,7 +56,7 @@ export class ValueCache {
   readonly #slabs: ByteSlabs;
   readonly #pages: ValuePage[] = [];
   #values = 0;
-  /** Number of the slab the hand comes to next. */
+  /** The next slab that the clock hand visits. */
   #hand = 0;
 
   constructor(options: ValueCacheOptions) {
@@ -73,19 +74,19 @@ export class ValueCache {
     });
   }
 
-  /** Values kept. */
+  /** Number of cached values. */
   get values(): number {
     return this.#values;
   }
 
-  /** Bytes of slabs held, never above the bound. (Five bytes a slot come on top of it.) */
+  /** Bytes of slabs, at most `bytesMax`. Excludes the five bytes of metadata per slot. */
   get bytesUsed(): number {
     return this.#slabs.bytesUsed;
   }
 
   /**
-   * Copies `encoded` as the slot's value; may evict others (or not keep this one) at the bound.
-   * Returns the copy if it is lasting, as that of a long value is: others need none of their own.
+   * Stores a copy of `encoded` as the slot's value. At the limit it evicts other values, or does
+   * not cache this one. Returns the copy if it `isLasting`, so that the caller can share it.
    */
   set(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
     const page = this.#pageFor(slot);
@@ -117,7 +118,9 @@ export class ValueCache {
     return undefined;
   }
 
-  /** Takes the value of a put: as {@link set} if it is short or its key is cached, else as offered. */
+  /**
+   * Caches a put's value: with {@link set} if it is short or its key is cached, else {@link offer}.
+   */
   written(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
     const isKept = encoded.length <= SHORT_BYTES_MAX || this.has(slot);
     return isKept ? this.set(slot, encoded) : this.offer(slot, encoded);
@@ -133,7 +136,7 @@ export class ValueCache {
     return this.#slabs.view(ref);
   }
 
-  /** Whether the slot has a value, which counts as no use of it. */
+  /** Whether the slot has a value. Does not mark it as used. */
   has(slot: Slot): boolean {
     return (this.#pages[slot >>> PAGE_SHIFT]?.ref[slot & ROW_MASK] ?? NO_REF) !== NO_REF;
   }
@@ -165,7 +168,7 @@ export class ValueCache {
     if (this.#slabs.growth(length) > this.#closedBytesMax) return false;
     for (let swept = 0; !this.#fits(length); ) {
       if (this.#slabs.clean()) continue;
-      // Sparing goes on for a while only, so that one call takes bounded time.
+      // Second chances are limited, so that one call takes bounded time.
       if (this.#sweep(swept < SPARED_SLABS_MAX)) swept++;
     }
     return true;
@@ -175,7 +178,9 @@ export class ValueCache {
     return this.#slabs.closedBytes + this.#slabs.growth(length) <= this.#closedBytesMax;
   }
 
-  /** Moves the hand by one; evicts what it meets there, all of it or what is not referenced. */
+  /**
+   * Advances the hand by one slab and evicts its values; with `spare`, only the unreferenced ones.
+   */
   #sweep(spare: boolean): boolean {
     const number = this.#hand;
     this.#hand = number + 1 < this.#slabs.slabNumbers ? number + 1 : 0;

@@ -1,12 +1,12 @@
 /**
- * The write buffer: replicated state on its way to the backend.
+ * The write buffer: applied changes that are not yet committed to the backend.
  *
- * Two generations: the one being filled and at most one that is being committed. Rows of both
- * stay readable until the commit has ended, so that reads see every applied write; after that
- * they are kept for a while, so that watchers a little behind need no disk.
+ * It has two generations: one being filled, and at most one being committed. The rows of both stay
+ * readable, so that reads see every applied write. After the commit they are retained for a while,
+ * so that watchers that are slightly behind need no disk read.
  *
- * Operations go into the backend's batch as they arrive; rows of bucket `key` are also held here,
- * as columns. The invariants, WB-I1 and on, are in `backend/README.md`.
+ * Operations go into the backend's batch as they arrive, and rows of bucket `key` are also stored
+ * here. The invariants (WB-I1 and following) are in `backend/README.md`.
  */
 import { assert } from '../base/assert.ts';
 import { u64BeBytes } from '../base/bytes.ts';
@@ -19,19 +19,17 @@ import {
   Bucket,
 } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
-import { BatchSeal } from './backend/batch-seal.ts';
+import { BatchMarker } from './backend/batch-marker.ts';
 import { type BackendMeta, MetaKey } from './backend/meta.ts';
 import { RecentRows, type RowsPart } from './backend/recent-rows.ts';
 import { REVISION_KEY_BYTES, type RevisionKey, writeRevisionKey } from './backend/revision-key.ts';
 import type { HistoryRow } from './ports.ts';
 
-/** Operations of one batch at which `isFull` asks for a flush; an entry may go beyond. */
+/** Operations in a batch at which `isFull` becomes true. One entry may exceed the limit. */
 export const BATCH_OPERATIONS_MAX = 10_000;
-/**
- * Bytes of one batch (keys and values) at which `isFull` asks for a flush; an entry may go beyond.
- */
+/** Bytes of keys and values in a batch at which `isFull` becomes true. One entry may exceed it. */
 export const BATCH_BYTES_MAX: number = 8 * 1024 * 1024;
-/** Bytes of rows kept in memory after they are on disk; beyond, the oldest batches are dropped. */
+/** Bytes of flushed rows to retain in memory. Beyond that, the oldest batches are dropped. */
 export const KEPT_BYTES_MAX: number = 8 * 1024 * 1024;
 
 export interface WriteBufferBounds {
@@ -46,31 +44,30 @@ const BOUNDS_DEFAULT: WriteBufferBounds = {
   keptBytesMax: KEPT_BYTES_MAX,
 };
 
-/** Where the buffer goes on from: what `loadMeta` found in the backend. */
+/** The buffer's initial state, from `loadMeta`. */
 export type WriteBufferStart = Pick<
   BackendMeta,
   'consistentIndex' | 'term' | 'currentRevision' | 'batch'
 >;
 
 /**
- * The rows that were unflushed at one moment, together with the backend as it was then. Must be
- * closed.
+ * A point-in-time view of the unflushed rows and the backend. Must be closed.
  *
- * A commit that was in flight may show in the view or not. So a scan takes from the view only the
- * revisions below `unflushedFrom`, and the others from `unflushed`: that is each row exactly once.
+ * A commit that was in flight may or may not be visible in `view`. To see each row exactly once, a
+ * scan reads revisions below `unflushedFrom` from `view`, and the rest from `unflushed`.
  */
 export interface PinnedState {
   readonly view: BackendView;
   /** Lowest main revision with unflushed rows (current + 1 when there are none). */
   readonly unflushedFrom: Revision;
-  /** The unflushed row, undefined when it was not in memory: look in the view. */
+  /** The unflushed row; undefined if it has to be read from `view`. */
   row(main: Revision, sub: number): HistoryRow | undefined;
   /** Unflushed rows with main in [from, to], in order. */
   unflushed(from: Revision, to: Revision): HistoryRow[];
   close(): Promise<void>;
 }
 
-/** A batch, and the log position of its end. */
+/** A batch, and the raft index of its last entry. */
 interface Generation {
   readonly batch: BackendBatch;
   readonly operations: number;
@@ -82,7 +79,7 @@ interface Generation {
 export class WriteBuffer implements BucketWriter {
   readonly #backend: Backend;
   readonly #bounds: WriteBufferBounds;
-  readonly #seal: BatchSeal;
+  readonly #marker: BatchMarker;
   readonly #rows: RecentRows;
 
   /** The batch being filled. */
@@ -116,7 +113,7 @@ export class WriteBuffer implements BucketWriter {
   ) {
     this.#backend = backend;
     this.#bounds = bounds;
-    this.#seal = new BatchSeal(start.batch);
+    this.#marker = new BatchMarker(start.batch);
     this.#rows = new RecentRows(start.currentRevision, bounds.keptBytesMax);
     this.#batch = backend.batch();
     this.#appliedIndex = start.consistentIndex;
@@ -136,18 +133,18 @@ export class WriteBuffer implements BucketWriter {
 
   /**
    * Adds a row of bucket `key`; called in ascending (main, sub) order. Copies `kv` unless it
-   * `lasts`, which means that nobody ever writes to it again.
+   * `isImmutable`.
    */
-  putRevision(row: HistoryRow, lasts = false): void {
-    this.#rows.append(row, lasts);
+  putRevision(row: HistoryRow, isImmutable = false): void {
+    this.#rows.append(row, isImmutable);
     const key = this.#rowKey(row);
     this.put(Bucket.key, key, row.kv);
     this.#rowBytesWritten += key.length + row.kv.length;
   }
 
   /**
-   * Removes a row of bucket `key`, which compaction has made unreachable: in memory it may be
-   * seen until the run that contains it is dropped, on disk until the batch is committed.
+   * Deletes a compacted row of bucket `key`. It stays visible in memory until its generation is
+   * dropped, and on disk until the batch is committed.
    */
   removeRevision(row: RevisionKey): void {
     this.remove(Bucket.key, this.#rowKey(row));
@@ -158,7 +155,7 @@ export class WriteBuffer implements BucketWriter {
     return this.#rows.find(main, sub);
   }
 
-  /** Lowest main revision from which on every row is in memory (current + 1 when none is). */
+  /** All rows at or above this main revision are in memory; current + 1 if none is. */
   get memoryFrom(): Revision {
     return this.#rows.from;
   }
@@ -187,7 +184,7 @@ export class WriteBuffer implements BucketWriter {
     };
   }
 
-  /** Called after each applied entry: the batch covers the log up to here. */
+  /** Called after each applied entry: the batch includes all entries up to `index`. */
   setApplied(index: LogIndex, term: Term): void {
     assert(index > this.#appliedIndex, 'the applied index only rises');
     assert(term >= this.#appliedTerm, 'the term of applied entries never falls');
@@ -268,7 +265,7 @@ export class WriteBuffer implements BucketWriter {
     return this.#following;
   }
 
-  /** Delays all flushes that have not cut their batch yet: an entry is applied in part. */
+  /** Delays all flushes that have not cut their batch yet, while an entry is partially applied. */
   hold(): void {
     if (this.#held !== undefined) return;
     let release = (): void => {};
@@ -289,8 +286,9 @@ export class WriteBuffer implements BucketWriter {
   }
 
   /**
-   * Gives up what is not being committed yet; every flush rejects from now on. For when an entry
-   * was applied in part: once on disk, a restart would apply it again on top of that part.
+   * Discards everything that is not already being committed, and makes all later flushes reject.
+   * Used when an entry was partially applied: if that part reached the disk, a restart would apply
+   * the entry again on top of it.
    */
   abandon(): void {
     this.#isAbandoned = true;
@@ -306,7 +304,7 @@ export class WriteBuffer implements BucketWriter {
     if (this.operations > 0 || this.#appliedIndex > this.#durableIndex) {
       const generation = this.#cut();
       await generation.batch.commit();
-      this.#landed(generation);
+      this.#markDurable(generation);
     }
     this.#inFlight = undefined;
   }
@@ -319,7 +317,7 @@ export class WriteBuffer implements BucketWriter {
     if (this.#appliedTerm > 0) {
       this.put(Bucket.meta, MetaKey.term, u64BeBytes(BigInt(this.#appliedTerm)));
     }
-    this.#seal.seal(this);
+    this.#marker.mark(this);
     const bytesEnd = this.#bytesWritten;
     const generation = {
       batch: this.#batch,
@@ -334,12 +332,12 @@ export class WriteBuffer implements BucketWriter {
     return generation;
   }
 
-  #landed(generation: Generation): void {
+  #markDurable(generation: Generation): void {
     assert(this.#committing === generation, 'one commit is in flight at a time');
     this.#committing = undefined;
     this.#durableIndex = generation.index;
     this.#bytesFlushed = generation.bytesEnd;
-    this.#rows.landed();
+    this.#rows.markDurable();
   }
 
   #rowKey(row: RevisionKey): Uint8Array {

@@ -12,8 +12,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'compacts-live-revision',
     file: 'src/mvcc/index/key-compactor.ts',
-    text: 'if (isTombstone(history.tag(newest)) && history.main(newest) < compaction.floor) {',
-    replacement: 'if (history.main(newest) < compaction.floor) {',
+    text: 'if (isTombstone(history.tag(newest)) && history.main(newest) < compaction.compactRev) {',
+    replacement: 'if (history.main(newest) < compaction.compactRev) {',
     breaks: 'a compaction removes what is still to be read at its revision',
   },
   {
@@ -82,7 +82,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'watch-loses-installed',
     file: 'src/mvcc/watch/watcher-groups.ts',
-    text: 'watcher.next = Math.max(watcher.next, former + 1);',
+    text: 'watcher.next = Math.max(watcher.next, previous + 1);',
     replacement: 'watcher.next = Math.max(watcher.next, revision + 1);',
     breaks: 'a watcher misses what came with an installed state',
   },

@@ -1,9 +1,9 @@
-/** Bucket `meta`, and what else a start must know of the state before it can replay the WAL. */
+/** Bucket `meta`, and the other backend metadata that is needed at startup to replay the WAL. */
 import { readU64Be } from '../../base/bytes.ts';
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { type Backend, BackendError, Bucket } from '../../base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
-import { type BatchNumber, verifyBatches } from './batch-seal.ts';
+import { type BatchNumber, verifyBatches } from './batch-marker.ts';
 import { readRevisionKey } from './revision-key.ts';
 
 type MetaName =
@@ -24,7 +24,7 @@ export const MetaKey: Readonly<Record<MetaName, Uint8Array>> = {
   finishedCompactRev: utf8Bytes('finishedCompactRev'),
 };
 
-/** The state as a start finds it. */
+/** The backend's metadata at startup. */
 export interface BackendMeta {
   /** Raft index of the last applied entry, 0 when none was. */
   readonly consistentIndex: LogIndex;
@@ -32,18 +32,18 @@ export interface BackendMeta {
   readonly term: Term;
   /** Encoded JSON of the ConfState, as stored. */
   readonly confState: Uint8Array | undefined;
-  /** Text such as `3.6.0`; undefined in state of the 3.5 line. */
+  /** For example `3.6.0`; undefined in a 3.5 backend. */
   readonly storageVersion: string | undefined;
   readonly scheduledCompactRev: Revision | undefined;
   readonly finishedCompactRev: Revision | undefined;
-  /** Revision of the store: that of the last row, or of a compaction above it; at least 1. */
+  /** The revision of the last row, or the compact revision if that is higher; at least 1. */
   readonly currentRevision: Revision;
   /** Number of the last batch, for the write buffer. */
   readonly batch: BatchNumber;
 }
 
 /**
- * Reads the state of a backend that was just opened, and checks that no batch is missing in it.
+ * Reads the metadata of a backend that was just opened, and checks that no batch is missing in it.
  * Throws BACKEND_CORRUPT for a missing batch and for rows that cannot be decoded.
  */
 export async function loadMeta(backend: Backend): Promise<BackendMeta> {

@@ -1,6 +1,7 @@
 /**
- * The newest rows of bucket `key`, in runs: oldest first those that are on disk and kept for late
- * watchers, then the one whose batch is being committed, then the one being filled.
+ * The newest rows of bucket `key`, in one generation per backend batch. From oldest to newest: the
+ * generations that are on disk and retained for unsynced watchers, the one being committed, and the
+ * one being filled.
  */
 import { assert, defined } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -17,7 +18,7 @@ const ALL_ROWS: RowsPart = { fromSub: 0, rowsMax: Infinity };
 
 export class RecentRows {
   readonly #keptBytesMax: number;
-  /** The runs that are on disk, ascending, none empty. */
+  /** The generations that are on disk, in ascending order; none is empty. */
   readonly #kept: RevisionRows[] = [];
   #keptBytes = 0;
   #committing: RevisionRows | undefined;
@@ -33,7 +34,7 @@ export class RecentRows {
     this.#from = current + 1;
   }
 
-  /** Lowest main revision from which on every row is here. */
+  /** All rows at or above this main revision are in memory. */
   get from(): Revision {
     return this.#from;
   }
@@ -42,22 +43,22 @@ export class RecentRows {
     return this.#keptBytes + (this.#committing?.bytesUsed ?? 0) + this.#filling.bytesUsed;
   }
 
-  /** Adds a row, greater than all before; copies its value, unless that `lasts` as it is. */
-  append(row: HistoryRow, lasts = false): void {
-    // A run never ends inside a main revision, as a batch is never cut inside an entry.
+  /** Appends a row, in ascending order. Copies its value unless it `isImmutable`. */
+  append(row: HistoryRow, isImmutable = false): void {
+    // A main revision never spans generations, because an entry never spans batches.
     const lowest = this.#filling.length === 0 ? this.#last + 1 : this.#last;
     assert(row.main >= lowest, 'rows ascend, and those of one main revision are in one batch');
-    this.#filling.append(row, lasts);
+    this.#filling.append(row, isImmutable);
     this.#last = row.main;
   }
 
   find(main: Revision, sub: number): HistoryRow | undefined {
     if (main < this.#from) return undefined;
-    if (isIn(this.#filling, main)) return this.#filling.find(main, sub);
-    if (this.#committing !== undefined && isIn(this.#committing, main)) {
+    if (startsAtOrBefore(this.#filling, main)) return this.#filling.find(main, sub);
+    if (this.#committing !== undefined && startsAtOrBefore(this.#committing, main)) {
       return this.#committing.find(main, sub);
     }
-    return this.#kept[this.#keptRunOf(main)]?.find(main, sub);
+    return this.#kept[this.#keptIndexOf(main)]?.find(main, sub);
   }
 
   /** Rows with main in [from, to], in order; from >= this.from. */
@@ -65,15 +66,15 @@ export class RecentRows {
     assert(from >= this.#from, 'rows below memoryFrom are on disk only');
     const span = { from, to, fromSub, rowsMax };
     const rows: HistoryRow[] = [];
-    for (let run = this.#keptRunOf(from); run < this.#kept.length; run++) {
-      collect(defined(this.#kept[run], 'a kept run'), span, rows);
+    for (let generation = this.#keptIndexOf(from); generation < this.#kept.length; generation++) {
+      collect(defined(this.#kept[generation], 'a kept run'), span, rows);
     }
     if (this.#committing !== undefined) collect(this.#committing, span, rows);
     collect(this.#filling, span, rows);
     return rows;
   }
 
-  /** Begins a new run: the one being filled is being committed now. */
+  /** Starts a new generation, because the current one is about to be committed. */
   cut(): void {
     assert(this.#committing === undefined, 'one run is committed at a time');
     if (this.#filling.length === 0) return;
@@ -81,79 +82,83 @@ export class RecentRows {
     this.#filling = new RevisionRows();
   }
 
-  /** To be called when a commit has ended: the run that was cut, if it had rows, is on disk. */
-  landed(): void {
-    const landed = this.#committing;
-    if (landed === undefined) return;
+  /** Called when a commit completes: the generation that was cut, if any, is on disk. */
+  markDurable(): void {
+    const durable = this.#committing;
+    if (durable === undefined) return;
     this.#committing = undefined;
-    this.#kept.push(landed);
-    this.#keptBytes += landed.bytesUsed;
+    this.#kept.push(durable);
+    this.#keptBytes += durable.bytesUsed;
     while (this.#keptBytes > this.#keptBytesMax) this.#dropOldest();
   }
 
-  /** The rows not known to be on disk, as they are now. */
+  /** A point-in-time view of the rows that are not yet known to be on disk. */
   pinUnflushed(): PinnedRows {
-    const runs = [];
-    if (this.#committing !== undefined) runs.push(this.#committing);
-    if (this.#filling.length > 0) runs.push(this.#filling);
-    return new PinnedRows(runs, this.#last + 1);
+    const generations = [];
+    if (this.#committing !== undefined) generations.push(this.#committing);
+    if (this.#filling.length > 0) generations.push(this.#filling);
+    return new PinnedRows(generations, this.#last + 1);
   }
 
   #dropOldest(): void {
     const oldest = defined(this.#kept.shift(), 'kept bytes belong to kept runs');
     this.#keptBytes -= oldest.bytesUsed;
-    // The rows of one main revision are in one run: a transaction is one entry.
+    // A txn is one entry, so all rows of a main revision are in the same generation.
     this.#from = oldest.mainAt(oldest.length - 1) + 1;
   }
 
-  /** Index of the last kept run that begins at or before `main`; 0 when none does. */
-  #keptRunOf(main: Revision): number {
+  /** Index of the last retained generation that starts at or before `main`; 0 if there is none. */
+  #keptIndexOf(main: Revision): number {
     let low = 0;
     let high = this.#kept.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      if (isIn(defined(this.#kept[middle], 'a kept run'), main)) low = middle;
+      if (startsAtOrBefore(defined(this.#kept[middle], 'a kept run'), main)) low = middle;
       else high = middle - 1;
     }
     return low;
   }
 
   checkInvariants(): void {
-    const runs = [...this.#kept, ...(this.#committing ? [this.#committing] : []), this.#filling];
+    const generations = [
+      ...this.#kept,
+      ...(this.#committing ? [this.#committing] : []),
+      this.#filling,
+    ];
     let above = this.#from - 1;
-    for (const run of runs) {
-      run.checkInvariants();
-      if (run.length === 0) {
-        assert(run === this.#filling, 'only the run being filled may be empty');
+    for (const generation of generations) {
+      generation.checkInvariants();
+      if (generation.length === 0) {
+        assert(generation === this.#filling, 'only the run being filled may be empty');
         continue;
       }
-      assert(run.mainAt(0) > above, 'runs ascend, and share no main revision');
-      above = run.mainAt(run.length - 1);
+      assert(generation.mainAt(0) > above, 'runs ascend, and share no main revision');
+      above = generation.mainAt(generation.length - 1);
     }
     assert(above <= this.#last, 'last is the newest row');
     let keptBytes = 0;
-    for (const run of this.#kept) keptBytes += run.bytesUsed;
+    for (const generation of this.#kept) keptBytes += generation.bytesUsed;
     assert(keptBytes === this.#keptBytes, 'kept bytes are counted');
     assert(keptBytes <= this.#keptBytesMax, 'kept bytes are bounded');
   }
 }
 
-/** Unflushed rows of one moment: rows added to the runs later do not show. */
+/** A point-in-time view of the unflushed rows. Rows appended later are not visible. */
 class PinnedRows {
   readonly from: Revision;
   readonly #end: Revision;
-  #runs: readonly RevisionRows[];
+  #generations: readonly RevisionRows[];
 
-  constructor(runs: readonly RevisionRows[], end: Revision) {
-    this.#runs = runs;
+  constructor(generations: readonly RevisionRows[], end: Revision) {
+    this.#generations = generations;
     this.#end = end;
-    this.from = runs[0]?.mainAt(0) ?? end;
+    this.from = generations[0]?.mainAt(0) ?? end;
   }
 
   find(main: Revision, sub: number): HistoryRow | undefined {
     if (main >= this.#end) return undefined;
-    for (const run of this.#runs) {
-      const row = run.find(main, sub);
+    for (const generation of this.#generations) {
+      const row = generation.find(main, sub);
       if (row !== undefined) return row;
     }
     return undefined;
@@ -162,29 +167,33 @@ class PinnedRows {
   between(from: Revision, to: Revision): HistoryRow[] {
     const rows: HistoryRow[] = [];
     const span = { from, to: Math.min(to, this.#end - 1), ...ALL_ROWS };
-    for (const run of this.#runs) collect(run, span, rows);
+    for (const generation of this.#generations) collect(generation, span, rows);
     return rows;
   }
 
-  /** Lets go of the rows; nothing is found any more. */
+  /** Releases the rows. Later lookups find nothing. */
   release(): void {
-    this.#runs = [];
+    this.#generations = [];
   }
 }
 
-/** Whether `main`, if it has rows, has them in this run or in a later one. */
-function isIn(run: RevisionRows, main: Revision): boolean {
-  return run.length > 0 && run.mainAt(0) <= main;
+/** Whether the rows of `main`, if any, are in this generation or a later one. */
+function startsAtOrBefore(generation: RevisionRows, main: Revision): boolean {
+  return generation.length > 0 && generation.mainAt(0) <= main;
 }
 
-/** Adds the rows of `run` with main in [from, to] to `rows`. */
+/** Adds the rows of `generation` with main in [from, to] to `rows`. */
 function collect(
-  run: RevisionRows,
+  generation: RevisionRows,
   span: { from: Revision; to: Revision } & RowsPart,
   rows: HistoryRow[],
 ): void {
-  for (let index = run.lowerBound(span.from, span.fromSub); index < run.length; index++) {
-    if (run.mainAt(index) > span.to || rows.length >= span.rowsMax) return;
-    rows.push(run.rowAt(index));
+  for (
+    let index = generation.lowerBound(span.from, span.fromSub);
+    index < generation.length;
+    index++
+  ) {
+    if (generation.mainAt(index) > span.to || rows.length >= span.rowsMax) return;
+    rows.push(generation.rowAt(index));
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Checks that no revision is missing, at a start and when watchers read history: every transaction
- * that changed something took the next main revision and left a row, and compaction only removes
- * rows at or below its floor. So above the floor no main revision is left out.
+ * Detects missing revisions, at startup and when watchers read history. Every txn that changes
+ * something takes the next main revision and writes a row, and compaction removes only rows at or
+ * below the compact revision. Above it, main revisions are therefore contiguous.
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -11,12 +11,12 @@ import { REVISION_EMPTY } from '../revision-state.ts';
 export class RevisionGaps {
   #last: Revision;
 
-  /** `floor`: the higher of scheduledCompactRev and finishedCompactRev, undefined without both. */
-  constructor(floor: Revision | undefined) {
-    this.#last = Math.max(floor ?? 0, REVISION_EMPTY);
+  /** `compactRev`: the higher of scheduledCompactRev and finishedCompactRev, if either is set. */
+  constructor(compactRev: Revision | undefined) {
+    this.#last = Math.max(compactRev ?? 0, REVISION_EMPTY);
   }
 
-  /** Takes the rows of bucket `key` in order; throws BACKEND_CORRUPT at a gap above the floor. */
+  /** Call for each row in order. Throws BACKEND_CORRUPT at a gap above the compact revision. */
   accept(main: Revision): void {
     if (main <= this.#last) return;
     if (main !== this.#last + 1) {

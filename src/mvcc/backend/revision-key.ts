@@ -1,6 +1,6 @@
 /**
- * Keys of bucket `key`: 8-byte big-endian main revision, `_`, 8-byte big-endian sub revision;
- * a tombstone has a `t` behind it. Byte order is revision order.
+ * Keys of bucket `key`: 8-byte big-endian main revision, `_`, 8-byte big-endian sub revision; a
+ * tombstone has a trailing `t`. Byte order is revision order.
  */
 import { assert } from '../../base/assert.ts';
 import { readU64Be, writeU64Be } from '../../base/bytes.ts';
@@ -8,7 +8,7 @@ import type { Revision } from '../../base/ids.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 import { SUBS_MAX } from '../index/revision-tag.ts';
 
-/** Length of the key of a put; that of a tombstone is one more. */
+/** Length of a put's revision key. A tombstone's is one byte longer. */
 export const REVISION_KEY_BYTES = 17;
 
 const SEPARATOR = 0x5f;
@@ -40,7 +40,7 @@ export function writeRevisionKey(target: Uint8Array, main: Revision, sub: number
   if (target.length > REVISION_KEY_BYTES) target[REVISION_KEY_BYTES] = TOMBSTONE_MARK;
 }
 
-/** Reads a key back from disk; anything else than what is described above is BACKEND_CORRUPT. */
+/** Decodes a revision key from disk. Throws BACKEND_CORRUPT if it is malformed. */
 export function readRevisionKey(key: Uint8Array): RevisionKey {
   const tombstone = key.length === REVISION_KEY_BYTES + 1;
   const main = key.length < REVISION_KEY_BYTES ? -1 : readU64Be(key, 0);

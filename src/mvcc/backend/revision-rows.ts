@@ -1,9 +1,9 @@
 /**
- * A run of rows of bucket `key` in memory, ascending by (main, sub): columns in typed arrays and
- * values in byte slabs, so that a row costs no object until it is read.
+ * An in-memory sequence of rows of bucket `key`, ascending by (main, sub). Columns are typed arrays
+ * and values are stored in slabs, so no object is allocated for a row until it is read.
  *
- * Rows are only ever added, and neither columns nor slabs are reused for other rows. So who
- * remembers `length` holds an immutable state of the run, and views of a value stay valid.
+ * It is append-only, and neither columns nor slabs are reused. The first `length` rows are
+ * therefore an immutable snapshot, and views of values stay valid.
  */
 import { assert, defined } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -19,8 +19,8 @@ const SLAB_BYTES_INITIAL = 1024;
 const SLAB_BYTES_MAX = 1024 * 1024;
 /** Bytes of the six columns for one row. */
 const ROW_BYTES = 8 + 4 + 1 + 4 + 4 + 4;
-/** Rough size of the objects of one run, beside columns and slabs. */
-const RUN_BYTES = 1024;
+/** Approximate object overhead of one instance, excluding columns and slabs. */
+const OVERHEAD_BYTES = 1024;
 
 class Columns {
   readonly mains: Float64Array;
@@ -53,7 +53,7 @@ export class RevisionRows {
 
   readonly #slabs: Uint8Array[] = [];
   #slabBytes = 0;
-  /** Bytes taken in the last slab. */
+  /** Bytes used in the last slab. */
   #slabUsed = 0;
 
   get length(): number {
@@ -62,7 +62,7 @@ export class RevisionRows {
 
   /** Bytes held, capacity included. */
   get bytesUsed(): number {
-    return RUN_BYTES + this.#capacity * ROW_BYTES + this.#slabBytes;
+    return OVERHEAD_BYTES + this.#capacity * ROW_BYTES + this.#slabBytes;
   }
 
   /** Main revision of the row at `index`, in [0, length). */
@@ -71,13 +71,13 @@ export class RevisionRows {
     return this.#pageOf(index).mains[index & ROW_MASK] as number;
   }
 
-  /** Adds a row greater than all before it; copies `kv`, unless that `lasts` as it is. */
-  append(row: HistoryRow, lasts = false): void {
+  /** Appends a row, in ascending order. Copies `kv` unless it `isImmutable`. */
+  append(row: HistoryRow, isImmutable = false): void {
     const index = this.#length;
     assert(index === 0 || this.#compare(index - 1, row.main, row.sub) < 0, 'rows must ascend');
     if (index === this.#capacity) this.#growColumns();
-    if (lasts) this.#addSlab(row.kv);
-    else this.#slabWithRoomFor(row.kv.length).set(row.kv, this.#slabUsed);
+    if (isImmutable) this.#addSlab(row.kv);
+    else this.#slabFor(row.kv.length).set(row.kv, this.#slabUsed);
     const page = this.#pageOf(index);
     const at = index & ROW_MASK;
     page.mains[at] = row.main;
@@ -134,7 +134,7 @@ export class RevisionRows {
     return (mains[at] as number) - main || (subs[at] as number) - sub;
   }
 
-  #slabWithRoomFor(bytes: number): Uint8Array {
+  #slabFor(bytes: number): Uint8Array {
     const last = this.#slabs.at(-1);
     if (last !== undefined && this.#slabUsed + bytes <= last.length) return last;
     const doubled = last === undefined ? SLAB_BYTES_INITIAL : last.length * 2;

@@ -5,8 +5,8 @@ const KEY_TAG = 0x0a;
 const ONE_BYTE_LENGTH_MAX = 0x7f;
 
 /**
- * The key in an encoded KeyValue; a view. A short key is cut out without decoding the rest, as
- * scans over many rows ask for no more. Throws WireError.
+ * A view of the key in an encoded KeyValue. A short key is extracted without decoding the other
+ * fields, which scans over many rows do not need. Throws WireError.
  */
 export function storedKey(kv: Uint8Array): Uint8Array {
   const tag = kv[0];

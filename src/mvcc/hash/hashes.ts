@@ -1,20 +1,20 @@
 /**
- * The hashes of the store: of any readable revision on request, and of what each compaction saw,
- * which members compare with one another long after the rows are gone.
+ * The store's KV hashes: computed on request for any readable revision, and recorded during each
+ * compaction, so that members can compare them after the rows are gone.
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
 import { MvccError, type OrMvccError } from '../errors.ts';
-import { type RevisionState, unreadable } from '../revision-state.ts';
+import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
 import { KeptRows } from './kept-rows.ts';
 import { type HashSpan, type KeyRow, KvHash } from './kv-hash.ts';
 import { scanRows } from './row-scan.ts';
 import { hashState } from './state-hash.ts';
 
-/** Most hashes of compactions that are remembered; one more takes the place of the oldest. */
+/** Maximum number of stored compaction hashes. The oldest is evicted first. */
 export const COMPACTION_HASHES_MAX = 10;
-/** Most requests for a hash under way, one of them worked on; more are refused. */
+/** Maximum number of queued or running hash requests. Further requests are rejected. */
 export const HASH_REQUESTS_MAX = 16;
 
 /** The hash of a span of revisions. */
@@ -42,12 +42,12 @@ export class Hashes {
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   /** Hashes of the last compactions, by ascending revision. */
-  readonly #remembered: LocalHash[] = [];
-  /** Scans that are going on. */
+  readonly #compactionHashes: LocalHash[] = [];
+  /** Scans in progress. */
   readonly #open = new Set<HashSpan>();
   #requests = 0;
-  /** Resolves when the last request in line has ended. */
-  #line: Promise<unknown> = Promise.resolve();
+  /** Resolves when the last queued request has completed. */
+  #queueTail: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   constructor(ports: StorePorts, revisions: RevisionState) {
@@ -56,27 +56,27 @@ export class Hashes {
   }
 
   /**
-   * The hash as of `revision` (0: the current one): the remembered one of a compaction at exactly
-   * this revision, though it may be compacted by now, else that of a scan in the background.
+   * The hash at `revision` (0: the current revision). Uses the stored hash of a compaction at
+   * exactly that revision, even if it has since been compacted; otherwise scans in the background.
    */
   async atRevision(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    const remembered = this.#remembered.find((hash) => hash.revision === revision);
-    if (remembered === undefined) return this.byScan(revision);
-    return { ...remembered, currentRevision: this.#revisions.current };
+    const stored = this.#compactionHashes.find((hash) => hash.revision === revision);
+    if (stored === undefined) return this.byScan(revision);
+    return { ...stored, currentRevision: this.#revisions.current };
   }
 
-  /** The hash of the rows that are stored now, even if a compaction's hash is remembered. */
+  /** Hashes the rows as they are now, even if a compaction hash is stored for `revision`. */
   async byScan(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    return this.#refusal(revision) ?? this.#inLine(() => this.#hashAt(revision));
+    return this.#checkRevision(revision) ?? this.#enqueue(() => this.#hashAt(revision));
   }
 
-  /** The hash of all buckets, everything applied by now included. */
+  /** The hash of all buckets, including everything applied so far. */
   async ofState(): Promise<OrMvccError<number>> {
-    return this.#inLine(async () => {
+    return this.#enqueue(async () => {
       await this.#ports.buffer.flush();
       const view = this.#ports.backend.view();
       try {
-        return (await hashState(this.#ports, view, this.#goesOn)) ?? closing();
+        return (await hashState(this.#ports, view, this.#shouldContinue)) ?? closing();
       } finally {
         await view.close();
       }
@@ -84,39 +84,39 @@ export class Hashes {
   }
 
   /** Hashes of the last compactions, by ascending revision. */
-  get remembered(): readonly LocalHash[] {
-    return this.#remembered;
+  get compactionHashes(): readonly LocalHash[] {
+    return this.#compactionHashes;
   }
 
-  remember(hash: LocalHash): void {
-    this.#remembered.push(hash);
-    if (this.#remembered.length > COMPACTION_HASHES_MAX) this.#remembered.shift();
+  addCompactionHash(hash: LocalHash): void {
+    this.#compactionHashes.push(hash);
+    if (this.#compactionHashes.length > COMPACTION_HASHES_MAX) this.#compactionHashes.shift();
   }
 
-  /** Whether a scan as of a revision below `floor` is going on; no new one can begin. */
-  hasReadBelow(floor: Revision): boolean {
-    for (const { revision } of this.#open) if (revision < floor) return true;
+  /** Whether a scan at a revision below `compactRev` is in progress. No new one can start. */
+  hasReadBelow(compactRev: Revision): boolean {
+    for (const { revision } of this.#open) if (revision < compactRev) return true;
     return false;
   }
 
-  /** Ends requests with MVCC_CLOSED, scans after their slice; resolves when all have ended. */
+  /** Fails all requests with MVCC_CLOSED, a running scan after its slice, and waits for them. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#line;
+    await this.#queueTail;
   }
 
   async #hashAt(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    // Rows that a compaction has removed are then gone from the backend as well.
+    // After the flush, rows that a compaction has deleted are gone from the backend too.
     await this.#ports.buffer.flush();
-    // A compaction may have been applied while the request stood in line.
-    const refusal = this.#refusal(revision);
-    if (refusal !== undefined) return refusal;
+    // A compaction may have been applied while the request was queued.
+    const error = this.#checkRevision(revision);
+    if (error !== undefined) return error;
     const { current, compact } = this.#revisions;
     const span = { compactRevision: compact, revision: revision === 0 ? current : revision };
     const kept = new KeptRows(this.#ports.index, span.revision);
     const hash = new KvHash(span);
-    const isWhole = await this.#scan(span, (row) => hash.add(row, () => kept.isLive(row)));
-    if (!isWhole) return closing();
+    const isComplete = await this.#scan(span, (row) => hash.add(row, () => kept.isLive(row)));
+    if (!isComplete) return closing();
     const { value, isComparable } = hash;
     return { ...span, hash: value, currentRevision: current, isComparable };
   }
@@ -128,7 +128,7 @@ export class Hashes {
     const pinned = this.#ports.buffer.pin();
     this.#open.add(span);
     try {
-      const options = { to: span.revision, goesOn: this.#goesOn, visit };
+      const options = { to: span.revision, shouldContinue: this.#shouldContinue, visit };
       return await scanRows(this.#ports, pinned, options);
     } finally {
       this.#open.delete(span);
@@ -136,35 +136,33 @@ export class Hashes {
     }
   }
 
-  /**
-   * Why `revision` cannot be hashed. Revisions below 0 pass, as in etcd: nothing was written then.
-   */
-  #refusal(revision: Revision): MvccError | undefined {
+  /** The error if `revision` cannot be hashed. As in etcd, negative revisions are accepted. */
+  #checkRevision(revision: Revision): MvccError | undefined {
     if (this.#isClosed) return closing();
-    return revision > 0 ? unreadable(revision, this.#revisions) : undefined;
+    return revision > 0 ? checkReadable(revision, this.#revisions) : undefined;
   }
 
-  /** Runs one request after the other, so that together they take no more of the disk than one. */
-  async #inLine<T>(work: () => Promise<OrMvccError<T>>): Promise<OrMvccError<T>> {
+  /** Runs requests one at a time, to limit their disk load. */
+  async #enqueue<T>(work: () => Promise<OrMvccError<T>>): Promise<OrMvccError<T>> {
     if (this.#requests >= HASH_REQUESTS_MAX) {
       return new MvccError('MVCC_TOO_MANY_READS', 'too many requests for a hash');
     }
     this.#requests++;
-    const result = this.#line.then(() => (this.#isClosed ? closing() : work()));
-    this.#line = result.then(
+    const result = this.#queueTail.then(() => (this.#isClosed ? closing() : work()));
+    this.#queueTail = result.then(
       () => this.#requests--,
       () => this.#requests--,
     );
     return result;
   }
 
-  readonly #goesOn = (): boolean => !this.#isClosed;
+  readonly #shouldContinue = (): boolean => !this.#isClosed;
 
   checkInvariants(): void {
     assert(this.#requests <= HASH_REQUESTS_MAX, 'requests for a hash are bounded');
-    assert(this.#remembered.length <= COMPACTION_HASHES_MAX, 'remembered hashes are bounded');
+    assert(this.#compactionHashes.length <= COMPACTION_HASHES_MAX, 'remembered hashes are bounded');
     let last = -Infinity;
-    for (const { revision } of this.#remembered) {
+    for (const { revision } of this.#compactionHashes) {
       assert(revision > last, 'compactions are remembered in the order of their floors');
       last = revision;
     }

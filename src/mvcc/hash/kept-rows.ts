@@ -1,10 +1,10 @@
 /**
- * Tells which rows a compaction at a revision keeps, by asking the index row by row: a set of them,
- * as etcd builds it, would be an object per key.
+ * Determines which rows a compaction at a revision keeps, by querying the index for each row. etcd
+ * builds a set of them, which here would cost an object per key.
  *
- * The answers stay the same for as long as a scan takes, whatever is written or compacted
- * meanwhile: the index answers for a revision that is written and not below the floor never change,
- * and a compaction above the revision waits until the scan has ended (`hasReadBelow`).
+ * The results are stable during a scan, despite concurrent writes and compactions: index lookups at
+ * a committed, uncompacted revision never change, and a compaction above that revision waits for
+ * the scan (`hasReadBelow`).
  */
 
 import type { Revision } from '../../base/ids.ts';
@@ -18,25 +18,25 @@ export class KeptRows {
   readonly #index: KeyIndex;
   readonly #revision: Revision;
 
-  /** `revision` is neither above the current one nor below the floor. */
+  /** `revision` must be between the compact revision and the current revision, inclusive. */
   constructor(index: KeyIndex, revision: Revision) {
     this.#index = index;
     this.#revision = revision;
   }
 
-  /** Whether the row is what its key holds at the revision; no tombstone is. */
+  /** Whether the row is its key's value at the revision. False for tombstones. */
   isLive(row: KeyRow): boolean {
     if (row.tombstone) return false;
     const key = keyOf(row);
-    // The row that `--bump-revision` leaves: etcd's index has it, ours need not.
+    // The keyless row written by `--bump-revision`. It is in etcd's index, but not in this one.
     if (key.length === 0) return true;
     const slot = this.#index.find(key);
     const at = slot === NO_SLOT ? undefined : this.#index.at(slot, this.#revision);
     return at !== undefined && at.main === row.main && at.sub === row.sub;
   }
 
-  /** Whether a compaction leaves the row on disk: live ones, and tombstones at its very floor. */
-  isLeft(row: KeyRow): boolean {
+  /** Whether a compaction keeps the row: it is live, or a tombstone at exactly the revision. */
+  isKept(row: KeyRow): boolean {
     return (row.tombstone && row.main === this.#revision) || this.isLive(row);
   }
 }

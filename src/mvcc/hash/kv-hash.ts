@@ -1,10 +1,10 @@
 /**
- * etcd's hash of bucket `key` as of one revision: which rows count, and their CRC.
+ * etcd's hash of bucket `key` at one revision: which rows are included, and their CRC.
  *
- * Members must agree on it, however far each has come with removing compacted rows. So of the
- * rows at or below the floor only those count that a compaction at the hashed revision would
- * keep, unless it would keep nothing at all: then each one that is there counts (etcd's rule, so
- * ours). A tombstone exactly at the floor never counts, since members before 3.5.16 remove it.
+ * Members must agree on it regardless of their compaction progress. A row at or below the compact
+ * revision is therefore included only if a compaction at the hashed revision would keep it. As in
+ * etcd, if that compaction would keep nothing, all existing rows are included. A tombstone at
+ * exactly the compact revision is never included, because etcd before 3.5.16 removes it.
  */
 import { assert } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc32c.ts';
@@ -12,9 +12,9 @@ import type { Revision } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { RevisionKey } from '../backend/revision-key.ts';
 
-/** The rows that a hash covers: those up to `revision`, seen from a store with this floor. */
+/** The rows that a hash covers: those up to `revision`, in a store with this compact revision. */
 export interface HashSpan {
-  /** The compaction floor; -1 without a compaction. */
+  /** -1 if the store was never compacted. */
   readonly compactRevision: Revision;
   readonly revision: Revision;
 }
@@ -34,35 +34,35 @@ export class KvHash {
   readonly #span: HashSpan;
   #crc = SEED;
   /**
-   * The CRC with every row below the floor in it, which is the hash when no row at all is kept;
-   * undefined once one is.
+   * The CRC that includes every row below the compact revision. It is the hash if no row is kept,
+   * and becomes undefined at the first kept row.
    */
   #crcOfAll: number | undefined;
 
   constructor(span: HashSpan) {
     this.#span = span;
-    // Without rows below a floor both are the same.
+    // Without a compaction, the two CRCs are equal.
     this.#crcOfAll = span.compactRevision < 0 ? undefined : SEED;
   }
 
   /**
-   * Takes the rows up to the revision, in order. `isKept` says whether a compaction at the
-   * revision would keep this row; it is only asked where the answer matters.
+   * Call for each row up to the revision, in order. `isKept` returns whether a compaction at the
+   * revision would keep the row, and is called only if that affects the hash.
    */
   add(row: KeyRow, isKept: () => boolean): void {
     const { compactRevision, revision } = this.#span;
     assert(row.main <= revision, 'rows above the revision are not hashed');
-    const isBelowFloor = row.main <= compactRevision;
-    const kept = (isBelowFloor || this.#crcOfAll !== undefined) && isKept();
+    const isAtOrBelowCompactRev = row.main <= compactRevision;
+    const kept = (isAtOrBelowCompactRev || this.#crcOfAll !== undefined) && isKept();
     if (kept) this.#crcOfAll = undefined;
     if (row.tombstone && row.main === compactRevision) return;
     if (this.#crcOfAll !== undefined) this.#crcOfAll = withRow(this.#crcOfAll, row);
-    if (kept || !isBelowFloor) this.#crc = withRow(this.#crc, row);
+    if (kept || !isAtOrBelowCompactRev) this.#crc = withRow(this.#crc, row);
   }
 
   /**
-   * Whether members with the same rows must have the same value. They need not while every row
-   * below the floor counts, as some may still have rows that others have removed.
+   * Whether members with the same history must have the same hash. False while all rows below the
+   * compact revision are included, because members remove those at different times.
    */
   get isComparable(): boolean {
     return this.#span.compactRevision < 0 || this.#crcOfAll === undefined;

@@ -1,4 +1,4 @@
-/** All rows of bucket `key` up to a revision, as of one moment, slice by slice. */
+/** Scans a point-in-time view of bucket `key` up to a revision, in slices. */
 import type { Revision } from '../../base/ids.ts';
 import { Bucket } from '../../base/ports/backend.ts';
 import { readRevisionKey, revisionKey } from '../backend/revision-key.ts';
@@ -6,21 +6,21 @@ import type { StorePorts } from '../store-ports.ts';
 import type { PinnedState } from '../write-buffer.ts';
 import type { KeyRow } from './kv-hash.ts';
 
-/** Rows taken in one turn (of large ones fewer come): about a millisecond of work. */
+/** Rows scanned per turn (fewer if they are large): about a millisecond of work. */
 export const SCAN_ROWS = 256;
-/** Revisions of unflushed rows taken in one turn. */
+/** Revisions of unflushed rows scanned per turn. */
 const SCAN_REVISIONS = 128;
 
 export interface RowScanOptions {
-  /** Last revision that is wanted. */
+  /** The last revision to scan. */
   readonly to: Revision;
-  /** Asked once a turn; the scan ends early when it says no. */
-  readonly goesOn: () => boolean;
+  /** Checked once per turn. The scan stops if it returns false. */
+  readonly shouldContinue: () => boolean;
   /** The row's bytes are valid only during the call. */
   readonly visit: (row: KeyRow) => void;
 }
 
-/** Visits the rows that `pinned` shows, in order. False when it ended early. */
+/** Visits the rows of `pinned` in order. Returns false if it was stopped early. */
 export async function scanRows(
   ports: Pick<StorePorts, 'backend' | 'yieldTurn'>,
   pinned: PinnedState,
@@ -32,7 +32,7 @@ export async function scanRows(
 async function scanView(
   { backend, yieldTurn }: Pick<StorePorts, 'backend' | 'yieldTurn'>,
   pinned: PinnedState,
-  { to, goesOn, visit }: RowScanOptions,
+  { to, shouldContinue, visit }: RowScanOptions,
 ): Promise<boolean> {
   const end = Math.min(to + 1, pinned.unflushedFrom);
   if (end <= 0) return true;
@@ -47,7 +47,7 @@ async function scanView(
       const rows = await cursor.next(SCAN_ROWS);
       if (rows.length === 0) return true;
       await yieldTurn();
-      if (!goesOn()) return false;
+      if (!shouldContinue()) return false;
       for (const { key: rowKey, value } of rows) {
         const { main, sub, tombstone } = readRevisionKey(rowKey);
         visit({ main, sub, tombstone, rowKey, value });
@@ -61,11 +61,11 @@ async function scanView(
 async function scanUnflushed(
   { yieldTurn }: Pick<StorePorts, 'yieldTurn'>,
   pinned: PinnedState,
-  { to, goesOn, visit }: RowScanOptions,
+  { to, shouldContinue, visit }: RowScanOptions,
 ): Promise<boolean> {
   for (let from = pinned.unflushedFrom; from <= to; from += SCAN_REVISIONS) {
     await yieldTurn();
-    if (!goesOn()) return false;
+    if (!shouldContinue()) return false;
     for (const row of pinned.unflushed(from, Math.min(to, from + SCAN_REVISIONS - 1))) {
       const rowKey = revisionKey(row.main, row.sub, row.tombstone);
       visit({ ...row, rowKey, value: row.kv });

@@ -1,11 +1,16 @@
-/** The hash of bucket `key` as of one revision, of rows that no store has in its memory. */
+/** Computes the KV hash directly from the rows of bucket `key`, without a running store. */
 import type { Revision } from '../../base/ids.ts';
 import type { BackendRow } from '../../base/ports/backend.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { readRevisionKey } from '../backend/revision-key.ts';
 import type { OrMvccError } from '../errors.ts';
 import { KeyIndex } from '../key-index.ts';
-import { COMPACT_NONE, REVISION_EMPTY, type RevisionState, unreadable } from '../revision-state.ts';
+import {
+  COMPACT_NONE,
+  checkReadable,
+  REVISION_EMPTY,
+  type RevisionState,
+} from '../revision-state.ts';
 import type { RevisionHash } from './hashes.ts';
 import { KeptRows } from './kept-rows.ts';
 import { type HashSpan, KvHash } from './kv-hash.ts';
@@ -18,9 +23,9 @@ export interface HashedRows {
 }
 
 /**
- * The hash that a store with these rows answers for `revision`; 0 means the last one. Goes through
- * the rows twice; with a compaction it holds an index of all keys. Throws BACKEND_CORRUPT and
- * WireError for rows that are not etcd's, and what `rows` throws.
+ * The hash that a store with these rows would return for `revision` (0: the last one). Reads the
+ * rows twice and, if there was a compaction, builds an index of all keys. Throws BACKEND_CORRUPT or
+ * WireError for malformed rows, and propagates errors from `rows`.
  */
 export async function hashRows(
   { rows, compactRevision }: HashedRows,
@@ -30,8 +35,8 @@ export async function hashRows(
   const compact = compactRevision ?? COMPACT_NONE;
   const last = await indexRows(rows(), compact === COMPACT_NONE ? undefined : index);
   const state: RevisionState = { compact, current: Math.max(REVISION_EMPTY, last, compact) };
-  const refusal = revision > 0 ? unreadable(revision, state) : undefined;
-  if (refusal !== undefined) return refusal;
+  const error = revision > 0 ? checkReadable(revision, state) : undefined;
+  if (error !== undefined) return error;
   const span = { compactRevision: compact, revision: revision === 0 ? state.current : revision };
   return { ...span, hash: await hashSpan(rows(), span, new KeptRows(index, span.revision)) };
 }

@@ -10,11 +10,11 @@ import { SCAN_ROWS } from './row-scan.ts';
 /** Rows of bucket `meta` that differ between members with the same state. */
 const SKIPPED_META = [MetaKey.consistentIndex, MetaKey.term, MetaKey.storageVersion];
 
-/** Hashes what `view` shows, in slices; undefined when `goesOn` says no before the end. */
+/** Hashes `view` in slices. Returns undefined if `shouldContinue` stops it early. */
 export async function hashState(
   { backend, yieldTurn }: Pick<StorePorts, 'backend' | 'yieldTurn'>,
   view: BackendView,
-  goesOn: () => boolean,
+  shouldContinue: () => boolean,
 ): Promise<number | undefined> {
   let crc = 0;
   for (const [name, bucket] of NAMED_BUCKETS) {
@@ -25,7 +25,7 @@ export async function hashState(
         const rows = await cursor.next(SCAN_ROWS);
         if (rows.length === 0) break;
         await yieldTurn();
-        if (!goesOn()) return undefined;
+        if (!shouldContinue()) return undefined;
         for (const { key, value } of rows) {
           if (!isSkipped(bucket, key)) crc = crc32c(value, crc32c(key, crc));
         }

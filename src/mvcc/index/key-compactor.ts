@@ -1,27 +1,27 @@
-/** Compaction of one key: which of its revisions are forgotten at a floor. */
+/** Compacts the revisions of one key in the index. */
 import type { Revision } from '../../base/ids.ts';
 import { type HistoryNode, NO_NODE, type RevisionHistory } from './revision-history.ts';
 import { isTombstone, subOf } from './revision-tag.ts';
 import type { Slot } from './slot.ts';
 import { rowOf, type SlotColumns, type SlotPage } from './slot-columns.ts';
 
-export interface ForgottenRevision {
+export interface RemovedRevision {
   readonly main: Revision;
   readonly sub: number;
   readonly tombstone: boolean;
 }
 
 /**
- * The state that a compaction leaves a key in: revisions are left (`kept`), none is (`empty`), or
- * there was more to forget than the budget allowed (`unfinished`).
+ * The result of compacting a key: it still has revisions (`kept`), has none (`empty`), or the
+ * slice's budget ran out (`unfinished`).
  */
 export type Compacted = 'kept' | 'empty' | 'unfinished';
 
 export interface Compaction {
-  readonly floor: Revision;
-  /** Revisions that may still be forgotten in this slice. */
+  readonly compactRev: Revision;
+  /** Revisions that may still be removed in this slice. */
   budget: number;
-  readonly forgot: (revision: ForgottenRevision) => void;
+  readonly removed: (revision: RemovedRevision) => void;
 }
 
 export class KeyCompactor {
@@ -34,14 +34,14 @@ export class KeyCompactor {
   }
 
   /**
-   * Forgets what `compaction` asks for. The newest revision <= floor goes last, so that a key
-   * left unfinished still answers as before for every revision >= floor.
+   * Removes the key's superseded revisions. The newest revision <= compactRev is removed last, so
+   * that lookups at revisions >= compactRev stay correct for an unfinished key.
    */
   compact(slot: Slot, compaction: Compaction): Compacted {
     const page = this.#columns.page(slot);
     const row = rowOf(slot);
     const main = page.modMain(row);
-    if (main > compaction.floor) return this.#forgetBelow(page, row, compaction);
+    if (main > compaction.compactRev) return this.#compactOlder(page, row, compaction);
     let older = page.older(row);
     for (; older !== NO_NODE && compaction.budget > 0; compaction.budget--) {
       this.#report(older, compaction);
@@ -50,16 +50,16 @@ export class KeyCompactor {
     page.setOlder(row, older);
     if (older !== NO_NODE) return 'unfinished';
     const tag = page.modTag(row);
-    if (!isTombstone(tag) || main === compaction.floor) return 'kept';
-    compaction.forgot({ main, sub: subOf(tag), tombstone: true });
+    if (!isTombstone(tag) || main === compaction.compactRev) return 'kept';
+    compaction.removed({ main, sub: subOf(tag), tombstone: true });
     return 'empty';
   }
 
-  /** Forgets revisions of a key whose newest one is above the floor. */
-  #forgetBelow(page: SlotPage, row: number, compaction: Compaction): Compacted {
+  /** Compacts a key whose newest revision is above the compact revision. */
+  #compactOlder(page: SlotPage, row: number, compaction: Compaction): Compacted {
     const history = this.#history;
     const head = page.older(row);
-    const above = history.cutBefore(head, compaction.floor);
+    const above = history.cutBefore(head, compaction.compactRev);
     const newest = above === NO_NODE ? head : history.next(above);
     if (newest === NO_NODE) return 'kept';
     for (; history.next(newest) !== NO_NODE; compaction.budget--) {
@@ -67,7 +67,7 @@ export class KeyCompactor {
       this.#report(history.next(newest), compaction);
       history.dropNext(newest);
     }
-    if (isTombstone(history.tag(newest)) && history.main(newest) < compaction.floor) {
+    if (isTombstone(history.tag(newest)) && history.main(newest) < compaction.compactRev) {
       this.#report(newest, compaction);
       if (above === NO_NODE) page.setOlder(row, history.drop(newest));
       else history.dropNext(above);
@@ -78,6 +78,6 @@ export class KeyCompactor {
   #report(node: HistoryNode, compaction: Compaction): void {
     const tag = this.#history.tag(node);
     const main = this.#history.main(node);
-    compaction.forgot({ main, sub: subOf(tag), tombstone: isTombstone(tag) });
+    compaction.removed({ main, sub: subOf(tag), tombstone: isTombstone(tag) });
   }
 }

@@ -1,12 +1,12 @@
 /**
- * B+tree of slots in the byte order of their keys, with the number of live keys below each
- * child, so that a count or the n-th live key costs O(log n).
+ * B+tree of slots in key order. Inner nodes store the number of live keys under each child, so a
+ * count or finding the n-th live key takes O(log n).
  *
- * Changes act on the place the last `seek` found. Separators are entries of their own in the
- * slabs: cut short, and independent of the keys they were taken from.
+ * Changes apply at the cursor, which `seek` positions. Separators are separate slab entries:
+ * truncated, and independent of the keys they were derived from.
  *
- * Deletion is lazy, by one rule: two neighbouring children of one parent always hold more than
- * MERGE_MAX entries together, and no node but a root leaf is empty.
+ * Deletion is lazy, and maintains the fill invariant: two adjacent siblings together hold more than
+ * MERGE_MAX entries, and only a root leaf may be empty.
  */
 import { assert } from '../../base/assert.ts';
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
@@ -17,7 +17,7 @@ import { InnerNodes, LeafNodes, leafEntry, liveOf, slotOf } from './tree-nodes.t
 
 /** Two neighbours with no more entries than this become one node. */
 const MERGE_MAX = FANOUT / 2;
-/** Levels, leaves included: even nodes a quarter full hold all slots there can be. */
+/** Maximum height, including leaves. Enough for all possible slots even with quarter-full nodes. */
 const HEIGHT_MAX = 12;
 
 export class KeyTree {
@@ -27,11 +27,11 @@ export class KeyTree {
   #root: NodeId;
   /** Levels of inner nodes above the leaves. */
   #height = 0;
-  /** Node and position on each level, leaf first, that the last seek went through. */
+  /** The cursor: the node and position on each level, leaf first. */
   readonly #node: Uint32Array = new Uint32Array(HEIGHT_MAX);
   readonly #at: Uint32Array = new Uint32Array(HEIGHT_MAX);
-  /** Whether the tree still has these places: splits and merges move them. */
-  #isPlaced = false;
+  /** Whether the cursor is valid. Splits and merges invalidate it. */
+  #isCursorValid = false;
 
   constructor(slabs: ByteSlabs, columns: SlotColumns) {
     this.#slabs = slabs;
@@ -48,7 +48,7 @@ export class KeyTree {
     return this.#height === 0 ? this.#leaves.live(this.#root) : this.#inner.live(this.#root);
   }
 
-  /** Goes to `key`, or to where it would be; returns its slot or NO_SLOT. */
+  /** Moves the cursor to `key`, or to its insertion point. Returns its slot or NO_SLOT. */
   seek(key: Uint8Array): Slot {
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
@@ -60,11 +60,11 @@ export class KeyTree {
     const found = this.#leaves.search(node, key);
     this.#node[0] = node;
     this.#at[0] = found >= 0 ? found : ~found;
-    this.#isPlaced = true;
+    this.#isCursorValid = true;
     return found >= 0 ? slotOf(this.#leaves.entry(node, found)) : NO_SLOT;
   }
 
-  /** The slot at the current place, or the next one that has a key; NO_SLOT at the end. */
+  /** The slot at the cursor, or the next one if the cursor is past its leaf; NO_SLOT at the end. */
   current(): Slot {
     if (!this.#settle()) return NO_SLOT;
     return slotOf(this.#leaves.entry(this.#node[0] as NodeId, this.#at[0] as number));
@@ -75,16 +75,16 @@ export class KeyTree {
   }
 
   /**
-   * Goes on to the next place and returns whether `slot` lies there. False also when the tree does
-   * not know its place any more. After false the slot has to be sought.
+   * Advances the cursor and returns whether it is now at `slot`. Also returns false if the cursor
+   * is invalid. After false, the caller must `seek`.
    */
   advanceTo(slot: Slot): boolean {
-    if (!this.#isPlaced) return false;
+    if (!this.#isCursorValid) return false;
     this.advance();
     return this.current() === slot;
   }
 
-  /** Live keys before the current place. */
+  /** Number of live keys before the cursor. */
   rank(): number {
     let rank = this.#leaves.live(this.#node[0] as NodeId, this.#at[0] as number);
     for (let level = 1; level <= this.#height; level++) {
@@ -93,10 +93,10 @@ export class KeyTree {
     return rank;
   }
 
-  /** Live slots in key order, from the one with `rank` live keys before it on, up to `count`. */
+  /** Up to `count` live slots in key order, after skipping the first `rank`. */
   liveSlots(rank: number, count: number): Slot[] {
     const slots: Slot[] = [];
-    if (count > 0) this.#gather(slots, count, { node: this.#root, level: this.#height, rank });
+    if (count > 0) this.#collectLive(slots, count, { node: this.#root, level: this.#height, rank });
     return slots;
   }
 
@@ -110,11 +110,11 @@ export class KeyTree {
     this.#addLive(live ? 1 : -1);
   }
 
-  /** Inserts a slot, whose key the last seek looked for in vain. */
+  /** Inserts a slot at the cursor. The last seek must have been for its key, and have missed. */
   insert(slot: Slot, live: boolean): void {
     let leaf = this.#node[0] as NodeId;
     let at = this.#at[0] as number;
-    this.#isPlaced = false;
+    this.#isCursorValid = false;
     if (live) this.#addLive(1);
     if (this.#leaves.count(leaf) < FANOUT) {
       this.#leaves.insert(leaf, at, leafEntry(slot, live));
@@ -143,7 +143,7 @@ export class KeyTree {
       this.#at[level] = this.#inner.count(last) - 1;
       last = this.#inner.child(last, this.#at[level] as number);
     }
-    this.#isPlaced = false;
+    this.#isCursorValid = false;
     const leaf = this.#leaves.count(last) === 0 ? last : this.#leaves.allocate();
     this.#leaves.fill(leaf, entries);
     if (leaf === last) return;
@@ -157,9 +157,9 @@ export class KeyTree {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
     assert(liveOf(this.#leaves.entry(leaf, at)) === 0, 'tree: only dead keys are removed');
-    this.#isPlaced = false;
+    this.#isCursorValid = false;
     this.#leaves.remove(leaf, at);
-    for (let level = 0; level < this.#height && this.#shrank(level); level++);
+    for (let level = 0; level < this.#height && this.#rebalance(level); level++);
     while (this.#height > 0 && this.#inner.count(this.#root) === 1) {
       const only = this.#inner.child(this.#root, 0);
       this.#inner.free(this.#root);
@@ -168,7 +168,7 @@ export class KeyTree {
     }
   }
 
-  /** Follows a separator that the slabs have moved. */
+  /** Updates the reference to a separator that the slabs have relocated. */
   separatorMoved(owner: number, from: SlabRef, to: SlabRef): void {
     this.#inner.separatorMoved(owner, from, to);
   }
@@ -192,7 +192,7 @@ export class KeyTree {
     assert(this.#height === 0 || this.#inner.count(this.#root) > 1, 'tree: the root branches');
   }
 
-  /** Moves to the next leaf when the current place is behind the last entry of one. */
+  /** Moves the cursor to the next leaf if it is past the last entry of the current one. */
   #settle(): boolean {
     if ((this.#at[0] as number) < this.#leaves.count(this.#node[0] as NodeId)) return true;
     let level = 1;
@@ -211,8 +211,12 @@ export class KeyTree {
     return true;
   }
 
-  /** Adds the live slots below a node, but for the first `rank` of them. */
-  #gather(slots: Slot[], count: number, from: { node: NodeId; level: number; rank: number }): void {
+  /** Collects the live slots under a node, skipping the first `rank`. */
+  #collectLive(
+    slots: Slot[],
+    count: number,
+    from: { node: NodeId; level: number; rank: number },
+  ): void {
     let skip = from.rank;
     if (from.level === 0) {
       const entries = this.#leaves.count(from.node);
@@ -227,7 +231,7 @@ export class KeyTree {
       const live = this.#inner.liveAt(from.node, at);
       if (skip < live) {
         const node = this.#inner.child(from.node, at);
-        this.#gather(slots, count, { node, level: from.level - 1, rank: Math.max(skip, 0) });
+        this.#collectLive(slots, count, { node, level: from.level - 1, rank: Math.max(skip, 0) });
       }
       skip -= live;
     }
@@ -240,8 +244,8 @@ export class KeyTree {
   }
 
   /**
-   * Where to split the full node of a level. Keys that arrive in ascending order leave full
-   * nodes behind: a new last entry, with no neighbour to the right, goes into a node of its own.
+   * The split point for the full node on `level`. A new rightmost entry gets a node of its own, so
+   * that ascending inserts produce full nodes.
    */
   #splitAt(level: number): number {
     const newAt = (this.#at[level] as number) + (level === 0 ? 0 : 1);
@@ -260,7 +264,9 @@ export class KeyTree {
     return this.#slabs.store(0, this.#slabs.copy(above, length));
   }
 
-  /** Adds a child behind the place on a level; its live keys are counted there so far. */
+  /**
+   * Inserts a child after the cursor on `level`, and moves its live count out of its left sibling.
+   */
   #addChild(level: number, below: { separator: SlabRef; child: NodeId; live: number }): void {
     if (level > this.#height) {
       this.#growRoot(below);
@@ -294,8 +300,8 @@ export class KeyTree {
     assert(this.#height < HEIGHT_MAX, 'tree: within its greatest height');
   }
 
-  /** Restores the rule on a level after its node lost an entry; true when the parent lost one. */
-  #shrank(level: number): boolean {
+  /** Restores the fill invariant on `level` after a removal. True if the parent lost an entry. */
+  #rebalance(level: number): boolean {
     const nodes = level === 0 ? this.#leaves : this.#inner;
     const node = this.#node[level] as NodeId;
     const parent = this.#node[level + 1] as NodeId;
@@ -307,14 +313,14 @@ export class KeyTree {
     }
     const siblings = this.#inner.count(parent);
     for (;;) {
-      if (at > 0 && this.#areSmall(level, parent, at)) this.#merge(level, parent, --at);
-      else if (this.#areSmall(level, parent, at + 1)) this.#merge(level, parent, at);
+      if (at > 0 && this.#shouldMerge(level, parent, at)) this.#merge(level, parent, --at);
+      else if (this.#shouldMerge(level, parent, at + 1)) this.#merge(level, parent, at);
       else return this.#inner.count(parent) < siblings;
     }
   }
 
   /** True when the child at `at` exists and, with the one before it, must become one node. */
-  #areSmall(level: number, parent: NodeId, at: number): boolean {
+  #shouldMerge(level: number, parent: NodeId, at: number): boolean {
     if (at >= this.#inner.count(parent)) return false;
     const nodes = level === 0 ? this.#leaves : this.#inner;
     const left = nodes.count(this.#inner.child(parent, at - 1));
@@ -349,7 +355,7 @@ export class KeyTree {
     this.#inner.refresh(left);
     this.#inner.free(right);
     // The children on both sides of the seam had no common parent before.
-    if (this.#areSmall(level - 1, left, seam)) this.#merge(level - 1, left, seam - 1);
+    if (this.#shouldMerge(level - 1, left, seam)) this.#merge(level - 1, left, seam - 1);
   }
 
   /** Checks the nodes from `node` down, whose keys are in [low, high). Returns its live keys. */
@@ -378,7 +384,7 @@ export class KeyTree {
       const high = at + 1 === count ? span.high : this.#slabs.view(this.#inner.entry(node, at + 1));
       const live = this.#check(this.#inner.child(node, at), level - 1, { low, high }, seen);
       assert(live === this.#inner.liveAt(node, at), 'tree: live counts add up');
-      const small = at > 0 && this.#areSmall(level - 1, node, at);
+      const small = at > 0 && this.#shouldMerge(level - 1, node, at);
       assert(!small, 'tree: small neighbours are merged');
     }
     return this.#inner.live(node);

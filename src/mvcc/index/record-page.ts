@@ -1,11 +1,11 @@
 /**
- * A page of records of one size, each with its numbers side by side: reaching a random record waits
- * for memory once, where columns in arrays of their own would cost a wait each.
+ * A page of fixed-size records whose fields are contiguous. Random access then costs one CPU cache
+ * miss per record, where a separate array per column would cost one per field.
  */
 export class RecordPage {
   /** The page as 64-bit numbers, for the first fields of each record. */
   protected readonly numbers: Float64Array;
-  /** The page as 32-bit words, for the fields of each record behind its numbers. */
+  /** The page as 32-bit words, for the fields that follow the 64-bit ones. */
   protected readonly words: Uint32Array;
 
   /** `recordBytes` is a multiple of 8. */

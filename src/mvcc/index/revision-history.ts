@@ -60,7 +60,7 @@ class HistoryPage extends RecordPage {
     this.words[row * NODE_WORDS + 4] = node;
   }
 
-  /** Nodes from here to the end of the list when this one was pushed; steers where jumps go. */
+  /** The list's length when this node was pushed. Determines the jump targets. */
   depth(row: number): number {
     return this.words[row * NODE_WORDS + 5] as number;
   }
@@ -125,8 +125,8 @@ export class RevisionHistory {
   }
 
   /**
-   * The oldest node with main > `revision`, or NO_NODE, after undoing every jump across the
-   * place behind it. Nodes behind it may be unlinked from then on.
+   * Returns the oldest node with main > `revision`, or NO_NODE, and clears every jump to a node
+   * after it. The nodes after it may then be unlinked.
    */
   cutBefore(head: HistoryNode, revision: Revision): HistoryNode {
     let last = NO_NODE;
@@ -145,7 +145,7 @@ export class RevisionHistory {
     return last;
   }
 
-  /** Unlinks and frees the node behind `node`, over which no jump leads. */
+  /** Unlinks and frees the successor of `node`. No jump may cross it. */
   dropNext(node: HistoryNode): void {
     const page = this.#page(node);
     page.setNext(node & ROW_MASK, this.drop(page.next(node & ROW_MASK)));
@@ -177,7 +177,7 @@ export class RevisionHistory {
       const jump = this.#jump(node);
       if (jump !== NO_NODE) {
         const outer = open.at(-1);
-        assert(outer === undefined || !this.#isBehind(outer, jump), 'history: jumps nest');
+        assert(outer === undefined || !this.#isAfter(outer, jump), 'history: jumps nest');
         open.push(jump);
       }
       length++;
@@ -187,7 +187,7 @@ export class RevisionHistory {
   }
 
   /** True when `node` comes after `mark` in the list of `mark`. */
-  #isBehind(mark: HistoryNode, node: HistoryNode): boolean {
+  #isAfter(mark: HistoryNode, node: HistoryNode): boolean {
     if (mark === node) return false;
     const order = this.main(node) - this.main(mark);
     return order < 0 || (order === 0 && this.tag(node) < this.tag(mark));

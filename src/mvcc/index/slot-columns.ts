@@ -18,7 +18,7 @@ const SLOT_WORDS = SLOT_BYTES / 4;
 /** The end of a chain of slots. */
 export const NO_NEXT = 0xffff_ffff;
 
-/** A run of slots; its methods take what {@link rowOf} gives for one of them. */
+/** A page of slots. Its methods take the row number from {@link rowOf}. */
 export class SlotPage extends RecordPage {
   constructor() {
     super(PAGE_SLOTS, SLOT_BYTES);

@@ -13,11 +13,11 @@ import { NO_NEXT, rowOf, type SlotColumns } from './slot-columns.ts';
 const PAGE_SHIFT = 12;
 const PAGE_BUCKETS = 2 ** PAGE_SHIFT;
 /**
- * Most slots of a chain that a look-up tries; beyond, the tree is asked. Somebody may choose keys
- * that all have one hash.
+ * Maximum chain length that a lookup follows before it falls back to the tree. This bounds the cost
+ * of hash flooding.
  */
 const PROBES_MAX = 16;
-/** Bytes that are hashed of a longer key: its last ones, in which neighbours differ. */
+/** Only this many trailing bytes of a key are hashed. Similar keys usually differ at the end. */
 const HASHED_BYTES_MAX = 256;
 
 export class SlotTable {
@@ -28,7 +28,7 @@ export class SlotTable {
   /** Buckets in use: at least `#half`, less than twice as many. */
   #buckets = 1;
   /**
-   * A power of two: hashes count modulo this or, where that bucket is in use, modulo the double.
+   * A power of two. A hash is reduced modulo twice this if that bucket exists, else modulo this.
    */
   #half = 1;
   #size = 0;
@@ -42,9 +42,7 @@ export class SlotTable {
     return this.#heads.length * PAGE_BUCKETS * 4;
   }
 
-  /**
-   * The slot of `key`, NO_SLOT when none has it, undefined when that would take too long to say.
-   */
+  /** The slot of `key`; NO_SLOT if it is absent; undefined if the chain exceeds PROBES_MAX. */
   find(key: Uint8Array): Slot | undefined {
     const hash = hashOf(key);
     let slot = this.#head(this.#bucketOf(hash));
@@ -110,7 +108,7 @@ export class SlotTable {
     assert(size === this.#size, 'table: slots are counted');
   }
 
-  /** Adds a bucket, to which one of the others gives about half of its slots. */
+  /** Adds a bucket by splitting an existing one. */
   #split(): void {
     const added = this.#buckets;
     if (added === this.#heads.length * PAGE_BUCKETS) this.#heads.push(newPage());

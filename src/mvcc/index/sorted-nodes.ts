@@ -1,10 +1,10 @@
 /**
- * Storage of tree nodes: runs of up to {@link FANOUT} entries in key order, in pages of typed
+ * Storage for tree nodes: up to {@link FANOUT} entries each, in key order, in pages of typed
  * arrays.
  *
- * An entry is a 32-bit word that leads to key bytes; the subclass knows how. Beside each entry lies
- * a *word*: the four key bytes behind the prefix that all entries of the node share (`skip` bytes),
- * so that a search rarely looks at the keys themselves.
+ * An entry is a 32-bit value that the subclass resolves to key bytes. Each entry also has a *word*:
+ * the four key bytes after the node's common prefix (`skip` bytes). A search compares words, and
+ * rarely reads the keys themselves.
  */
 import { assert } from '../../base/assert.ts';
 import { type ByteSlabs, bigEndianWord, type SlabRef } from '../../base/byte-slabs.ts';
@@ -103,8 +103,8 @@ export abstract class SortedNodes<Page extends NodePage> {
     const word = bigEndianWord(key, skip, key.length);
     const first = this.#firstKeyed;
     const count = page.count[rowOf(node)] as number;
-    // That the key has the common prefix, too, is checked late: against the entry that is
-    // looked at anyway, if there is one.
+    // Whether the key has the node's common prefix is checked lazily, if possible against an entry
+    // that has to be read anyway.
     let isPrefixed = skip === 0 || count <= first;
     let low = first;
     let high = count;
@@ -149,7 +149,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     page.count[rowOf(node)] = count - 1;
   }
 
-  /** Moves the entries of `from` that start at `at` behind those of `to`. */
+  /** Moves the entries of `from`, starting at `at`, to the end of `to`. */
   moveTail(from: NodeId, at: number, to: NodeId): void {
     const source = this.page(from);
     const target = this.page(to);
@@ -213,7 +213,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     target.page.entry.set(source.entry.subarray(from, from + count), target.at);
   }
 
-  /** Sets the word of a new entry. One between two others shares their prefix for certain. */
+  /** Sets the word of a new entry. Only a new first or last entry can shorten the common prefix. */
   #setWord(node: NodeId, at: number, entry: number): void {
     const page = this.page(node);
     const first = this.#firstKeyed;

@@ -129,12 +129,12 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     this.page(node).live[baseOf(node) + at] = below.live;
   }
 
-  /** Makes the node the owner of a separator that lies, or is about to lie, in it. */
+  /** Makes `node` the owner of a separator that is, or is about to be, stored in it. */
   #adopt(node: NodeId, separator: SlabRef): void {
     this.slabs.setOwner(separator, separatorOwner(node));
   }
 
-  /** Follows a separator that the slabs have moved. */
+  /** Updates the reference to a separator that the slabs have relocated. */
   separatorMoved(owner: number, from: SlabRef, to: SlabRef): void {
     const node = ownerNumber(owner);
     for (let at = 1; at < this.count(node); at++) {

@@ -2,13 +2,13 @@
 import { assert } from '../../base/assert.ts';
 
 /**
- * Bytes that unfinished ranges may hold together by default, with what they are about to fetch. At
- * the bound they pause between slices, all but the oldest: that one goes on, so that there is always
- * progress (and a single larger range is answered at all).
+ * Default memory budget for all ranges in progress, including what they are about to fetch. At the
+ * limit, all but the oldest pause between slices. The oldest continues, which guarantees progress
+ * and lets a range that exceeds the budget complete.
  */
 export const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
 
-/** Most unfinished ranges; one more is refused with MVCC_TOO_MANY_READS. */
+/** Maximum number of ranges in progress. Further ones are rejected with MVCC_TOO_MANY_READS. */
 export const RANGES_MAX = 10_000;
 
 /** One unfinished range. */
@@ -78,7 +78,9 @@ export class RangeBudget {
     ticket.bytes = bytes;
   }
 
-  /** Resumes the range if it waits. Its bytes count at once, so that no other sees them as free. */
+  /**
+   * Resumes the range if it is waiting. Its bytes are charged first, so no other range takes them.
+   */
   #grant(ticket: RangeTicket): void {
     const reservation = this.#waiting.get(ticket);
     if (reservation === undefined) return;

@@ -3,7 +3,7 @@ import { compareBytes } from '../../base/bytes.ts';
 import { sortInSlices } from '../../base/sliced-sort.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../pb/index.ts';
 
-/** Whether rows fetched in key order need no further sort to be cut at the limit. */
+/** Whether the limit can be applied to rows in key order, without sorting first. */
 export function isKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return (
     sortOrder === SortOrder.NONE ||
@@ -11,7 +11,7 @@ export function isKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   );
 }
 
-/** Whether the answer may have its rows in another order than that of their keys. */
+/** Whether the response's rows may be in an order other than ascending by key. */
 export function needsSort({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortTarget !== SortTarget.KEY || sortOrder === SortOrder.DESCEND;
 }
@@ -39,9 +39,9 @@ function isWithin(revision: number, min: number, max: number): boolean {
 }
 
 /**
- * Sorts rows that come in key order; a target other than the key with order NONE ascends. Equal
- * rows keep key order (etcd's sort is not stable; on up to 12 rows it agrees).
- * Each step of the generator is one slice of work.
+ * Sorts rows that are in key order. Order NONE with a target other than the key means ascending.
+ * The sort is stable (etcd's is not, but gives the same result for up to 12 rows). Each step of the
+ * generator is one slice of work.
  */
 export function* sortRows(
   rows: Uint8Array[],

@@ -1,4 +1,4 @@
-/** Runs ranges: at once when memory has everything, else in slices off the main thread. */
+/** Serves ranges: synchronously if all rows are in memory, else in slices with async disk reads. */
 import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
@@ -10,17 +10,19 @@ import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
 import type { TxnSlice } from '../txn/txn-slice.ts';
 import type { PinnedState } from '../write-buffer.ts';
-import type { RangeAnswer } from './range-answer.ts';
 import { RangeBudget, type RangeTicket } from './range-budget.ts';
+import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
 
-/** Rows of the first fetch of a range. Later ones grow as long as they stay small in bytes. */
+/** Rows in a range's first fetch. Later fetches double while their size in bytes stays small. */
 const FETCH_ROWS_FIRST = 16;
 /** Reads of a single key that may be in progress beyond the budget, so that no list delays them. */
 const POINT_READS_AHEAD = 32;
 
-/** A range that reads at most so many rows is a _page_. It does not wait for the memory of lists. */
+/**
+ * A range of at most this many rows is a _page_. Pages have a budget separate from larger lists.
+ */
 export const PAGE_ROWS_MAX = 1024;
 /** The part of the budget that is for pages. */
 const PAGES_FRACTION = 1 / 4;
@@ -41,8 +43,10 @@ export interface RangeReaderParts {
   readonly slices: SliceRunner;
 }
 
-/** At once if memory has everything, and the response need not wait. */
-export type RangeResult = OrMvccError<RangeAnswer> | Promise<OrMvccError<RangeAnswer>>;
+/** Synchronous if all rows are in memory and there is no backpressure. */
+export type RangeResult =
+  | OrMvccError<EncodedRangeResponse>
+  | Promise<OrMvccError<EncodedRangeResponse>>;
 
 export class RangeReader {
   readonly #ports: StorePorts;
@@ -78,7 +82,7 @@ export class RangeReader {
       : this.#ports.responses?.spool?.();
   }
 
-  /** Reads the state of this turn. Rejects with BackendError when the disk fails. */
+  /** Reads the store as of this call. Rejects with BackendError if the disk fails. */
   read(query: RangeQuery): RangeResult {
     const scan = new RangeScan(this.#sources, query);
     scan.collect(this.#ports.buffer, true);
@@ -95,19 +99,19 @@ export class RangeReader {
     }
     if (isPoint && this.#pointReads < POINT_READS_AHEAD) {
       this.#pointReads++;
-      return this.#readOn(scan, query, { budget, ticket }).finally(() => this.#pointReads--);
+      return this.#continueRead(scan, query, { budget, ticket }).finally(() => this.#pointReads--);
     }
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
-    if (budget.hasRoom && !isCostlyWait) return this.#readOn(scan, query, { budget, ticket });
+    if (budget.hasRoom && !isCostlyWait) return this.#continueRead(scan, query, { budget, ticket });
     // A range must not hold memory during a long wait, so this one starts from scratch after it.
-    return this.#readOn(new RangeScan(this.#sources, query), query, { budget, ticket });
+    return this.#continueRead(new RangeScan(this.#sources, query), query, { budget, ticket });
   }
 
   /**
    * Reads a range for apply, in the slices of its txn; blocks on each value that is not in memory.
    * Nothing is pinned: no write or new compaction comes between the slices.
    */
-  *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<RangeAnswer> {
+  *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<EncodedRangeResponse> {
     // A txn reads its own writes, so the index is never ahead of it.
     const revisions = { ...this.#revisions, isIndexAhead: false };
     const scan = new RangeScan({ ...this.#sources, revisions }, query);
@@ -125,9 +129,9 @@ export class RangeReader {
       scan.offerRows();
       yield* slice.pause();
     }
-    const answer = yield* slice.run(scan.respond());
-    slice.add(answer.count, scan.bytes);
-    return answer;
+    const response = yield* slice.run(scan.respond());
+    slice.add(response.count, scan.bytes);
+    return response;
   }
 
   /**
@@ -151,23 +155,23 @@ export class RangeReader {
     return this.#pages.bytes + this.#lists.bytes;
   }
 
-  /** Whether a range that reads below `floor` is in progress. Once none is, none can begin. */
-  hasReadBelow(floor: Revision): boolean {
-    for (const { revision } of this.#open) if (revision < floor) return true;
+  /** Whether a range that reads below `compactRev` is in progress. Once none is, none can begin. */
+  hasReadBelow(compactRev: Revision): boolean {
+    for (const { revision } of this.#open) if (revision < compactRev) return true;
     return false;
   }
 
-  /** Resolves when no range is going on. */
+  /** Resolves when no range is in progress. */
   async ended(): Promise<void> {
     this.#isEnding = true;
     while (this.#open.size > 0) await this.#ports.yieldTurn();
   }
 
-  async #readOn(
+  async #continueRead(
     scan: RangeScan,
     query: RangeQuery,
     { budget, ticket }: Pick<OpenRead, 'budget' | 'ticket'>,
-  ): Promise<OrMvccError<RangeAnswer>> {
+  ): Promise<OrMvccError<EncodedRangeResponse>> {
     this.#open.add(query);
     const pinned = this.#ports.buffer.pin();
     const nextSlice = this.#slices.join();
@@ -187,14 +191,14 @@ export class RangeReader {
         else budget.hold(ticket, scan.bytesHeld);
       }
       if (isCancelled(query)) return cancelled();
-      const answer = await runInTurns(scan.respond(), nextSlice);
-      // It keeps its ticket meanwhile, so that further ranges wait too.
+      const response = await runInTurns(scan.respond(), nextSlice);
+      // The range keeps its ticket while it waits, so that backpressure reaches further ranges.
       if (query.spool?.written !== undefined) await query.spool.written;
       if (this.#mustWait(scan, query)) {
         const isAbandoned = (): boolean => isCancelled(query) || this.#isEnding;
         await this.#ports.responses?.wait(scan.bytesHeld, isAbandoned);
       }
-      return answer;
+      return response;
     } finally {
       closeUnwantedSpool(query);
       budget.leave(ticket);
@@ -210,13 +214,13 @@ export class RangeReader {
   }
 
   /**
-   * Fetches in steps that grow while they stay small, since nobody knows how long values are. Leaves
-   * the slice unsettled if the caller is cancelled.
+   * Fetches the slice's misses. Value sizes are unknown, so batches start small and double while
+   * they stay small in bytes. Leaves the slice unsettled if the caller is cancelled.
    */
   async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
     const fetched: Uint8Array[] = [];
     let bytes = 0;
-    // The first fetch was let in before; a range that has just begun must count at once.
+    // The first fetch is already admitted, but a new range must be charged for it immediately.
     budget.hold(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
     for (let rowsMax = FETCH_ROWS_FIRST; fetched.length < scan.misses.length; ) {
       if (bytes > 0) await budget.reserve(ticket, scan.bytesHeld + bytes + SLICE_BYTES_MAX);

@@ -1,7 +1,7 @@
 /**
- * One range on its way through etcd's pipeline: fetch in key order at one revision, filter,
- * sort, cut to the limit, blank values. Works in slices, and knows neither promises nor the
- * backend: the caller brings the values that are not in memory.
+ * Evaluates one range in etcd's order: fetch in key order at one revision, filter, sort, apply the
+ * limit, and strip values for `keys_only`. It works in synchronous slices and never reads the
+ * backend: the caller supplies the values that are not in memory.
  */
 import { assert } from '../../base/assert.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
@@ -20,7 +20,6 @@ import type { Caller } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
-import { RangeAnswer } from './range-answer.ts';
 import {
   hasRevisionFilter,
   isKeyOrder,
@@ -28,23 +27,24 @@ import {
   passesRevisionFilter,
   sortRows,
 } from './range-order.ts';
+import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
 import { valueStart } from './value-field.ts';
 
-/** Bytes of values that one slice takes from memory; the row that reaches it is still taken. */
+/** A slice ends with the row at which its in-memory values reach this size. */
 export const SLICE_BYTES_MAX: number = 1024 * 1024;
 
 /**
- * Values that one slice of a part fetches from the disk. Nobody knows how long they are before
- * that, and a part is not to hold much more than it is asked for.
+ * Values that one slice of a part fetches from disk. Their sizes are unknown in advance, and a part
+ * should not exceed its `bytesMax` by much.
  */
 export const PART_FETCH_ROWS = 16;
 
 /** A part of a range: its first rows in key order, without count and `more`. */
 export interface RangePart {
-  /** Rows to be given at most; one at least, unless the range is empty. */
+  /** Maximum number of rows. At least one is returned, unless the range is empty. */
   readonly rowsMax: number;
-  /** The slice that reaches so many bytes of rows is the last one. */
+  /** The part ends with the slice at which its rows reach this size. */
   readonly bytesMax: number;
   /** Replaces {@link PART_FETCH_ROWS}. */
   readonly fetchRows?: number;
@@ -69,14 +69,14 @@ export interface RangeSources {
   readonly index: KeyIndex;
   readonly values: StoredValues;
   readonly revisions: Readonly<RevisionState>;
-  /** Keys that one slice looks at. */
+  /** Keys visited per slice. */
   readonly sliceKeysMax: number;
 }
 
 /**
- * Use: `collect`, fetch `misses`, `settle`, and again until `isDone`; then the steps of
- * `respond`. Made in the turn whose state it reads. The index may change between slices, as
- * long as no compaction above the scan's revision touches it.
+ * Call `collect`, fetch `misses` and call `settle`, until `isDone`; then run the steps of
+ * `respond`. Construct it in the turn whose state it reads. The index may change between slices,
+ * but must not be compacted above the scan's revision.
  */
 export class RangeScan {
   readonly #index: KeyIndex;
@@ -87,42 +87,39 @@ export class RangeScan {
   readonly rowsMax: number;
   readonly #hasFilter: boolean;
   /**
-   * Whether a row is what the index knows of a key: nobody wants the value, and the sort does not
-   * look at it. As in etcd, such rows have no lease either.
+   * Whether the index has all fields that the response needs: the request is `keys_only`, and not
+   * sorted by value. As in etcd, such rows have no lease either.
    */
-  readonly #isOfIndex: boolean;
+  readonly #isIndexOnly: boolean;
   /** The keys still to be scanned; undefined at the end. */
   #rest: KeyOrSpan | undefined;
   /**
-   * Whether the revision is the store's newest: then the index counts live keys and finds them
-   * alone.
+   * Whether this is a span at the current revision, for which the index can count and list live
+   * keys directly.
    */
   readonly #isNewest: boolean;
-  /** Number of keys in the range at the revision; for a part it means nothing. */
+  /** Number of keys in the range at the revision. Not meaningful for a part. */
   #count = 0;
-  /** Whether keys are counted along the way, so that all of them have to be looked at. */
+  /** Whether the count is computed during the scan, which must then visit every key. */
   readonly #countsKeys: boolean;
   #rowsTaken = 0;
-  /** The rows of the answer. */
+  /** The rows of the response. */
   readonly #rows = new RowPages();
-  /** Whether there are more rows than the limit lets through. */
-  #isCut = false;
-  /** All rows, when they are to be sorted before they are answered. */
+  /** The response's `more`: whether the limit excluded any rows. */
+  #hasMore = false;
+  /** All rows, if they have to be sorted first. */
   readonly #unsorted: Uint8Array[] | undefined;
   #unsortedBytes = 0;
   /** Bytes of rows at which the scan ends. */
   readonly #bytesMax: number;
 
-  /**
-   * Rows of this slice, from the first one on that has to be fetched. The places of rows to be
-   * fetched hold the empty string.
-   */
+  /** This slice's rows, starting at its first miss. Misses have an empty placeholder. */
   #slice: Uint8Array[] = [];
   #sliceBytes = 0;
-  /** Bytes that a row counts for while it is not in memory and its length is not known. */
+  /** The assumed size of a row that has not been fetched yet. */
   readonly #missBytes: number;
   #misses: Miss[] = [];
-  #missPlaces: number[] = [];
+  #missIndexes: number[] = [];
 
   constructor({ index, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
@@ -135,7 +132,7 @@ export class RangeScan {
     this.#missBytes =
       part === undefined ? 0 : SLICE_BYTES_MAX / (part.fetchRows ?? PART_FETCH_ROWS);
     this.#hasFilter = hasRevisionFilter(request);
-    this.#isOfIndex = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
+    this.#isIndexOnly = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
     this.#unsorted = needsSort(request) ? [] : undefined;
     this.#rest = keyOrSpan(request.key, request.rangeEnd);
     const isCurrent = query.revision === query.current && revisions.isIndexAhead !== true;
@@ -153,8 +150,8 @@ export class RangeScan {
   }
 
   /**
-   * Puts of the collected slice whose values were not in memory. If there are some, `settle`
-   * follows.
+   * The revisions in this slice whose values are not in memory. If there are any, fetch them and
+   * call `settle`.
    */
   get misses(): readonly RevisionPair[] {
     return this.#misses;
@@ -165,7 +162,7 @@ export class RangeScan {
     return this.#rows.bytes + this.#unsortedBytes;
   }
 
-  /** Those that stay in memory. */
+  /** Bytes of the rows that remain in memory. */
   get bytesHeld(): number {
     return this.bytes - (this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0);
   }
@@ -176,8 +173,8 @@ export class RangeScan {
   }
 
   /**
-   * Collects the next slice, looking up unflushed rows in `rows`. `isNow`: the store is still
-   * at the revision the scan began at, with no write in between.
+   * Collects the next slice, looking up unflushed rows in `rows`. `isNow` means that there has been
+   * no write since the scan started.
    */
   collect(rows: RowSource, isNow: boolean): void {
     assert(this.#slice.length === 0, 'the slice before is settled');
@@ -189,9 +186,9 @@ export class RangeScan {
     if (this.#misses.length === 0) this.#endSlice();
   }
 
-  /** The part of a row that the answer needs, in bytes that last. */
+  /** The part of a row that the response needs, copied unless it is safe to retain. */
   #copyOf(row: Uint8Array): Uint8Array {
-    if (this.#isOfIndex) return copyBytes(row.subarray(0, valueStart(row)));
+    if (this.#isIndexOnly) return copyBytes(row.subarray(0, valueStart(row)));
     return isLasting(row) ? row : copyBytes(row);
   }
 
@@ -201,7 +198,9 @@ export class RangeScan {
     if (slot !== NO_SLOT) this.#visit(slot, rows);
   }
 
-  /** Newest values: the index finds live keys alone, however many tombstones lie between. */
+  /**
+   * Collects at the current revision, where the index can skip any number of tombstones at once.
+   */
   #collectLive(span: KeySpan, rows: RowSource): void {
     const index = this.#index;
     const wanted = Math.min(this.rowsMax - this.#rowsTaken, this.#sliceKeysMax);
@@ -219,7 +218,7 @@ export class RangeScan {
     }
   }
 
-  /** Values as of an older revision, or of one that has become old since the scan began. */
+  /** Collects at a past revision, including one that was current when the scan started. */
   #collectHistory(span: KeySpan, rows: RowSource): void {
     let next: Uint8Array | undefined = span.start;
     let keysLeft = this.#sliceKeysMax;
@@ -232,7 +231,7 @@ export class RangeScan {
     if (next !== undefined && this.#wantsKeys) this.#continueFrom(next, span);
   }
 
-  /** Visits up to `keysMax` keys or until the slice is full; returns the key to go on from. */
+  /** Visits up to `keysMax` keys or until the slice is full; returns the key to resume at. */
   #walk(span: KeySpan, keysMax: number, rows: RowSource): Uint8Array | undefined {
     let fullAt: Uint8Array | undefined;
     const next = this.#index.walk(span, keysMax, (slot) => {
@@ -256,8 +255,7 @@ export class RangeScan {
   }
 
   /**
-   * Keys to visit in one walk: as many as a limit still needs, but not so few that the walk costs
-   * more.
+   * Keys to visit in one walk: as many as the limit still needs, but enough to amortize the seek.
    */
   get #keysToVisit(): number {
     return this.#countsKeys ? this.#sliceKeysMax : Math.max(this.rowsMax - this.#rowsTaken, 16);
@@ -278,16 +276,16 @@ export class RangeScan {
     const encoded = this.#values.inMemory(slot, at, rows) ?? this.#fromIndex(slot, at);
     if (encoded !== undefined) return this.#takeRow(encoded);
     this.#rowsTaken++;
-    this.#missPlaces.push(this.#slice.length);
+    this.#missIndexes.push(this.#slice.length);
     this.#misses.push({ slot, main: at.main, sub: at.sub });
     this.#slice.push(EMPTY_BYTES);
     this.#sliceBytes += this.#missBytes;
   }
 
-  /** The row as the index knows it, if that is enough; of an older revision it knows too little. */
+  /** Builds a keys-only row from the index. That works only for the key's newest revision. */
   #fromIndex(slot: Slot, { main, sub }: RevisionPair): Uint8Array | undefined {
     const index = this.#index;
-    if (!this.#isOfIndex || index.modMain(slot) !== main || index.modSub(slot) !== sub) {
+    if (!this.#isIndexOnly || index.modMain(slot) !== main || index.modSub(slot) !== sub) {
       return undefined;
     }
     const createRevision = index.createMain(slot);
@@ -298,7 +296,7 @@ export class RangeScan {
 
   #takeRow(encoded: Uint8Array): void {
     this.#rowsTaken++;
-    this.#sliceBytes += this.#isOfIndex ? valueStart(encoded) : encoded.length;
+    this.#sliceBytes += this.#isIndexOnly ? valueStart(encoded) : encoded.length;
     if (this.#misses.length === 0) this.#settleRow(encoded);
     else this.#slice.push(this.#copyOf(encoded));
   }
@@ -309,13 +307,13 @@ export class RangeScan {
     const slice = this.#slice;
     const isOneKey = this.#query.request.rangeEnd.length === 0;
     for (const [i, row] of fetched.entries()) {
-      slice[this.#missPlaces[i] as number] = row;
+      slice[this.#missIndexes[i] as number] = row;
       this.#values.keep(this.#misses[i] as Miss, row, isOneKey);
     }
     for (const row of slice) this.#settleRow(row);
     this.#slice = [];
     this.#misses = [];
-    this.#missPlaces = [];
+    this.#missIndexes = [];
     this.#endSlice();
   }
 
@@ -326,13 +324,11 @@ export class RangeScan {
 
   #settleRow(row: Uint8Array): void {
     if (this.#hasFilter && !passesRevisionFilter(row, this.#query.request)) return;
-    if (this.#unsorted === undefined) this.#answer(row, this.#rowsToFollow);
+    if (this.#unsorted === undefined) this.#addToResponse(row, this.#rowsToFollow);
     else this.#hold(row, this.#unsorted);
   }
 
-  /**
-   * Guess at the rows behind the next one; when nothing is known, as many as there are already.
-   */
+  /** Estimated number of rows after the next one. Defaults to the number of rows so far. */
   get #rowsToFollow(): number {
     const { length } = this.#rows;
     return this.#isNewest && !this.#hasFilter ? this.rowsMax - length - 1 : length;
@@ -344,35 +340,39 @@ export class RangeScan {
     this.#unsortedBytes += kept.length;
   }
 
-  /** Adds a row to the answer, up to the limit; about `follow` more come after it. */
-  #answer(row: Uint8Array, follow: number): void {
+  /** Adds a row to the response, up to the limit; about `follow` more come after it. */
+  #addToResponse(row: Uint8Array, follow: number): void {
     const { limit, keysOnly } = this.#query.request;
-    if (limit > 0 && this.#rows.length === limit) this.#isCut = true;
-    else if (this.#isOfIndex) this.#rows.addHead(row, follow);
+    if (limit > 0 && this.#rows.length === limit) this.#hasMore = true;
+    else if (this.#isIndexOnly) this.#rows.addHead(row, follow);
     else if (keysOnly) this.#rows.addWithoutValue(row, follow);
     else this.#rows.add(row, follow);
   }
 
-  /** Sorts, cuts and answers; each step of the generator is one slice of work. */
-  *respond(): Generator<undefined, RangeAnswer> {
+  /** Sorts, applies the limit and builds the response. Each step of the generator is one slice. */
+  *respond(): Generator<undefined, EncodedRangeResponse> {
     assert(this.isDone, 'everything is collected and settled');
-    if (this.#unsorted !== undefined) yield* this.#answerSorted(this.#unsorted);
+    if (this.#unsorted !== undefined) yield* this.#addSorted(this.#unsorted);
     this.offerRows();
     const { current } = this.#query;
-    return new RangeAnswer(this.#rows, { current, more: this.#isCut, count: this.#count });
+    return new EncodedRangeResponse(this.#rows, {
+      current,
+      more: this.#hasMore,
+      count: this.#count,
+    });
   }
 
-  *#answerSorted(unsorted: Uint8Array[]): Generator<undefined> {
+  *#addSorted(unsorted: Uint8Array[]): Generator<undefined> {
     const sorted = yield* sortRows(unsorted, this.#query.request);
     let sliceEnd = SLICE_BYTES_MAX;
     for (const [i, row] of sorted.entries()) {
-      if (this.#isCut) return;
+      if (this.#hasMore) return;
       if (this.#rows.bytes >= sliceEnd) {
         this.offerRows();
         yield;
         sliceEnd = this.#rows.bytes + SLICE_BYTES_MAX;
       }
-      this.#answer(row, sorted.length - i - 1);
+      this.#addToResponse(row, sorted.length - i - 1);
     }
   }
 }

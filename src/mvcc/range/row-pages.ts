@@ -1,7 +1,7 @@
 /**
- * Rows of an answer as they go to the client: one behind the other in few pages, each a field `kvs`
- * of a RangeResponse. So an answer of any length is no more than a few objects, and is never put
- * together. A long row that lasts as it is stays where it is, between two pieces of a page.
+ * The rows of a response in wire format: consecutive `kvs` fields of a RangeResponse, packed into
+ * pages. A response of any size thus takes few objects, and is never concatenated. A large
+ * immutable row (see `isLasting`) is not copied, but becomes a chunk of its own.
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
@@ -12,15 +12,15 @@ import { RangeResponse } from '../../pb/index.ts';
 import { valueEnd, valueStart } from './value-field.ts';
 
 /**
- * Bytes of a page: fewer than those of blocks that malloc takes from the system and gives back each
- * time, so that pages stay mapped.
+ * Page size. It is below malloc's mmap threshold, so that pages are not mapped and unmapped each
+ * time.
  */
 const PAGE_BYTES = 65_536;
-/** Tag of field 2, `kvs`, which is delimited by its length. */
+/** Tag of field 2, `kvs`, which is length-delimited. */
 const KVS_TAG = 0x12;
-/** Most bytes before a row: a tag, and the length of anything that fits a message. */
+/** Maximum size of a row's prefix: a tag and a varint length. */
 const PREFIX_BYTES_MAX = 6;
-/** Up to so many bytes are copied one by one: that takes less time than making a view of them. */
+/** Up to this length, copying byte by byte is faster than creating a view. */
 const SHORT_BYTES = 64;
 
 /** A response of up to this length is never spooled, and never waits for room in the client buffers. */
@@ -29,15 +29,15 @@ export const SHORT_RESPONSE_BYTES = 60_000;
 export class RowPages {
   /** Rows added. */
   length = 0;
-  /** Bytes of the rows, with what stands before each. */
+  /** Size of the rows, including their prefixes. */
   bytes = 0;
   /** Bytes of the rows that were given to a spool. */
   spooledBytes = 0;
-  /** Those rows, which precede `#pieces`. */
+  /** The spooled rows, which precede `#chunks`. */
   #spooled: Part[] | undefined;
-  readonly #pieces: Uint8Array[] = [];
+  readonly #chunks: Uint8Array[] = [];
   #page: Uint8Array = EMPTY_BYTES;
-  /** `[start, fill)` is the part of the page that is filled and not in `#pieces` yet. */
+  /** `[start, fill)` is the part of the page that is filled and not in `#chunks` yet. */
   #start = 0;
   #fill = 0;
   readonly #tag: number;
@@ -48,17 +48,17 @@ export class RowPages {
   }
 
   /**
-   * Adds an encoded KeyValue, copied unless it lasts. `follow` is a guess at how many rows come
-   * after it, and says how much room to make.
+   * Adds an encoded KeyValue, which is copied unless it `isLasting`. `follow` estimates how many
+   * rows come after it, and determines the size of a new page.
    */
   add(row: Uint8Array, follow: number): void {
     if (isLasting(row)) {
-      this.#begin(row.length, { room: 0, follow });
-      this.#endPiece();
-      this.#pieces.push(row);
+      this.#begin(row.length, { reserved: 0, follow });
+      this.#endChunk();
+      this.#chunks.push(row);
       return;
     }
-    this.#begin(row.length, { room: row.length, follow });
+    this.#begin(row.length, { reserved: row.length, follow });
     this.#page.set(row, this.#fill);
     this.#fill += row.length;
   }
@@ -67,38 +67,38 @@ export class RowPages {
   addWithoutValue(row: Uint8Array, follow: number): void {
     const start = valueStart(row);
     const end = valueEnd(row, start);
-    const room = row.length - (end - start);
-    this.#begin(room, { room, follow });
+    const reserved = row.length - (end - start);
+    this.#begin(reserved, { reserved, follow });
     this.#copy(row, 0, start);
     this.#copy(row, end, row.length);
   }
 
-  /** Adds what an encoded KeyValue has before its value: all but value and lease. */
+  /** Adds the fields of an encoded KeyValue that precede the value: all but value and lease. */
   addHead(row: Uint8Array, follow: number): void {
     const end = valueStart(row);
-    this.#begin(end, { room: end, follow });
+    this.#begin(end, { reserved: end, follow });
     this.#copy(row, 0, end);
   }
 
   /** Gives the rows so far to `spool`, unless all of them together are short. */
   offerTo(spool: Spool | undefined): void {
     if (spool === undefined || this.bytes <= SHORT_RESPONSE_BYTES) return;
-    this.#endPiece();
+    this.#endChunk();
     this.#spooled ??= [];
-    for (const part of spool.add(this.#pieces.splice(0))) this.#spooled.push(part);
+    for (const part of spool.add(this.#chunks.splice(0))) this.#spooled.push(part);
     this.spooledBytes = this.bytes;
   }
 
   /** The encoded rows, in order. Nothing is added afterwards. */
   parts(): readonly Part[] {
-    this.#endPiece();
+    this.#endChunk();
     return this.#spooled === undefined
-      ? this.#pieces
-      : [...settleParts(this.#spooled), ...this.#pieces];
+      ? this.#chunks
+      : [...settleParts(this.#spooled), ...this.#chunks];
   }
 
-  /** As {@link parts}, for rows that are not in a file. */
-  pieces(): readonly Uint8Array[] {
+  /** Like {@link parts}, for rows that are not in a file. */
+  chunks(): readonly Uint8Array[] {
     const parts = this.parts();
     assert(isInMemory(parts), 'spooled rows are only sent');
     return parts as readonly Uint8Array[];
@@ -106,15 +106,18 @@ export class RowPages {
 
   /** The encoded KeyValue of each row. */
   rows(): Uint8Array[] {
-    const pieces = this.pieces();
-    const [only = EMPTY_BYTES] = pieces;
-    return RangeResponse.decode(pieces.length > 1 ? concatBytes(pieces) : only).kvs;
+    const chunks = this.chunks();
+    const [only = EMPTY_BYTES] = chunks;
+    return RangeResponse.decode(chunks.length > 1 ? concatBytes(chunks) : only).kvs;
   }
 
-  /** Writes what stands before a row of `length` bytes, with `room` behind it in the same page. */
-  #begin(length: number, { room, follow }: { room: number; follow: number }): void {
-    const size = room + PREFIX_BYTES_MAX;
-    if (this.#fill + size > this.#page.length) this.#turn(size, follow);
+  /**
+   * Writes the prefix for a row of `length` bytes, and ensures `reserved` bytes after it in the
+   * page.
+   */
+  #begin(length: number, { reserved, follow }: { reserved: number; follow: number }): void {
+    const size = reserved + PREFIX_BYTES_MAX;
+    if (this.#fill + size > this.#page.length) this.#newPage(size, follow);
     const page = this.#page;
     let at = this.#fill;
     page[at++] = this.#tag;
@@ -126,15 +129,15 @@ export class RowPages {
     this.length++;
   }
 
-  #turn(size: number, follow: number): void {
-    this.#endPiece();
+  #newPage(size: number, follow: number): void {
+    this.#endChunk();
     this.#page = briefBytes.take(Math.max(size, Math.min(size * (follow + 1), PAGE_BYTES)));
     this.#start = 0;
     this.#fill = 0;
   }
 
-  #endPiece(): void {
-    if (this.#fill > this.#start) this.#pieces.push(this.#page.subarray(this.#start, this.#fill));
+  #endChunk(): void {
+    if (this.#fill > this.#start) this.#chunks.push(this.#page.subarray(this.#start, this.#fill));
     this.#start = this.#fill;
   }
 

@@ -1,8 +1,8 @@
 /** Locates the value in an encoded KeyValue, whose fields ascend and have tags of one byte. */
 
-/** Tag of field 5, delimited by its length; only `lease` comes behind it. */
+/** Tag of field 5, which is length-delimited. Only `lease` comes after it. */
 const VALUE_TAG = 0x2a;
-/** The low bits of a tag: how long the field is. */
+/** Mask for the wire type in a tag. */
 const WIRE_TYPE = 0x07;
 const DELIMITED = 2;
 
@@ -21,7 +21,7 @@ export function valueEnd(row: Uint8Array, start: number): number {
 function fieldEnd(row: Uint8Array, start: number): number {
   let at = start + 1;
   let length = 0;
-  // For a field that holds a number this length means nothing, and nobody looks at it.
+  // For a varint field, this loop only skips the value, and `length` is unused.
   for (let shift = 0; ; shift += 7) {
     const byte = row[at++] as number;
     length |= (byte & 0x7f) << shift;

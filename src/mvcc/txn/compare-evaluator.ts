@@ -9,7 +9,7 @@ import type { StoreCounters } from '../store-counters.ts';
 import type { StoredValues } from '../stored-values.ts';
 import type { TxnSlice } from './txn-slice.ts';
 
-/** Keys of a ranged compare that are looked up at a time: it ends at the first that fails. */
+/** Keys that a range compare looks up at a time. It stops at the first key that fails. */
 const COMPARE_SLICE_KEYS = 256;
 
 export class CompareEvaluator {
@@ -56,7 +56,7 @@ export class CompareEvaluator {
     for (;;) {
       for (let at = 0; at < slots.length; ) {
         if (slice.isFull) yield* slice.pause();
-        // The size of any row may end the slice; keys alone are counted in bulk.
+        // If rows are read, any one may fill the slice. Otherwise keys are counted in bulk.
         const slot = slots[at] as Slot;
         const count = readsRows ? 1 : Math.min(slice.keysLeft, slots.length - at);
         slice.add(count, readsRows ? index.rowBytes(slot) : 0);
@@ -133,7 +133,7 @@ export function readsRow({ target }: Compare): boolean {
   return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
 }
 
-/** Whether `difference` is the result asked for; an unknown result holds always. */
+/** Whether `difference` satisfies the compare's operator. An unknown operator always holds. */
 function isResult(result: CompareResult, difference: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:

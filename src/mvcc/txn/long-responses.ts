@@ -14,10 +14,10 @@ import {
   TxnResponse,
   Writer,
 } from '../../pb/index.ts';
-import { RangeAnswer } from '../range/range-answer.ts';
+import { EncodedRangeResponse } from '../range/range-response.ts';
 import { RowPages } from '../range/row-pages.ts';
 
-/** Tags of fields that are delimited by their length. */
+/** Tags of length-delimited fields. */
 const PREV_KVS_TAG = 0x1a;
 const RESPONSES_TAG = 0x1a;
 const OP_RANGE_TAG = 0x0a;
@@ -48,7 +48,7 @@ export class PrevKvsResponse implements DeleteRangeResponse {
   }
 
   get prevKvs(): Uint8Array[] {
-    return DeleteRangeResponse.decode(concatBytes(this.#rows.pieces())).prevKvs;
+    return DeleteRangeResponse.decode(concatBytes(this.#rows.chunks())).prevKvs;
   }
 
   encode(): readonly Part[] {
@@ -72,7 +72,7 @@ export function responseBytes<T extends object>(codec: MessageCodec<T>, response
 
 function isLong(response: object): boolean {
   if ('responses' in response) return (response as TxnResponse).responses.some(isLongOp);
-  if (response instanceof RangeAnswer) return response.isLong;
+  if (response instanceof EncodedRangeResponse) return response.isLong;
   return response instanceof PrevKvsResponse;
 }
 
@@ -83,7 +83,7 @@ function isLongOp({ responseRange, responseDeleteRange, responseTxn }: ResponseO
 
 /** The encoding of a response that {@link isLong}. */
 function chunksOf(response: object): readonly Part[] {
-  if (response instanceof RangeAnswer || response instanceof PrevKvsResponse) {
+  if (response instanceof EncodedRangeResponse || response instanceof PrevKvsResponse) {
     return [response.encode()].flat();
   }
   const { header, succeeded, responses } = response as TxnResponse;

@@ -40,14 +40,17 @@ export class NeededValues {
 
   /** The keys of a lease that is being revoked. */
   deleteKeys(keys: Iterable<Uint8Array>): void {
-    let left = this.#room;
+    let left = this.#remaining;
     for (const key of keys) {
       if (left-- === 0) return;
       if (this.#isWatched(key)) this.#addKey(key);
     }
   }
 
-  /** Takes both branches, unless the compares are Kubernetes' and can be decided by the index. */
+  /**
+   * Includes both branches, unless all compares are mod_revision equalities, as Kubernetes sends
+   * them, and the index shows that they hold.
+   */
   txn({ compare, success, failure }: TxnRequest): void {
     for (const one of compare) if (readsRow(one)) this.#addRange(one.key, one.rangeEnd);
     for (const op of success) this.#op(op);
@@ -77,7 +80,7 @@ export class NeededValues {
 
   #addKey(key: Uint8Array): void {
     const slot = this.#liveSlot(key);
-    if (slot !== NO_SLOT && this.#room > 0) this.slots.add(slot);
+    if (slot !== NO_SLOT && this.#remaining > 0) this.slots.add(slot);
   }
 
   #addRange(key: Uint8Array, rangeEnd: Uint8Array, limit = Infinity): void {
@@ -85,10 +88,10 @@ export class NeededValues {
   }
 
   #liveSlots(key: Uint8Array, rangeEnd: Uint8Array, limit = Infinity): readonly Slot[] {
-    if (this.#room === 0) return [];
+    if (this.#remaining === 0) return [];
     const range = keyOrSpan(key, rangeEnd);
     if (range.kind === 'key') return [this.#liveSlot(key)].filter((slot) => slot !== NO_SLOT);
-    return this.#ports.index.liveSlots(range.span, Math.min(limit, this.#room));
+    return this.#ports.index.liveSlots(range.span, Math.min(limit, this.#remaining));
   }
 
   #liveSlot(key: Uint8Array): Slot {
@@ -97,7 +100,7 @@ export class NeededValues {
     return slot !== NO_SLOT && index.isLive(slot) ? slot : NO_SLOT;
   }
 
-  get #room(): number {
+  get #remaining(): number {
     return NEEDED_VALUES_MAX - this.slots.size;
   }
 }

@@ -65,13 +65,16 @@ export class ReadTxns {
     counters.begin();
     const succeeded = request.compare.every((compare) => compares.holdsForKey(compare));
     const decided = { succeeded, ops: succeeded ? request.success : request.failure, nested: [] };
-    const mistake = this.#executor.check(decided);
-    if (mistake === undefined) counters.ranges += decided.ops.length;
+    const error = this.#executor.check(decided);
+    if (error === undefined) counters.ranges += decided.ops.length;
     counters.end();
-    return mistake ?? this.#respond(decided, { revision: revisions.current, caller });
+    return error ?? this.#respond(decided, { revision: revisions.current, caller });
   }
 
-  /** Writes and compactions go on meanwhile, so everything that depends on them is fixed first. */
+  /**
+   * Writes and compactions continue between slices, so the revision is fixed and both branches are
+   * validated first.
+   */
   #serveInSlices(
     { compare, success, failure }: TxnRequest,
     caller: Caller | undefined,
@@ -80,8 +83,8 @@ export class ReadTxns {
     const { current } = revisions;
     const at = { revision: current, caller };
     const branchOf = (succeeded: boolean, ops: readonly RequestOp[]) => {
-      const mistake = this.#executor.check({ succeeded, ops, nested: [] });
-      return { succeeded, ops: mistake === undefined ? ops : [], mistake };
+      const error = this.#executor.check({ succeeded, ops, nested: [] });
+      return { succeeded, ops: error === undefined ? ops : [], error };
     };
     const [then, otherwise] = [branchOf(true, success), branchOf(false, failure)];
     const oldest = [...then.ops, ...otherwise.ops].reduce(
@@ -101,7 +104,7 @@ export class ReadTxns {
       counters.begin();
       counters.ranges += evaluated + branch.ops.length;
       counters.end();
-      return branch.mistake ?? this.#respond(branch, at);
+      return branch.error ?? this.#respond(branch, at);
     });
   }
 

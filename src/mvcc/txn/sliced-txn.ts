@@ -1,6 +1,6 @@
 /**
  * Applies a txn, or an entry that deletes any number of keys, in slices, so that the member keeps
- * sending heartbeats and serving reads meanwhile. An entry that fits into one slice takes no step.
+ * sending heartbeats and serving reads meanwhile. An entry that fits into one slice never yields.
  *
  * No other entry is applied between the slices, so live slots stay valid and compares stay true.
  */
@@ -27,7 +27,7 @@ import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
 import type { WriteTxn } from './write-txn.ts';
 
-/** An entry is applied to its end, even if its client gives up. */
+/** An entry is always applied completely, even if its client cancels. */
 const WAITING_CLIENT = { cancelled: false };
 
 /** Applies one entry: one of the public methods is called, once, and commits the txn. */
@@ -49,8 +49,8 @@ export class SlicedTxn {
     const { counters } = this.#parts;
     const decided = yield* this.#decide(request);
     counters.end();
-    const mistake = this.#executor.check(decided);
-    if (mistake !== undefined) return mistake;
+    const error = this.#executor.check(decided);
+    if (error !== undefined) return error;
     counters.begin();
     const response = yield* this.#execute(decided);
     response.header = this.#commit();

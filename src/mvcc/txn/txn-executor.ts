@@ -17,12 +17,12 @@ import { MvccError } from '../errors.ts';
 import { type KeyIndex, NO_SLOT, type Slot } from '../key-index.ts';
 import type { LeaseAttacher } from '../ports.ts';
 import type { RangeReader } from '../range/range-reader.ts';
-import { type RevisionState, unreadable } from '../revision-state.ts';
+import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { CompareEvaluator } from './compare-evaluator.ts';
 import type { WriteTxn } from './write-txn.ts';
 
-/** A txn whose compares are evaluated: the branch to run, with nested txns in their places. */
+/** A txn whose compares are evaluated: the branch to run, and the same for each nested txn. */
 export interface DecidedTxn {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
@@ -46,11 +46,11 @@ export class TxnExecutor {
     this.parts = parts;
   }
 
-  /** The mistake of the first operation on the chosen path that cannot run. */
+  /** The error of the first operation on the chosen path that cannot run. */
   check({ ops, nested }: DecidedTxn): MvccError | undefined {
     for (const [i, op] of ops.entries()) {
-      const mistake = this.#checkOp(op, nested[i]);
-      if (mistake !== undefined) return mistake;
+      const error = this.#checkOp(op, nested[i]);
+      if (error !== undefined) return error;
     }
     return undefined;
   }
@@ -68,7 +68,7 @@ export class TxnExecutor {
    */
   #checkRange({ revision }: RangeRequest): MvccError | undefined {
     if (revision === 0) return undefined;
-    return unreadable(revision, this.parts.revisions);
+    return checkReadable(revision, this.parts.revisions);
   }
 
   /** Why a put cannot run: as in etcd, a missing lease is noticed before a missing key. */
@@ -87,24 +87,24 @@ export class TxnExecutor {
     return new MvccError('MVCC_KEY_NOT_FOUND', 'ignore_value or ignore_lease on a missing key');
   }
 
-  /** Runs a checked put. */
+  /** Runs a validated put. */
   put(request: PutRequest, txn: WriteTxn): PutResponse {
     const { key, ignoreValue, ignoreLease } = request;
     const { counters } = this.parts;
     const wantsPrevKv = request.prevKv && txn.isAwaited;
-    const needsFormer = ignoreValue || ignoreLease || wantsPrevKv;
-    if (needsFormer) counters.ranges++;
+    const needsPrev = ignoreValue || ignoreLease || wantsPrevKv;
+    if (needsPrev) counters.ranges++;
     counters.puts++;
     counters.putBytes += key.length + request.value.length;
-    const slot = needsFormer ? this.#liveSlot(key) : NO_SLOT;
+    const slot = needsPrev ? this.#liveSlot(key) : NO_SLOT;
     const prevKv = slot === NO_SLOT ? undefined : txn.value(slot);
-    const former = KeyValue.decode(prevKv ?? EMPTY_BYTES);
+    const prev = KeyValue.decode(prevKv ?? EMPTY_BYTES);
     txn.put({
       key,
-      value: ignoreValue ? former.value : request.value,
-      lease: ignoreLease ? former.lease : request.lease,
+      value: ignoreValue ? prev.value : request.value,
+      lease: ignoreLease ? prev.lease : request.lease,
     });
-    // Spelled out: `create` takes 2 % of a put.
+    // An object literal, because `create` would take 2 % of a put's time.
     return {
       header: { clusterId: 0n, memberId: 0n, revision: txn.revision, raftTerm: 0 },
       prevKv: wantsPrevKv ? prevKv : undefined,

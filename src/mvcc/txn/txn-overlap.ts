@@ -7,8 +7,8 @@
  * - a put and a delete of its key overlap, except when both come out of nested txns and the
  *   delete's is not the earlier one;
  * - writes of the two branches of one nested txn exclude each other and never overlap.
- * A delete from a key to the end of the keyspace (range_end "\0") takes part as an empty range,
- * that is not at all (checked against 3.5.30). Two deletes are always fine.
+ * A delete from a key to the end of the keyspace (range_end "\0") is treated as an empty range,
+ * and so ignored (checked against 3.5.30). Two deletes never overlap.
  */
 import { defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -20,7 +20,7 @@ interface DeletedRange {
   readonly to: string;
 }
 
-/** A range that overlaps the puts looked at from `step` on. */
+/** A deleted range that conflicts with puts at `step` or later. */
 interface ActiveRange extends DeletedRange {
   readonly step: number;
 }
@@ -74,7 +74,7 @@ class BranchScan {
     if (from < to) this.#deletes.push({ from, to, step: this.#step });
   }
 
-  /** Adds a put; false when its key is put already. */
+  /** Adds a put. Returns false if the key already has one. */
   addPut(key: string): boolean {
     if (this.#puts.has(key)) return false;
     this.#puts.add(key);
@@ -83,7 +83,8 @@ class BranchScan {
   }
 
   /**
-   * Adds a nested txn; false when it overlaps in itself, or when it puts a key that is put already.
+   * Adds a nested txn. Returns false if its own writes overlap, or it puts a key that already has a
+   * put.
    */
   addTxn(txn: TxnRequest): boolean {
     const success = branchWrites(txn.success);

@@ -1,7 +1,7 @@
-/** Questions about a txn request that decide how it is served. */
+/** Predicates that determine how a txn request is served. */
 import type { TxnRequest } from '../../pb/index.ts';
 
-/** Whether both branches hold ranges only: such a txn is read, not proposed. */
+/** Whether both branches contain only ranges. Such a txn is served as a read, not proposed. */
 export function isReadTxn({ success, failure }: TxnRequest): boolean {
   return (
     success.every((op) => op.requestRange !== undefined) &&
@@ -9,7 +9,7 @@ export function isReadTxn({ success, failure }: TxnRequest): boolean {
   );
 }
 
-/** Whether a read txn may be served from this member's state, however old. */
+/** Whether a read-only txn may be served from local state, which may be stale. */
 export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
   return (
     success.every((op) => op.requestRange?.serializable === true) &&

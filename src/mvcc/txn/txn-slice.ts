@@ -1,4 +1,4 @@
-/** Ends the slices of a long write: it yields once it has handled enough keys or bytes. */
+/** Splits a long write into slices: it yields after a number of keys or bytes. */
 import type { Steps } from '../../base/steps.ts';
 import { SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import type { StoreCounters } from '../store-counters.ts';

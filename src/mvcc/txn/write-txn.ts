@@ -24,8 +24,10 @@ export interface NewValue {
 
 const writer = new Writer();
 
-/** Encodes `kv` into a shared buffer, good until the next call: cache and write buffer copy it. */
-function encodedHere(kv: KeyValue): Uint8Array {
+/**
+ * Encodes `kv` into a shared buffer, valid until the next call. The cache and write buffer copy it.
+ */
+function encodeToScratch(kv: KeyValue): Uint8Array {
   writer.reset();
   KeyValue.write(kv, writer);
   return writer.view();
@@ -62,18 +64,18 @@ export class WriteTxn {
     return this.#nextSub > 0 ? this.#main : this.#main - 1;
   }
 
-  /** Stores a put and ties the key to its lease, if that still exists. */
+  /** Stores a put and attaches the key to its lease, if that still exists. */
   put(next: NewValue): void {
     const { index, sink, values, buffer, leases } = this.#ports;
     const { key, lease } = next;
-    const former = index.find(key);
-    const existed = former !== NO_SLOT && index.isLive(former);
+    const prevSlot = index.find(key);
+    const existed = prevSlot !== NO_SLOT && index.isLive(prevSlot);
     const interest = sink.interest(key);
-    const before = existed && interest === 'event-with-prev' ? this.#before(former) : undefined;
+    const before = existed && interest === 'event-with-prev' ? this.#before(prevSlot) : undefined;
     const sub = this.#nextSub++;
     const slot = index.put(key, this.#main, sub);
     const createRevision = index.createMain(slot);
-    const kv = encodedHere({
+    const kv = encodeToScratch({
       key,
       createRevision,
       modRevision: this.#main,
@@ -106,7 +108,7 @@ export class WriteTxn {
     index.tombstone(slot, this.#main, sub);
     values.remove(slot);
     this.#shared?.update(key, EMPTY_BYTES);
-    const kv = encodedHere(KeyValue.create({ key }));
+    const kv = encodeToScratch(KeyValue.create({ key }));
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
     leases.detach(slot);
     if (interest !== 'none') {
@@ -116,8 +118,8 @@ export class WriteTxn {
   }
 
   /**
-   * A copy of the value before this txn, which is what events call the former value: a
-   * change that the same txn made to the key earlier does not count.
+   * A copy of the value before this txn, for an event's `prev_kv`. Earlier changes to the key in
+   * the same txn are ignored.
    */
   #before(slot: Slot): Uint8Array | undefined {
     const at = this.#ports.index.at(slot, this.#main - 1);

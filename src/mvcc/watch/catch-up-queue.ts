@@ -1,20 +1,21 @@
 import { assert, defined } from '../../base/assert.ts';
-import type { Outlet, Watcher } from './watcher.ts';
+import type { StreamPort, Watcher } from './watcher.ts';
 
-/** Most watchers that one pass serves; the others wait for the next one. */
+/** Maximum number of watchers in one pass. The others wait for the next pass. */
 export const PASS_WATCHERS_MAX = 4096;
-/** Most revisions that one pass covers: those in memory are gone over in one turn. */
+/** Maximum number of revisions in one pass, which processes those in memory in a single turn. */
 export const PASS_REVISIONS_MAX = 4096;
-/** Most watchers looked at to fill a pass; at the bound the pass runs with what it has. */
-export const PASS_LOOKS_MAX: number = 4 * PASS_WATCHERS_MAX;
+/** Maximum number of watchers examined to fill a pass. At the limit, it runs with those found. */
+export const PASS_CANDIDATES_MAX: number = 4 * PASS_WATCHERS_MAX;
 
 /**
- * Watchers waiting to be read for. Streams take turns, and so do the watchers of each, so that
- * neither a stream with many watchers nor a watcher with far to go holds up the others.
+ * Unsynced watchers that wait for a catch-up pass. Streams are served round robin, and so are the
+ * watchers of each, so that neither a stream with many watchers nor a watcher far behind starves
+ * the others.
  */
 export class CatchUpQueue {
-  /** Waiting watchers by stream, in order of turn. Invariant: no stream without watchers. */
-  readonly #streams = new Map<Outlet, Set<Watcher>>();
+  /** Waiting watchers by stream, in round-robin order. Invariant: no stream without watchers. */
+  readonly #streams = new Map<StreamPort, Set<Watcher>>();
   #size = 0;
 
   get size(): number {
@@ -22,32 +23,32 @@ export class CatchUpQueue {
   }
 
   add(watcher: Watcher): void {
-    const waiting = this.#streams.get(watcher.outlet);
-    if (waiting === undefined) this.#streams.set(watcher.outlet, new Set([watcher]));
+    const waiting = this.#streams.get(watcher.stream);
+    if (waiting === undefined) this.#streams.set(watcher.stream, new Set([watcher]));
     else waiting.add(watcher);
     this.#size++;
   }
 
   remove(watcher: Watcher): void {
-    const waiting = this.#streams.get(watcher.outlet);
+    const waiting = this.#streams.get(watcher.stream);
     assert(waiting?.delete(watcher) === true, 'catch-up queue: removed watcher is not there');
-    if (waiting.size === 0) this.#streams.delete(watcher.outlet);
+    if (waiting.size === 0) this.#streams.delete(watcher.stream);
     this.#size--;
   }
 
   /**
-   * Takes out the watchers of the next pass: the one whose turn it is, then in turn those of all
-   * streams that the same stretch of history serves, [its next, its next + PASS_REVISIONS_MAX).
+   * Dequeues the watchers of the next pass: the lead, which is next in round-robin order, and
+   * watchers of any stream whose `next` is in [lead.next, lead.next + PASS_REVISIONS_MAX).
    */
   take(): Watcher[] {
     const lead = this.#takeLead();
     if (lead === undefined) return [];
     const taken = [lead];
-    let looks = 0;
+    let candidates = 0;
     for (let before = 0; taken.length > before; ) {
       before = taken.length;
       for (const waiting of this.#streams.values()) {
-        if (taken.length === PASS_WATCHERS_MAX || ++looks > PASS_LOOKS_MAX) return taken;
+        if (taken.length === PASS_WATCHERS_MAX || ++candidates > PASS_CANDIDATES_MAX) return taken;
         const watcher = firstOf(waiting);
         const ahead = watcher.next - lead.next;
         if (ahead < 0 || ahead >= PASS_REVISIONS_MAX) continue;
@@ -59,10 +60,10 @@ export class CatchUpQueue {
   }
 
   #takeLead(): Watcher | undefined {
-    for (const [outlet, waiting] of this.#streams) {
-      // The stream's next turn comes after those of all others.
-      this.#streams.delete(outlet);
-      this.#streams.set(outlet, waiting);
+    for (const [stream, waiting] of this.#streams) {
+      // Move the stream to the back of the queue.
+      this.#streams.delete(stream);
+      this.#streams.set(stream, waiting);
       const lead = firstOf(waiting);
       this.remove(lead);
       return lead;
@@ -72,10 +73,10 @@ export class CatchUpQueue {
 
   checkInvariants(): void {
     let size = 0;
-    for (const [outlet, waiting] of this.#streams) {
+    for (const [stream, waiting] of this.#streams) {
       assert(waiting.size > 0, 'catch-up queue: stream without watchers');
       for (const watcher of waiting) {
-        assert(watcher.outlet === outlet, 'catch-up queue: watcher under another stream');
+        assert(watcher.stream === stream, 'catch-up queue: watcher under another stream');
         assert(watcher.state === 'queued', 'catch-up queue: watcher is not queued');
       }
       size += waiting.size;

@@ -13,20 +13,20 @@ import type { WatcherGroups } from './watcher-groups.ts';
 import { WatcherIndex, type WatcherSet } from './watcher-index.ts';
 
 /**
- * Bytes of events that one pass collects, with their `prev_kv`, counted for each watcher that gets them and
- * exceeded by no more than the last revision; the stretch that is left is for the next pass.
+ * Bytes of events, including `prev_kv`, that one pass collects, counted once per receiving watcher.
+ * Only the last revision may exceed the limit. Later revisions are left for the next pass.
  */
 export const PASS_BYTES_MAX: number = 8 * 1024 * 1024;
-/** The same while the client buffers are full: watchers go on, and a stalled one holds little. */
-export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
-/** Distinct revisions in a response, as in etcd: clients count on messages of a moderate size. */
-export const RESPONSE_REVISIONS_MAX = 1000;
 /**
- * Bytes of values that one read asks history for; a pass over small values needs no second read.
+ * The limit while the client buffers are full: watchers progress, and a stalled one holds little.
  */
+export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
+/** Maximum distinct revisions in a response, as in etcd. Clients rely on moderate message sizes. */
+export const RESPONSE_REVISIONS_MAX = 1000;
+/** Bytes of values per history read. A pass over small values needs only one read. */
 const READ_BYTES_MAX = 2 * 1024 * 1024;
 
-/** Values for `prev_kv` that a pass looks up at first. */
+/** Initial number of `prev_kv` lookups per group. */
 const LOOKUPS_FIRST = 8;
 
 /** An event whose `prev_kv` is wanted, and its key. */
@@ -35,25 +35,28 @@ interface Lookup {
   readonly key: Uint8Array;
 }
 
-/** The events of consecutive rows, up to the row at `end`, with the text of their keys. */
+/** The events of consecutive rows before index `end`, with their keys as latin1 strings. */
 interface Group {
   readonly events: { readonly text: string; readonly event: WatchEvent }[];
   readonly lookups: Lookup[];
   end: number;
 }
 
-/** Work that yields what it has to wait for. Unlike an async function, it may end in its turn. */
+/**
+ * A generator that yields the promises to await. Unlike an async function, it can complete
+ * synchronously.
+ */
 type Waits = Generator<Promise<void>, void, undefined>;
 
 /**
- * One pass of the catch-up: reads a stretch of history once, for all the watchers that need it,
- * gives each its events in one response, and places it where it belongs then.
+ * One catch-up pass: reads a range of revisions once for all unsynced watchers that need it, sends
+ * each watcher its events in one response, and then moves it to the appropriate group.
  *
- * As long as history answers at once, the pass runs to its end without giving up the turn. So a
- * watcher whose remaining events are in memory joins the synced ones at exactly the current
- * revision, however fast new ones arrive. Only a pass that meets a long revision runs in slices.
+ * As long as history returns synchronously, the pass completes without yielding. A watcher whose
+ * remaining events are in memory therefore becomes synced at exactly the current revision, whatever
+ * the write rate. Only a pass that reaches a long revision runs in slices.
  *
- * The store may be replaced meanwhile: each read is of the one that is there when it begins.
+ * The store may be replaced during a pass. Each read uses the store that is current when it starts.
  */
 export class CatchUpPass {
   readonly #groups: WatcherGroups;
@@ -64,7 +67,7 @@ export class CatchUpPass {
   readonly #bytesMax: number;
   readonly #spool: Spool | undefined;
   #lookupsMax = LOOKUPS_FIRST;
-  /** The stretch collected so far is [start, end). */
+  /** The revisions collected so far are [start, end). */
   #start: Revision = Number.MAX_SAFE_INTEGER;
   #end: Revision = 0;
   /** Above 0 if the revision `#end` is collected up to this sub-revision. */
@@ -72,7 +75,7 @@ export class CatchUpPass {
   #bytes = 0;
   /** Bytes of the events, each counted once. */
   #heldBytes = 0;
-  /** Whether the pass has met a revision with too many changes or bytes for one turn. It is the last. */
+  /** Whether the pass has reached a revision too large for one turn. The pass ends with it. */
   #isLong = false;
 
   constructor(groups: WatcherGroups, history: () => History, bytesMax: number, spool?: Spool) {
@@ -82,7 +85,7 @@ export class CatchUpPass {
     this.#history = history;
   }
 
-  /** Runs the pass. Rejects with what history rejects with; the watchers are queued again then. */
+  /** Runs the pass. If a history read fails, requeues the watchers and rejects with that error. */
   async run(): Promise<void> {
     this.#begin();
     try {
@@ -95,10 +98,10 @@ export class CatchUpPass {
       if (this.#isLong) for (const wait of this.#encode()) await wait;
     } catch (error) {
       for (const reader of this.#readers.keys())
-        if (reader.state === 'reading') this.#groups.place(reader);
+        if (reader.state === 'reading') this.#groups.regroup(reader);
       throw error;
     }
-    this.#groups.round(() => this.#deliver());
+    this.#groups.observeDelivery(() => this.#deliver());
   }
 
   #begin(): void {
@@ -110,23 +113,25 @@ export class CatchUpPass {
     this.#end = this.#start;
   }
 
-  /** Whether there is something to read for the watcher now. If not, it has been seen to. */
+  /**
+   * Whether the pass can serve the watcher. If not, the watcher has been regrouped or cancelled.
+   */
   #canServe(watcher: Watcher): boolean {
-    if (watcher.outlet.isFull) {
-      this.#groups.place(watcher);
+    if (watcher.stream.isFull) {
+      this.#groups.regroup(watcher);
       return false;
     }
     const { compactRevision } = this.#history();
     if (watcher.next >= compactRevision) return true;
     this.#groups.retire(watcher, 'compacted');
-    watcher.outlet.deliverCompacted(watcher, compactRevision);
+    watcher.stream.deliverCompacted(watcher, compactRevision);
     return false;
   }
 
   #wantsMore(): boolean {
     if (this.#endSub > 0 && this.#end >= this.#history().compactRevision) return true;
     this.#endSub = 0;
-    // Revisions that were compacted meanwhile are not read: watchers that needed them will be told.
+    // Skip revisions that were compacted meanwhile. Watchers that needed them are cancelled later.
     this.#end = Math.max(this.#end, this.#history().compactRevision);
     return (
       this.#readers.size > 0 &&
@@ -137,13 +142,13 @@ export class CatchUpPass {
   }
 
   get #isFull(): boolean {
-    const hasMostRevisions = this.#batches.revisionsMost >= RESPONSE_REVISIONS_MAX;
-    return this.#isLong || this.#bytes >= this.#bytesMax || hasMostRevisions;
+    const isAtRevisionLimit = this.#batches.revisionsMax >= RESPONSE_REVISIONS_MAX;
+    return this.#isLong || this.#bytes >= this.#bytesMax || isAtRevisionLimit;
   }
 
   /**
-   * Last revision of the next read. The first read goes no further than one response does: a
-   * watcher of every key takes no more than that.
+   * The last revision of the next read. The first read is limited to one response's revisions,
+   * which is all that a watcher of every key can take.
    */
   #readEnd(): Revision {
     if (this.#endSub > 0) return this.#end;
@@ -156,7 +161,7 @@ export class CatchUpPass {
     return Math.min(READ_BYTES_MAX, this.#bytesMax);
   }
 
-  /** Takes what was read up to `to`. A long revision is taken by itself, part by part. */
+  /** Processes the rows that were read up to `to`. A long revision is processed alone, in parts. */
   *#collect(rows: readonly HistoryRow[], to: Revision): Waits {
     let last = this.#end;
     let bytes = 0;
@@ -167,7 +172,7 @@ export class CatchUpPass {
     }
     if (rows.at(-LONG_REVISION_ROWS)?.main !== last) {
       this.#endSub = 0;
-      // History was cut after the last row if it brought so much.
+      // If the rows reach the byte limit, the read stopped after the last row's revision.
       yield* this.#take(rows, bytes < this.#readBytesMax ? to + 1 : last + 1);
     } else if (rows.length > LONG_REVISION_ROWS) {
       yield* this.#take(rows.slice(0, -LONG_REVISION_ROWS), last);
@@ -179,7 +184,9 @@ export class CatchUpPass {
     }
   }
 
-  /** Takes the revisions of `rows` until the pass is full. If it takes all, it continues at `end`. */
+  /**
+   * Adds the events of `rows` until the pass is full. If all fit, the next read starts at `end`.
+   */
   *#take(rows: readonly HistoryRow[], end: Revision): Waits {
     let added = this.#end;
     for (let at = 0; at < rows.length; ) {
@@ -219,7 +226,9 @@ export class CatchUpPass {
     return group;
   }
 
-  /** Supplies `prev_kv`. The groups grow while their values stay small, as no length is known. */
+  /**
+   * Looks up `prev_kv`. Value sizes are unknown, so groups double while their values stay small.
+   */
   *#lookUp(lookups: readonly Lookup[]): Waits {
     if (lookups.length === 0) return;
     const supply = (values: readonly (Uint8Array | undefined)[]): void => {
@@ -236,7 +245,9 @@ export class CatchUpPass {
     else supply(values);
   }
 
-  /** Encodes the events of a long pass so far, so that neither they nor the delivery take much. */
+  /**
+   * Encodes the events collected so far in slices, to bound memory and the time of the delivery.
+   */
   *#encode(): Waits {
     for (const _ of this.#batches.encode(this.#spool)) yield this.#history().yieldTurn();
     const written = this.#spool?.written;
@@ -244,29 +255,29 @@ export class CatchUpPass {
   }
 
   /**
-   * Gives all readers their events. A stream that fills up meanwhile gets the rest, too: it would
-   * have to be read again. Not so when the last revision has brought much more than a pass should,
-   * and each stream would hold it in memory several times.
+   * Sends each watcher its events. A stream that becomes full meanwhile still gets the rest, which
+   * would otherwise have to be read again. The exception is when the last revision exceeded the
+   * pass's limit by far, and each stream would hold several copies in memory.
    */
   #deliver(): void {
-    // Time may have passed: a watcher may be cancelled, its stream full, its history compacted.
+    // Since the pass began, a watcher may have been cancelled or compacted, or its stream filled.
     for (const watcher of this.#readers.keys()) {
       if (watcher.state !== 'reading' || !this.#canServe(watcher)) this.#readers.delete(watcher);
     }
-    const fillsUp =
+    const mayOverfill =
       this.#spool?.freesMemory === true ||
       this.#bytes < 2 * Math.max(this.#bytesMax, this.#heldBytes);
     for (const [watcher, watcherSet] of this.#readers) {
-      if (fillsUp || !watcher.outlet.isFull) this.#deliverTo(watcher, watcherSet);
-      this.#groups.place(watcher);
+      if (mayOverfill || !watcher.stream.isFull) this.#deliverTo(watcher, watcherSet);
+      this.#groups.regroup(watcher);
     }
   }
 
   #deliverTo(watcher: Watcher, watcherSet: WatcherSet): void {
     const { encoded, byWatcherSet } = this.#batches;
-    const due = encoded?.get(watcher) ?? byWatcherSet.get(watcherSet)?.dueTo(watcher);
-    if (due !== undefined && due.count > 0)
-      watcher.outlet.deliver(watcher, this.#groups.revision, due);
+    const wanted = encoded?.get(watcher) ?? byWatcherSet.get(watcherSet)?.filterFor(watcher);
+    if (wanted !== undefined && wanted.count > 0)
+      watcher.stream.deliver(watcher, this.#groups.revision, wanted);
     watcher.next = Math.max(watcher.next, this.#end);
   }
 }

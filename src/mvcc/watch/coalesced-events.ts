@@ -1,10 +1,10 @@
 import type { EventBatch } from './event-batch.ts';
-import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
+import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
 import type { Watcher, WatchId } from './watcher.ts';
 import type { WatcherSet } from './watcher-index.ts';
 
-/** Approximate limit on the size of coalesced responses. A commit beyond it starts a new group. */
-export const RUN_BYTES_MAX = 61_440;
+/** Approximate limit on the size of coalesced responses. A commit beyond it starts a new batch. */
+export const COALESCED_BYTES_MAX = 61_440;
 /** Approximate size of a response without its keys and values. */
 const ENVELOPE_BYTES = 64;
 
@@ -20,7 +20,7 @@ export class CoalescedEvents {
   events = 0;
   #bytes = 0;
   /** Encoded responses, indexed by `prev_kv` (0 or 1), then by watch ID. */
-  readonly #responses: Map<WatchId, ResponseRun>[] = [];
+  readonly #responses: Map<WatchId, FramedResponses>[] = [];
 
   constructor(watcherSet: WatcherSet) {
     this.watcherSet = watcherSet;
@@ -32,7 +32,7 @@ export class CoalescedEvents {
   add(batch: EventBatch): boolean {
     let bytes = this.#bytes + ENVELOPE_BYTES;
     for (const event of batch.events) bytes += event.bytes;
-    if (bytes > RUN_BYTES_MAX && this.batches.length > 0) return false;
+    if (bytes > COALESCED_BYTES_MAX && this.batches.length > 0) return false;
     this.#bytes = bytes;
     this.events += batch.events.length;
     this.batches.push(batch);
@@ -43,19 +43,19 @@ export class CoalescedEvents {
    * Whether coalescing applies to `watcher`: there are several commits, it wants all their events,
    * and none of its responses could need fragmenting.
    */
-  suits(watcher: Watcher): boolean {
+  appliesTo(watcher: Watcher): boolean {
     const { batches } = this;
     if (batches.length < 2 || (watcher.options.isFragmented && this.events > batches.length))
       return false;
     return watcher.wantsAllFrom((batches[0] as EventBatch).firstRevision);
   }
 
-  /** The encoded responses for a watcher that this {@link suits}; encoded once, then shared. */
-  responses(watcher: Watcher, encoder: ResponseEncoder): ResponseRun {
+  /** The encoded responses for a watcher that this {@link appliesTo}; encoded once, then shared. */
+  responses(watcher: Watcher, encoder: ResponseEncoder): FramedResponses {
     const byId = (this.#responses[Number(watcher.options.withPrevKv)] ??= new Map());
     let responses = byId.get(watcher.id);
     if (responses === undefined)
-      byId.set(watcher.id, (responses = encoder.run(watcher, this.batches)));
+      byId.set(watcher.id, (responses = encoder.framed(watcher, this.batches)));
     return responses;
   }
 }

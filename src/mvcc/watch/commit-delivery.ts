@@ -5,11 +5,11 @@ import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 import type { WatcherSet } from './watcher-index.ts';
 
-/** Hands the events of commits to the synced watchers: at once, or as an {@link CoalescedEvents}. */
+/** Delivers committed events to synced watchers, immediately or as {@link CoalescedEvents}. */
 export class CommitDelivery {
   readonly #groups: WatcherGroups;
   #isCoalescing = false;
-  #run: CoalescedEvents | undefined;
+  #coalesced: CoalescedEvents | undefined;
 
   constructor(groups: WatcherGroups) {
     this.#groups = groups;
@@ -25,61 +25,62 @@ export class CommitDelivery {
     this.release();
   }
 
-  /** Takes the events of one commit. */
+  /** Delivers or coalesces the events of one commit. */
   add(batches: ReadonlyMap<WatcherSet, EventBatch>): void {
     if (this.#isCoalescing && batches.size === 1) {
       for (const [watcherSet, batch] of batches) {
-        if (watcherSet.takesRuns) return this.#hold(watcherSet, batch);
+        if (watcherSet.canCoalesce) return this.#hold(watcherSet, batch);
       }
     }
     this.release();
-    this.#groups.round(() => {
+    this.#groups.observeDelivery(() => {
       for (const [{ watchers }, batch] of batches) {
         for (const watcher of watchers) this.#deliver(watcher, batch);
       }
     });
   }
 
-  /** Takes the events of a commit that was suspended. Some of the watchers may have left since. */
+  /** Delivers the events of a write that was suspended. Some watchers may no longer be synced. */
   addEncoded(encoded: ReadonlyMap<Watcher, EncodedEvents>): void {
     this.release();
-    this.#groups.round(() => {
+    this.#groups.observeDelivery(() => {
       for (const [watcher, events] of encoded) {
-        if (watcher.state === 'synced' && events.count > 0) this.#deliverDue(watcher, events);
+        if (watcher.state === 'synced' && events.count > 0) this.#deliverWanted(watcher, events);
       }
     });
   }
 
-  /** Delivers the run, if there is one. To be called before a stream tells its client anything else. */
+  /** Delivers the coalesced events, if any. Call it before a stream sends any other response. */
   release(): void {
-    const run = this.#run;
-    if (run === undefined) return;
-    this.#run = undefined;
-    this.#groups.round(() => {
-      for (const watcher of run.watcherSet.watchers) {
-        if (!watcher.outlet.isFull && run.suits(watcher)) watcher.outlet.deliverRun(watcher, run);
-        else run.batches.every((batch) => this.#deliver(watcher, batch));
+    const coalesced = this.#coalesced;
+    if (coalesced === undefined) return;
+    this.#coalesced = undefined;
+    this.#groups.observeDelivery(() => {
+      for (const watcher of coalesced.watcherSet.watchers) {
+        if (!watcher.stream.isFull && coalesced.appliesTo(watcher))
+          watcher.stream.deliverCoalesced(watcher, coalesced);
+        else coalesced.batches.every((batch) => this.#deliver(watcher, batch));
       }
     });
   }
 
   #hold(watcherSet: WatcherSet, batch: EventBatch): void {
-    if (this.#run?.watcherSet === watcherSet && this.#run.add(batch)) return;
+    if (this.#coalesced?.watcherSet === watcherSet && this.#coalesced.add(batch)) return;
     this.release();
-    this.#run = new CoalescedEvents(watcherSet);
-    this.#run.add(batch);
+    this.#coalesced = new CoalescedEvents(watcherSet);
+    this.#coalesced.add(batch);
   }
 
   /** Returns whether the watcher is still synced. */
   #deliver(watcher: Watcher, batch: EventBatch): boolean {
-    const due = batch.dueTo(watcher);
-    return due === undefined || this.#deliverDue(watcher, due);
+    const wanted = batch.filterFor(watcher);
+    return wanted === undefined || this.#deliverWanted(watcher, wanted);
   }
 
-  #deliverDue(watcher: Watcher, due: EventBatch | EncodedEvents): boolean {
-    const { isFull } = watcher.outlet;
-    if (isFull) this.#groups.fallBehind(watcher, due.firstRevision);
-    else watcher.outlet.deliver(watcher, due.firstRevision, due);
+  #deliverWanted(watcher: Watcher, wanted: EventBatch | EncodedEvents): boolean {
+    const { isFull } = watcher.stream;
+    if (isFull) this.#groups.markUnsynced(watcher, wanted.firstRevision);
+    else watcher.stream.deliver(watcher, wanted.firstRevision, wanted);
     return !isFull;
   }
 }

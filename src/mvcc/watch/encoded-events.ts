@@ -20,7 +20,7 @@ const writer = new Writer();
 
 /**
  * The events of a long revision for the watchers that want the same ones in the same form. They are
- * encoded slice by slice, and only the encoding is kept, if need be in a spool.
+ * encoded slice by slice, and only the encoding is kept, in a spool if necessary.
  */
 export class EncodedEvents {
   count = 0;
@@ -46,7 +46,7 @@ export class EncodedEvents {
     for (const part of spool?.add([encoded]) ?? [encoded]) this.#parts.push(part);
   }
 
-  /** The end of a WatchResponse. */
+  /** The encoded `events` fields, which are the tail of a WatchResponse. */
   get parts(): Part[] {
     return settleParts(this.#parts);
   }
@@ -55,7 +55,7 @@ export class EncodedEvents {
     for (const slice of this.#lengths) yield* slice;
   }
 
-  /** The response with all events. Others may share it: nobody may change it. */
+  /** The response with all events. It may be shared, and must not be modified. */
   response(header: ResponseHeader, { id }: Watcher): SpoolableMessage {
     if (this.#last?.header === header && this.#last.id === id) return this.#last.response;
     const parts = [

@@ -4,11 +4,11 @@ import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
 import type { Watcher, WatchId } from './watcher.ts';
 
-/** Events, in order, for any number of watchers: what these get alike is encoded once. */
+/** An ordered list of events for any number of watchers. Identical responses are encoded once. */
 export class EventBatch {
   readonly #events: WatchEvent[] = [];
   #revisions = 0;
-  /** The parts due to watchers that drop puts, deletes, both or none: by their next revision. */
+  /** Filtered batches, indexed by the NOPUT and NODELETE filters, then by the next revision. */
   #parts: Map<Revision, EventBatch>[] | undefined;
   #plain: EventResponses | undefined;
   #withPrevKv: EventResponses | undefined;
@@ -30,18 +30,18 @@ export class EventBatch {
     return this.#events[0]?.revision ?? 0;
   }
 
-  /** Adds an event, before any response is asked for. */
+  /** Adds an event. Must not be called after a response has been encoded. */
   add(event: WatchEvent): void {
     if (this.#events.at(-1)?.revision !== event.revision) this.#revisions++;
     this.#events.push(event);
   }
 
-  /** The events that are due to `watcher`, which watches their keys; undefined for none. */
-  dueTo(watcher: Watcher): EventBatch | undefined {
+  /** The events that match `watcher`'s filters and next revision; undefined if there are none. */
+  filterFor(watcher: Watcher): EventBatch | undefined {
     const first = this.firstRevision;
     if (watcher.wantsAllFrom(first)) return this;
     const { dropsPuts, dropsDeletes } = watcher.options;
-    // Watchers that are alike share a part: those of a slow stream, say, are all at one revision.
+    // Equivalent watchers share a filtered batch. Those of a slow stream are often at one revision.
     const next = Math.max(first, watcher.next);
     this.#parts ??= [];
     const parts = (this.#parts[2 * Number(dropsPuts) + Number(dropsDeletes)] ??= new Map());
@@ -56,11 +56,11 @@ export class EventBatch {
     return part;
   }
 
-  /** The response with all events. Others may share it: nobody may change it. */
+  /** The response with all events. It may be shared, and must not be modified. */
   response(header: ResponseHeader, { id, options }: Watcher): Uint8Array {
     const { withPrevKv } = options;
-    const former = withPrevKv ? this.#withPrevKv : this.#plain;
-    if (former?.header === header) return former.of(id);
+    const cached = withPrevKv ? this.#withPrevKv : this.#plain;
+    if (cached?.header === header) return cached.of(id);
     const responses = new EventResponses(header, id, this.#events, withPrevKv);
     if (withPrevKv) this.#withPrevKv = responses;
     else this.#plain = responses;
@@ -71,7 +71,7 @@ export class EventBatch {
 /** Tag of WatchResponse.events, its last field. */
 const EVENTS_TAG = (11 << 3) | 2;
 
-/** Writes the end of a WatchResponse. */
+/** Writes the `events` fields, which are the tail of a WatchResponse. */
 export function writeEvents(to: Writer, events: readonly WatchEvent[], withPrevKv: boolean): void {
   for (let i = events.length - 1; i >= 0; i--) {
     const mark = to.length;
@@ -95,12 +95,12 @@ export function* eventLengths(events: Uint8Array): Iterable<number> {
 }
 
 const writer = new Writer();
-/** The head of the response being written; one object for all of them. */
+/** The fields that precede the events. One object is reused for all responses. */
 const head = WatchResponse.create();
 
 /**
- * Responses that differ in the watch id alone. Clients count their watches from 0, so that many
- * watchers of a key have the same.
+ * Responses that differ only in the watch ID, cached by ID. Each stream numbers its watches from 0,
+ * so many watchers of a key have the same ID.
  */
 class EventResponses {
   readonly header: ResponseHeader;

@@ -9,19 +9,19 @@ import type { WatcherIndex, WatcherSet } from './watcher-index.ts';
 /** Events of a long revision whose `prev_kv` is read, or that are encoded, in one step. */
 export const STEP_EVENTS_MAX = 1024;
 
-/** Watchers of the same keys that get the same bytes; `watcher` is any of them. */
-interface Form {
+/** Watchers of the same keys that share one encoding. `watcher` is a representative. */
+interface Variant {
   readonly watcher: Watcher;
   readonly events: EncodedEvents;
 }
 
-/** Sorts events out to the watcher sets of an index, whatever the number of their watchers. */
+/** Groups events by watcher set. The cost does not depend on the number of watchers in a set. */
 export class EventBatches {
   readonly #index: WatcherIndex;
   readonly #batches = new Map<WatcherSet, EventBatch>();
-  /** Distinct revisions in the batch that has most of them. */
-  revisionsMost = 0;
-  #forms: Map<WatcherSet, Form[]> | undefined;
+  /** The largest number of distinct revisions in any batch. */
+  revisionsMax = 0;
+  #variants: Map<WatcherSet, Variant[]> | undefined;
   #encoded: Map<Watcher, EncodedEvents> | undefined;
 
   constructor(index: WatcherIndex) {
@@ -36,7 +36,7 @@ export class EventBatches {
       let batch = this.#batches.get(watcherSet);
       if (batch === undefined) this.#batches.set(watcherSet, (batch = new EventBatch()));
       batch.add(event);
-      this.revisionsMost = Math.max(this.revisionsMost, batch.revisions);
+      this.revisionsMax = Math.max(this.revisionsMax, batch.revisions);
     });
     return watchers;
   }
@@ -48,11 +48,11 @@ export class EventBatches {
   *encode(spool: Spool | undefined): Steps {
     let encodedEvents = 0;
     for (const [watcherSet, batch] of this.#batches) {
-      for (const { watcher, events } of this.#formsOf(watcherSet, batch)) {
-        const due = batch.dueTo(watcher);
-        if (due === undefined) continue;
-        events.add(due.events, watcher.outlet.readsEvents ? undefined : spool);
-        encodedEvents += due.count;
+      for (const { watcher, events } of this.#variantsOf(watcherSet, batch)) {
+        const wanted = batch.filterFor(watcher);
+        if (wanted === undefined) continue;
+        events.add(wanted.events, watcher.stream.readsEvents ? undefined : spool);
+        encodedEvents += wanted.count;
         if (encodedEvents < STEP_EVENTS_MAX) continue;
         encodedEvents = 0;
         yield;
@@ -71,22 +71,22 @@ export class EventBatches {
     return this.#batches;
   }
 
-  #formsOf(watcherSet: WatcherSet, { firstRevision }: EventBatch): readonly Form[] {
-    this.#forms ??= new Map();
+  #variantsOf(watcherSet: WatcherSet, { firstRevision }: EventBatch): readonly Variant[] {
+    this.#variants ??= new Map();
     this.#encoded ??= new Map();
-    const known = this.#forms.get(watcherSet);
+    const known = this.#variants.get(watcherSet);
     if (known !== undefined) return known;
-    const forms = new Map<string, Form>();
+    const variants = new Map<string, Variant>();
     for (const watcher of watcherSet.watchers) {
       const { dropsPuts, dropsDeletes, withPrevKv } = watcher.options;
-      const flags = [dropsPuts, dropsDeletes, withPrevKv, watcher.outlet.readsEvents];
+      const flags = [dropsPuts, dropsDeletes, withPrevKv, watcher.stream.readsEvents];
       const key = [Math.max(watcher.next, firstRevision), ...flags].join();
-      let form = forms.get(key);
-      if (form === undefined)
-        forms.set(key, (form = { watcher, events: new EncodedEvents(withPrevKv) }));
-      this.#encoded.set(watcher, form.events);
+      let variant = variants.get(key);
+      if (variant === undefined)
+        variants.set(key, (variant = { watcher, events: new EncodedEvents(withPrevKv) }));
+      this.#encoded.set(watcher, variant.events);
     }
-    this.#forms.set(watcherSet, [...forms.values()]);
-    return [...forms.values()];
+    this.#variants.set(watcherSet, [...variants.values()]);
+    return [...variants.values()];
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Values under half-open intervals of keys, found by a key inside: an AVL tree ordered by
- * (start, end), in which each node knows the greatest end below it (an augmented tree, as in
- * Cormen et al., "Interval trees").
+ * Maps half-open key intervals to values, and finds those that contain a key. It is an AVL tree
+ * ordered by (start, end), in which each node stores the greatest end in its subtree (an augmented
+ * tree, as in Cormen et al., "Interval trees").
  *
- * Keys are latin1 strings, whose order is that of the bytes they stand for. An interval
- * [start, end) with `end` undefined has no upper bound.
+ * Keys are latin1 strings, whose order is that of the bytes they stand for. An interval [start,
+ * end) with `end` undefined has no upper bound.
  */
 import { assert } from '../../base/assert.ts';
 
@@ -18,7 +18,7 @@ interface Node<Value> {
   right: Node<Value> | undefined;
   height: number;
   /** The greatest end in the subtree. */
-  reach: End;
+  maxEnd: End;
 }
 
 export class IntervalTree<Value> {
@@ -43,7 +43,7 @@ export class IntervalTree<Value> {
 
   /** Adds an interval that is not in the tree. */
   add(start: string, end: End, value: Value): void {
-    const leaf = { start, end, value, left: undefined, right: undefined, height: 1, reach: end };
+    const leaf = { start, end, value, left: undefined, right: undefined, height: 1, maxEnd: end };
     this.#root = insert(this.#root, leaf);
     this.#size++;
   }
@@ -73,7 +73,7 @@ export class IntervalTree<Value> {
 }
 
 function stab<Value>(node: Node<Value>, key: string, visit: (value: Value) => void): void {
-  if (!isBelow(key, node.reach)) return;
+  if (!isBelow(key, node.maxEnd)) return;
   if (node.left !== undefined) stab(node.left, key, visit);
   if (node.start > key) return;
   if (isBelow(key, node.end)) visit(node.value);
@@ -146,16 +146,18 @@ function takeFirst<Value>(node: Node<Value>): {
   return { first, rest: balance(node) };
 }
 
-/** Restores heights, reach and balance of a node whose subtrees are right; the new subtree root. */
+/**
+ * Rebalances a node whose subtrees are valid, updating `height` and `maxEnd`. Returns the new root.
+ */
 function balance<Value>(node: Node<Value>): Node<Value> {
-  const lean = heightOf(node.left) - heightOf(node.right);
-  if (lean > 1 && node.left !== undefined) {
+  const skew = heightOf(node.left) - heightOf(node.right);
+  if (skew > 1 && node.left !== undefined) {
     if (heightOf(node.left.left) < heightOf(node.left.right)) {
       node.left = rotateLeft(node.left);
     }
     return rotateRight(node);
   }
-  if (lean < -1 && node.right !== undefined) {
+  if (skew < -1 && node.right !== undefined) {
     if (heightOf(node.right.right) < heightOf(node.right.left)) {
       node.right = rotateRight(node.right);
     }
@@ -191,27 +193,27 @@ function heightOf<Value>(node: Node<Value> | undefined): number {
 
 function refresh<Value>(node: Node<Value>): void {
   node.height = 1 + Math.max(heightOf(node.left), heightOf(node.right));
-  node.reach = reachOf(node);
+  node.maxEnd = maxEndOf(node);
 }
 
-function reachOf<Value>(node: Node<Value>): End {
-  let reach = node.end;
+function maxEndOf<Value>(node: Node<Value>): End {
+  let maxEnd = node.end;
   for (const child of [node.left, node.right]) {
-    if (child !== undefined && compareEnds(child.reach, reach) > 0) reach = child.reach;
+    if (child !== undefined && compareEnds(child.maxEnd, maxEnd) > 0) maxEnd = child.maxEnd;
   }
-  return reach;
+  return maxEnd;
 }
 
 /** Checks a subtree and returns its number of nodes. */
 function checkNode<Value>(node: Node<Value> | undefined): number {
   if (node === undefined) return 0;
-  const lean = heightOf(node.left) - heightOf(node.right);
-  assert(Math.abs(lean) <= 1, 'interval tree: out of balance');
+  const skew = heightOf(node.left) - heightOf(node.right);
+  assert(Math.abs(skew) <= 1, 'interval tree: out of balance');
   assert(
     node.height === 1 + Math.max(heightOf(node.left), heightOf(node.right)),
     'interval tree: height is off',
   );
-  assert(reachOf(node) === node.reach, 'interval tree: reach is off');
+  assert(maxEndOf(node) === node.maxEnd, 'interval tree: reach is off');
   for (const [child, side] of [
     [node.left, -1],
     [node.right, 1],

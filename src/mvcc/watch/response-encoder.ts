@@ -6,7 +6,7 @@ import { EncodedEvents } from './encoded-events.ts';
 import { type EventBatch, eventLengths, writeEvents } from './event-batch.ts';
 import type { Watcher } from './watcher.ts';
 
-/** The part of a response's header that tells of the member: all but the revision. */
+/** The fields of a response header other than the revision. */
 export interface MemberHeader {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -14,21 +14,21 @@ export interface MemberHeader {
 }
 
 export interface ResponseEncoderOptions {
-  /** Asked for each response. */
+  /** Called for each response. */
   readonly header: () => MemberHeader;
   /** A response of this many bytes or more is split for watchers that asked for fragments. */
   readonly fragmentBytesMin: number;
 }
 
-/** Responses in one piece, each behind the prefix that it has in a gRPC stream. */
-export interface ResponseRun {
+/** Several responses in one buffer, each with its gRPC frame header. */
+export interface FramedResponses {
   readonly frames: Uint8Array;
   readonly count: number;
 }
 
 const writer = new Writer();
 
-/** Encodes watch responses. Equal ones share their bytes: nobody may change them. */
+/** Encodes watch responses. Identical responses share their bytes, which must not be modified. */
 export class ResponseEncoder {
   readonly #options: ResponseEncoderOptions;
   #lastHeader: ResponseHeader | undefined;
@@ -37,7 +37,7 @@ export class ResponseEncoder {
     this.#options = options;
   }
 
-  /** A response without events, stamped `revision`. */
+  /** A response without events, with `revision` in its header. */
   control(revision: Revision, fields: Partial<WatchResponse>): Uint8Array {
     const header = this.#header(revision);
     return WatchResponse.encode(WatchResponse.create({ ...fields, header }));
@@ -63,8 +63,8 @@ export class ResponseEncoder {
     return fragments(events, head, fragmentBytesMin).map(joinUnspooled);
   }
 
-  /** A whole response for each batch, stamped with the revision of its events. */
-  run({ id: watchId, options }: Watcher, batches: readonly EventBatch[]): ResponseRun {
+  /** One complete response per batch, each with the revision of its events in its header. */
+  framed({ id: watchId, options }: Watcher, batches: readonly EventBatch[]): FramedResponses {
     const { clusterId, memberId, raftTerm } = this.#options.header();
     const header = { clusterId, memberId, revision: 0, raftTerm };
     const head = WatchResponse.create({ header, watchId });
@@ -80,7 +80,7 @@ export class ResponseEncoder {
     return { frames: writer.finishBrief(), count: batches.length };
   }
 
-  /** The header for `revision`: the same object as long as it says the same. */
+  /** The header for `revision`. Returns the same object while its fields are unchanged. */
   #header(revision: Revision): ResponseHeader {
     const { clusterId, memberId, raftTerm } = this.#options.header();
     const last = this.#lastHeader;
@@ -91,8 +91,8 @@ export class ResponseEncoder {
 }
 
 /**
- * Splits events into responses, all but the last marked: as many events in each as keep it below
- * `bytesMin`, but at least one.
+ * Splits events into responses, all but the last marked as a fragment. Each has as many events as
+ * keep it below `bytesMin`, but at least one.
  */
 function fragments(
   events: { readonly parts: readonly Part[]; lengths(): Iterable<number> },

@@ -2,7 +2,7 @@ import type { Revision } from '../../base/ids.ts';
 import { Event, EventType, KeyValue, type Writer } from '../../pb/index.ts';
 import type { Change, HistoryRow } from '../ports.ts';
 
-/** One change as watchers get it. */
+/** A change to one key, as delivered to watchers. */
 export class WatchEvent {
   readonly revision: Revision;
   readonly isDelete: boolean;
@@ -17,9 +17,11 @@ export class WatchEvent {
     this.#prevKv = change.prevKv;
   }
 
-  /** A change of long ago; its former value is looked up only when somebody wants it. */
+  /**
+   * The event for a stored row. Its `prev_kv` is looked up later, and only if a watcher wants it.
+   */
   static fromHistory(row: HistoryRow, key: Uint8Array): WatchEvent {
-    // A stored tombstone has the key alone; clients are told when it was written, too.
+    // A stored tombstone has only the key, but a delete event also carries mod_revision.
     const kv = row.tombstone
       ? KeyValue.encode(KeyValue.create({ key, modRevision: row.main }))
       : row.kv;
@@ -32,12 +34,12 @@ export class WatchEvent {
     return this.kv.length + (this.#prevKv?.length ?? 0);
   }
 
-  /** Supplies the former value, before the event is encoded with it. */
+  /** Sets `prev_kv`. Must be called before the event is encoded. */
   supplyPrevKv(prevKv: Uint8Array | undefined): void {
     this.#prevKv = prevKv;
   }
 
-  /** Writes the Event; `withPrevKv` makes no difference when there is no former value. */
+  /** Writes the Event; `withPrevKv` makes no difference when there is no previous value. */
   write(writer: Writer, withPrevKv: boolean): void {
     Event.write(this.#message(withPrevKv), writer);
   }

@@ -1,9 +1,9 @@
 /**
- * Where every change of the store meets everyone who watches.
+ * Dispatches the store's changes to all watchers.
  *
- * Synced watchers get each change as it is committed. The others (started in the past, or
- * behind a slow client) are brought up to date from the store, in passes that the caller runs
- * when {@link WatchHub.needsCatchUp} says so. The hub itself has no clock and no timer.
+ * Synced watchers receive each change as it is committed. Unsynced watchers (with a past start
+ * revision, or a slow client) catch up from the store, in passes that the caller runs while
+ * {@link WatchHub.needsCatchUp} is true. The hub itself has no clock and no timer.
  */
 import { assert, defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
@@ -22,14 +22,14 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
-  /** Passes are smaller while it has no room for a response of any length. */
+  /** Catch-up passes are smaller while the client buffers are full. */
   readonly responses?: Pick<ResponseRoom, 'hasRoomFor' | 'spool'> | undefined;
 }
 
 export interface WatchCounts {
   readonly streams: number;
   readonly watchers: number;
-  /** Watchers that miss events which have happened. */
+  /** Unsynced watchers, which have not yet received all past events. */
   readonly slowWatchers: number;
   /** The sum of {@link WatchStream.pendingEvents}. */
   readonly pendingEvents: number;
@@ -50,9 +50,11 @@ export class WatchHub implements ChangeSink {
   #isReading = false;
   /** The events of the next revision, while its write is suspended. */
   #staged: Staged | undefined;
-  /** The key of the last {@link interest}, and its text: most commits have no other. */
-  #askedKey: Uint8Array | undefined;
-  #askedText = '';
+  /**
+   * The last key passed to {@link interest}, and its latin1 string. Most commits change one key.
+   */
+  #lastKey: Uint8Array | undefined;
+  #lastKeyText = '';
 
   constructor(options: WatchHubOptions) {
     this.#groups = new WatcherGroups(options.observer);
@@ -61,14 +63,14 @@ export class WatchHub implements ChangeSink {
     this.#encoder = new ResponseEncoder(options);
   }
 
-  /** Plugs in the store, once it is restored and before its first commit. */
+  /** Attaches the store. Call it after the store is restored and before its first commit. */
   attach(history: History): void {
     assert(this.#history === undefined, 'watch hub: history attached twice');
     this.#history = history;
     this.#groups.revision = history.currentRevision;
   }
 
-  /** A stream that answers into `sink`, until it is closed. */
+  /** Opens a stream that sends its responses to `sink` until it is closed. */
   openStream(sink: ResponseSink): WatchStream {
     assert(this.#history !== undefined, 'watch hub: stream opened before the store');
     const shared = { encoder: this.#encoder, groups: this.#groups, commits: this.#commits };
@@ -79,9 +81,9 @@ export class WatchHub implements ChangeSink {
 
   interest(key: Uint8Array): Interest {
     if (this.#groups.synced.size === 0) return 'none';
-    this.#askedKey = key;
-    this.#askedText = latin1(key);
-    return this.#groups.synced.interest(this.#askedText);
+    this.#lastKey = key;
+    this.#lastKeyText = latin1(key);
+    return this.#groups.synced.interest(this.#lastKeyText);
   }
 
   stage(revision: Revision, changes: readonly Change[]): void {
@@ -121,38 +123,38 @@ export class WatchHub implements ChangeSink {
 
   #addEvents(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
     for (const change of changes) {
-      const key = change.key === this.#askedKey ? this.#askedText : latin1(change.key);
+      const key = change.key === this.#lastKey ? this.#lastKeyText : latin1(change.key);
       batches.add(key, new WatchEvent(revision, change));
     }
   }
 
   /**
-   * Runs `commit`, which may make many revisions. Their events may wait until it returns, so that a
-   * watcher costs one delivery for all of them.
+   * Runs `commit`, which may commit many revisions. Their events may be held until it returns, so
+   * that each watcher needs only one delivery.
    */
   coalesce(commit: () => void): void {
     this.#commits.coalesce(commit);
   }
 
   /**
-   * Does nothing: a watcher that needs compacted history is told when the catch-up comes to it.
+   * Does nothing: a watcher that needs compacted history is cancelled by its next catch-up pass.
    */
   compacted(): void {}
 
   /**
-   * Takes another store of the same history, as far or further, in the place of the one attached.
-   * What lies between is read for all who watch, unless it is compacted there. The former store may
-   * end once what is being read of it is read.
+   * Replaces the attached store with one that has the same history, at the same or a later
+   * revision. Watchers catch up on the revisions in between, unless the new store has compacted
+   * them. The old store may close once its reads in progress have completed.
    */
   restored(history: History): void {
     assert(this.#staged === undefined, 'watch hub: a suspended write is finished first');
     this.#commits.release();
     const revision = history.currentRevision;
-    // A wrong state may have been further; its watchers were ended.
+    // A diverged store may have had a higher revision, but then its streams have been closed.
     const isForward = revision >= this.#groups.revision || this.#streams.size === 0;
     assert(isForward, 'watch hub: the store went back');
     this.#history = history;
-    this.#groups.jump(revision, this.#watchers());
+    this.#groups.advanceTo(revision, this.#watchers());
   }
 
   /** Events handed to streams so far. */
@@ -160,7 +162,7 @@ export class WatchHub implements ChangeSink {
     return this.#groups.eventsSent;
   }
 
-  /** Counts streams and watchers; looks at every watcher. */
+  /** Counts streams and watchers. Takes time linear in the number of watchers. */
   counts(): WatchCounts {
     let watchers = 0;
     let slowWatchers = 0;
@@ -173,15 +175,15 @@ export class WatchHub implements ChangeSink {
     return { streams: this.#streams.size, watchers, slowWatchers, pendingEvents };
   }
 
-  /** Whether watchers wait to be read for and no pass is in flight. */
+  /** Whether unsynced watchers are queued and no pass is in flight. */
   get needsCatchUp(): boolean {
     return !this.#isReading && this.#groups.queue.size > 0;
   }
 
   /**
-   * Runs one pass, or none when {@link needsCatchUp} is false. It ends at once when all it reads
-   * is in memory, and is in flight until the promise resolves otherwise. Rejects when the store
-   * cannot be read: the member must stop.
+   * Runs one pass, if {@link needsCatchUp} is true. The pass completes synchronously if all its
+   * rows are in memory, and otherwise when the promise resolves. Rejects if the store cannot be
+   * read, which is fatal to the member.
    */
   async catchUp(): Promise<void> {
     if (!this.needsCatchUp) return;

@@ -7,30 +7,30 @@ import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
-import type { ResponseEncoder, ResponseRun } from './response-encoder.ts';
-import { type Outlet, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
+import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
+import { type StreamPort, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 
-/** The way to the client of a stream. */
+/** The destination of a stream's responses. */
 export interface ResponseSink {
   /**
-   * Takes one encoded WatchResponse, whose bytes others may share; false when it wants no more
-   * until {@link WatchStream.drained}. It must not call the stream or the hub from inside.
+   * Sends one encoded WatchResponse, whose bytes may be shared. Returns false to apply backpressure
+   * until {@link WatchStream.drained}. Must not call back into the stream or the hub.
    */
   readonly send: (response: SpoolableMessage) => boolean;
   /**
-   * As `send` for each; sinks that get the same responses get the same run. A sink without it gets
-   * each event while that is committed.
+   * Like `send`, for several responses. Sinks that get the same responses get the same object.
+   * Events for a sink without this method are not coalesced.
    */
-  readonly sendMany?: ((run: ResponseRun) => boolean) | undefined;
+  readonly sendMany?: ((responses: FramedResponses) => boolean) | undefined;
   /** Set by a sink that decodes the responses, so that they must not be spooled. */
   readonly readsEvents?: boolean;
 }
 
-/** Watch id of a response that is about no watcher, or about all. */
-const NO_WATCHER: WatchId = -1n;
-/** Watch id of a create request that leaves the choice to us. */
-const PICK_ID: WatchId = 0n;
+/** The watch ID of a response that concerns no watcher, or all of them (etcd's InvalidWatchID). */
+const INVALID_WATCH_ID: WatchId = -1n;
+/** The watch ID with which a create request asks the server to assign one (etcd's AutoWatchID). */
+const AUTO_WATCH_ID: WatchId = 0n;
 
 const CancelReason = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
@@ -39,14 +39,13 @@ const CancelReason = {
 } as const;
 
 /**
- * The watchers of one client stream: answers its requests and carries their events, in the
- * order in which they happen.
+ * One client's watch stream: handles its requests, and sends its watchers' events in order.
  *
- * Nothing is ever queued here. While the sink is full, requests are refused, progress
- * notifications are dropped and events are left in the store, to be read when there is room: a
- * client that does not read costs what its watchers cost, and what its sink chose to hold.
+ * Nothing is queued here. While the sink applies backpressure, requests are not accepted, progress
+ * notifications are dropped, and events stay in the store until it drains. A client that does not
+ * read costs only its watchers and what its sink buffers.
  */
-export class WatchStream implements Outlet {
+export class WatchStream implements StreamPort {
   readonly lagging: Set<Watcher> = new Set();
   readonly #sink: ResponseSink;
   readonly #encoder: ResponseEncoder;
@@ -88,33 +87,33 @@ export class WatchStream implements Outlet {
     return this.#sink.readsEvents === true;
   }
 
-  get takesRuns(): boolean {
+  get canCoalesce(): boolean {
     return this.#sink.sendMany !== undefined;
   }
 
-  /** Watchers that hold an id, those that compaction cancelled among them. */
+  /** Watchers that hold an ID, including those cancelled by compaction. */
   get watchers(): Iterable<Watcher> {
     return this.#watchers.values();
   }
 
   /**
-   * Carries out one request. `refusal` is why the caller does not permit it, if it is a create.
-   * False when the stream is full: nothing was done, and the request is to be offered again
-   * after {@link drained}, before further ones. A request without content is ignored.
+   * Handles one request. For a create request, `denial` is the reason if the permission check
+   * failed. Returns false under backpressure: nothing was done, and the caller must retry the
+   * request after {@link drained}, before any later one. An empty request is ignored.
    */
-  handle(request: WatchRequest, refusal?: string): boolean {
+  handle(request: WatchRequest, denial?: string): boolean {
     assert(!this.#isClosed, 'watch stream: request after close');
     this.#commits.release();
     if (this.#isFull) return false;
-    if (request.createRequest !== undefined) this.#create(request.createRequest, refusal);
+    if (request.createRequest !== undefined) this.#create(request.createRequest, denial);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#reportProgress();
     return true;
   }
 
   /**
-   * To be called when the sink takes responses again. A caller that holds rejected requests offers them
-   * now, before the hub's next catch-up, which may well fill the sink again.
+   * Called when the sink has drained. The caller should retry its pending requests now, before the
+   * hub's next catch-up pass can fill the sink again.
    */
   drained(): void {
     this.#isFull = false;
@@ -123,8 +122,8 @@ export class WatchStream implements Outlet {
   }
 
   /**
-   * To be called when a progress interval has passed: tells each watcher that asked for it, got no
-   * event since the last tick, and misses none, how far it is.
+   * Called at each progress interval. Sends a progress notification to each synced watcher that
+   * requested them and has had no event since the last tick.
    */
   progressTick(): void {
     this.#commits.release();
@@ -135,7 +134,7 @@ export class WatchStream implements Outlet {
     }
   }
 
-  /** Ends all watchers without a word; the stream must not be used again. */
+  /** Closes all watchers without sending a response. The stream must not be used again. */
   close(): void {
     this.#isClosed = true;
     for (const watcher of this.#watchers.values()) this.#groups.retire(watcher, 'closed');
@@ -144,15 +143,15 @@ export class WatchStream implements Outlet {
   }
 
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void {
-    // The fragments of one response stay together, whatever the sink says in between.
+    // Send all fragments of a response, even if the sink applies backpressure in between.
     for (const response of this.#encoder.events(revision, watcher, batch)) this.#send(response);
     this.#countDelivery(watcher, batch.count, 1);
   }
 
-  deliverRun(watcher: Watcher, run: CoalescedEvents): void {
+  deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
     assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
-    if (!this.#sink.sendMany(run.responses(watcher, this.#encoder))) this.#isFull = true;
-    this.#countDelivery(watcher, run.events, run.batches.length);
+    if (!this.#sink.sendMany(coalesced.responses(watcher, this.#encoder))) this.#isFull = true;
+    this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
 
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void {
@@ -168,15 +167,15 @@ export class WatchStream implements Outlet {
     if (this.#isFull) this.#pendingEvents += events;
   }
 
-  #create(request: WatchCreateRequest, refusal: string | undefined): void {
+  #create(request: WatchCreateRequest, denial: string | undefined): void {
     const options = optionsFrom(request);
     const { key, range } = options;
-    if (request.startRevision < 0) this.#refuse(CancelReason.compacted);
-    else if (refusal !== undefined) this.#refuse(refusal);
-    else if (typeof range === 'object' && key >= range.end) this.#refuse(CancelReason.emptyRange);
+    if (request.startRevision < 0) this.#reject(CancelReason.compacted);
+    else if (denial !== undefined) this.#reject(denial);
+    else if (typeof range === 'object' && key >= range.end) this.#reject(CancelReason.emptyRange);
     else {
-      const id = request.watchId === PICK_ID ? this.#freeId() : request.watchId;
-      if (this.#watchers.has(id)) this.#refuse(CancelReason.duplicateId);
+      const id = request.watchId === AUTO_WATCH_ID ? this.#freeId() : request.watchId;
+      if (this.#watchers.has(id)) this.#reject(CancelReason.duplicateId);
       else this.#add(id, options);
     }
   }
@@ -186,8 +185,8 @@ export class WatchStream implements Outlet {
     const next = options.startRevision === 0 ? revision + 1 : options.startRevision;
     const watcher = new Watcher(id, options, this, next);
     this.#watchers.set(id, watcher);
-    this.#answer({ watchId: id, created: true });
-    this.#groups.place(watcher);
+    this.#sendControl({ watchId: id, created: true });
+    this.#groups.regroup(watcher);
   }
 
   #freeId(): WatchId {
@@ -195,8 +194,8 @@ export class WatchStream implements Outlet {
     return this.#nextId++;
   }
 
-  #refuse(cancelReason: string): void {
-    this.#answer({ watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
+  #reject(cancelReason: string): void {
+    this.#sendControl({ watchId: INVALID_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
   #cancel(watchId: WatchId): void {
@@ -204,14 +203,14 @@ export class WatchStream implements Outlet {
     if (watcher === undefined) return;
     this.#groups.retire(watcher, 'closed');
     this.#watchers.delete(watchId);
-    this.#answer({ watchId, canceled: true });
+    this.#sendControl({ watchId, canceled: true });
   }
 
-  /** One answer for all watchers, or none while any of them may still get earlier events. */
+  /** Sends one progress response for the whole stream, but only if every watcher is up to date. */
   #reportProgress(): void {
     if (this.#watchers.size === 0) return;
     for (const watcher of this.#watchers.values()) if (!this.#isUpToDate(watcher)) return;
-    this.#sendProgress(NO_WATCHER);
+    this.#sendProgress(INVALID_WATCH_ID);
   }
 
   #isUpToDate(watcher: Watcher): boolean {
@@ -220,10 +219,10 @@ export class WatchStream implements Outlet {
   }
 
   #sendProgress(watchId: WatchId): void {
-    if (!this.#isFull) this.#answer({ watchId });
+    if (!this.#isFull) this.#sendControl({ watchId });
   }
 
-  #answer(fields: Parameters<ResponseEncoder['control']>[1]): void {
+  #sendControl(fields: Parameters<ResponseEncoder['control']>[1]): void {
     this.#send(this.#encoder.control(this.#groups.revision, fields));
   }
 
@@ -232,7 +231,7 @@ export class WatchStream implements Outlet {
   }
 }
 
-/** The range that the end in a request means: empty for a single key, `\0` for no upper bound. */
+/** Interprets `range_end`: empty for a single key, `\0` for no upper bound. */
 function rangeFrom(end: string): WatcherOptions['range'] {
   if (end === '') return 'single';
   return end === '\0' ? 'open' : { end };

@@ -1,13 +1,13 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
 import { CatchUpQueue } from './catch-up-queue.ts';
-import type { Outlet, Watcher } from './watcher.ts';
+import type { StreamPort, Watcher } from './watcher.ts';
 import { WatcherIndex } from './watcher-index.ts';
 
-/** Hears of the rounds in which watchers get events, such as those of one commit. */
+/** Observes each delivery of events: that of a commit, a coalesced batch or a catch-up pass. */
 export interface DeliveryObserver {
   began(): void;
-  /** The counts of a round: responses with events, and the events in them. */
+  /** Reports the number of responses with events, and the number of events in them. */
   ended(responses: number, events: number): void;
 }
 
@@ -17,11 +17,11 @@ export class WatcherGroups {
   readonly synced: WatcherIndex = new WatcherIndex();
   /** Watchers in state `queued`. */
   readonly queue: CatchUpQueue = new CatchUpQueue();
-  /** Newest revision that the synced watchers have got, or passed over. */
+  /** The latest revision that has been dispatched to the synced watchers. */
   revision: Revision = 0;
-  /** Events delivered to watchers, over all streams there have been. */
+  /** Total number of events delivered to watchers, including on closed streams. */
   eventsSent = 0;
-  /** Responses with those events. */
+  /** Total number of responses that carried those events. */
   responsesSent = 0;
   readonly #observer: DeliveryObserver | undefined;
   /** The watchers that became synced since {@link trackJoins}. */
@@ -31,34 +31,34 @@ export class WatcherGroups {
     this.#observer = observer;
   }
 
-  /** Runs a round of deliveries. */
-  round(deliver: () => void): void {
+  /** Runs `deliver`, and reports what it sent to the observer. */
+  observeDelivery(deliver: () => void): void {
     const { responsesSent, eventsSent } = this;
     this.#observer?.began();
     deliver();
     this.#observer?.ended(this.responsesSent - responsesSent, this.eventsSent - eventsSent);
   }
 
-  /** Puts a watcher that is in no group into the one that fits its `next` and its stream. */
-  place(watcher: Watcher): void {
+  /** Adds an ungrouped watcher to the group that fits its `next` and its stream's backpressure. */
+  regroup(watcher: Watcher): void {
     if (watcher.next > this.revision) {
       watcher.state = 'synced';
       this.synced.add(watcher);
       this.#joined?.add(watcher);
-    } else if (watcher.outlet.isFull) {
+    } else if (watcher.stream.isFull) {
       watcher.state = 'lagging';
-      watcher.outlet.lagging.add(watcher);
+      watcher.stream.lagging.add(watcher);
     } else {
       watcher.state = 'queued';
       this.queue.add(watcher);
     }
   }
 
-  /** Regroups a synced watcher that could not be given the events of `revision`. */
-  fallBehind(watcher: Watcher, revision: Revision): void {
+  /** Makes a synced watcher unsynced, because the events of `revision` could not be sent to it. */
+  markUnsynced(watcher: Watcher, revision: Revision): void {
     this.synced.remove(watcher);
     watcher.next = revision;
-    this.place(watcher);
+    this.regroup(watcher);
   }
 
   /** To be called when a write is suspended: watchers that join now lack its earlier events. */
@@ -66,43 +66,45 @@ export class WatcherGroups {
     this.#joined ??= new Set();
   }
 
-  /** To be called when that write has become `revision`: those watchers read it from the history. */
+  /**
+   * Called when that write commits as `revision`. The watchers that joined read it from history.
+   */
   requeueJoined(): void {
     const joined = this.#joined ?? [];
     this.#joined = undefined;
     for (const watcher of joined) {
-      const isDue = watcher.state === 'synced' && watcher.next <= this.revision;
-      if (isDue) this.fallBehind(watcher, this.revision);
+      const needsRevision = watcher.state === 'synced' && watcher.next <= this.revision;
+      if (needsRevision) this.markUnsynced(watcher, this.revision);
     }
   }
 
-  /** The watchers of the next pass, in state `reading`: to be placed again when it ends. */
+  /** Dequeues the watchers of the next pass, in state `reading`. The pass must regroup them. */
   takeForReading(): Watcher[] {
     const taken = this.queue.take();
     for (const watcher of taken) watcher.state = 'reading';
     return taken;
   }
 
-  /** Regroups the watchers of a stream that has room again. */
-  resume(outlet: Outlet): void {
-    const lagging = [...outlet.lagging];
-    outlet.lagging.clear();
-    for (const watcher of lagging) this.place(watcher);
+  /** Regroups the lagging watchers of a stream that has drained. */
+  resume(stream: StreamPort): void {
+    const lagging = [...stream.lagging];
+    stream.lagging.clear();
+    for (const watcher of lagging) this.regroup(watcher);
   }
 
-  /** Follows the store, which jumped to `revision`: the synced watchers have to be read for. */
-  jump(revision: Revision, watchers: Iterable<Watcher>): void {
-    const former = this.revision;
+  /** Advances to the `revision` of a new store. Synced watchers must catch up on the gap. */
+  advanceTo(revision: Revision, watchers: Iterable<Watcher>): void {
+    const previous = this.revision;
     this.revision = revision;
     for (const watcher of watchers) {
       if (watcher.state !== 'synced') continue;
       this.synced.remove(watcher);
-      watcher.next = Math.max(watcher.next, former + 1);
-      this.place(watcher);
+      watcher.next = Math.max(watcher.next, previous + 1);
+      this.regroup(watcher);
     }
   }
 
-  /** Takes the watcher out of its group, for good. */
+  /** Removes the watcher from its group permanently. */
   retire(watcher: Watcher, state: 'compacted' | 'closed'): void {
     switch (watcher.state) {
       case 'synced':
@@ -112,7 +114,7 @@ export class WatcherGroups {
         this.queue.remove(watcher);
         break;
       case 'lagging':
-        watcher.outlet.lagging.delete(watcher);
+        watcher.stream.lagging.delete(watcher);
         break;
       case 'reading':
       case 'compacted':
@@ -130,10 +132,10 @@ export class WatcherGroups {
     this.queue.checkInvariants();
     const counts = { synced: 0, queued: 0, reading: 0, lagging: 0, compacted: 0, closed: 0 };
     for (const watcher of watchers) {
-      const { state, outlet } = watcher;
+      const { state, stream } = watcher;
       counts[state]++;
-      assert(outlet.lagging.has(watcher) === (state === 'lagging'), 'watch: lagging set is off');
-      assert(state !== 'lagging' || outlet.isFull, 'watch: lagging behind a stream with room');
+      assert(stream.lagging.has(watcher) === (state === 'lagging'), 'watch: lagging set is off');
+      assert(state !== 'lagging' || stream.isFull, 'watch: lagging behind a stream with room');
       const behind = state === 'queued' || state === 'lagging';
       assert(!behind || watcher.next <= this.revision, 'watch: behind, yet nothing to read');
     }

@@ -3,35 +3,35 @@ import type { Interest } from '../ports.ts';
 import { IntervalTree } from './interval-tree.ts';
 import type { Watcher } from './watcher.ts';
 
-/** Watchers of one key, or of one interval of keys: what happens there concerns them all. */
+/** The watchers of one key, or of one key interval. */
 export class WatcherSet {
   readonly watchers: Set<Watcher> = new Set();
-  /** Number of watchers that want former values. */
+  /** Number of watchers that requested `prev_kv`. */
   prevKvWanted = 0;
-  /** Number of watchers that need each event while it is committed. */
-  #prompt = 0;
+  /** Number of watchers whose sink does not support coalescing. */
+  #uncoalescible = 0;
 
-  /** Whether to collect the events of several commits; for one watcher that saves nothing. */
-  get takesRuns(): boolean {
-    return this.#prompt === 0 && this.watchers.size > 1;
+  /** Whether to coalesce the events of several commits. For a single watcher that saves nothing. */
+  get canCoalesce(): boolean {
+    return this.#uncoalescible === 0 && this.watchers.size > 1;
   }
 
   add(watcher: Watcher): void {
     this.watchers.add(watcher);
     if (watcher.options.withPrevKv) this.prevKvWanted++;
-    if (!watcher.outlet.takesRuns) this.#prompt++;
+    if (!watcher.stream.canCoalesce) this.#uncoalescible++;
   }
 
   remove(watcher: Watcher): void {
     assert(this.watchers.delete(watcher), 'watcher index: removed watcher is not there');
     if (watcher.options.withPrevKv) this.prevKvWanted--;
-    if (!watcher.outlet.takesRuns) this.#prompt--;
+    if (!watcher.stream.canCoalesce) this.#uncoalescible--;
   }
 }
 
 /**
- * Watchers by the keys they watch: single keys in a map, ranges in an interval tree, so that a
- * change finds those it concerns without looking at the others. Keys are latin1 strings.
+ * Indexes watchers by key: single keys in a map, and ranges in an interval tree, so that a change
+ * visits only the matching watchers. Keys are latin1 strings.
  */
 export class WatcherIndex {
   readonly #singles = new Map<string, WatcherSet>();
@@ -42,7 +42,7 @@ export class WatcherIndex {
     return this.#size;
   }
 
-  /** Returns the audience that the watcher now belongs to. */
+  /** Returns the set that the watcher now belongs to. */
   add(watcher: Watcher): WatcherSet {
     const { key, range } = watcher.options;
     let watcherSet: WatcherSet | undefined;
@@ -71,7 +71,7 @@ export class WatcherIndex {
     else this.#ranges.remove(key, end);
   }
 
-  /** How much the watchers of `key` want to know of a change, without looking at each of them. */
+  /** What the watchers of `key` need for a change. Visits only their sets, not each watcher. */
   interest(key: string): Interest {
     let found = false;
     let prevKvWanted = 0;
@@ -83,7 +83,7 @@ export class WatcherIndex {
     return found ? 'event' : 'none';
   }
 
-  /** Visits the audiences of `key`; `visit` must not change the index. */
+  /** Visits the watcher sets that match `key`. `visit` must not change the index. */
   visit(key: string, visit: (watcherSet: WatcherSet) => void): void {
     const single = this.#singles.get(key);
     if (single !== undefined) visit(single);

@@ -10,12 +10,12 @@ export type WatchId = bigint;
 /**
  * Where a watcher gets its events from.
  *
- *   synced     from commits: nothing below `next` is due to it (its start may be in the future)
- *   queued     from history, when the catch-up comes to it
+ *   synced     from commits, starting at `next` (which may be a future revision)
+ *   queued     from history, in a later catch-up pass
  *   reading    from history, by the catch-up pass in flight
- *   lagging    from nowhere: its stream is full. It remembers `next` and nothing else
- *   compacted  it was told that its history is gone; keeps its id until cancelled
- *   closed     cancelled, or its stream is
+ *   lagging    none while its stream applies backpressure; only `next` is kept
+ *   compacted  none: cancelled by compaction; keeps its ID until the client cancels it
+ *   closed     none: the client cancelled it, or its stream is closed
  *
  *   new     -> synced | queued | lagging       synced  -> lagging | queued (store replaced)
  *   queued  -> reading                         lagging -> queued (stream drained)
@@ -23,12 +23,12 @@ export type WatchId = bigint;
  */
 export type WatcherState = 'synced' | 'queued' | 'reading' | 'lagging' | 'compacted' | 'closed';
 
-/** A client's request for a watch, checked. Keys are latin1 strings. */
+/** The options of a validated create request. Keys are latin1 strings. */
 export interface WatcherOptions {
   readonly key: string;
   /** Watches [key, end), all keys from `key` on, or `key` alone. */
   readonly range: { readonly end: string } | 'open' | 'single';
-  /** The start as asked for; 0 = from now on. */
+  /** The requested start revision; 0 means the next revision. */
   readonly startRevision: Revision;
   readonly dropsPuts: boolean;
   readonly dropsDeletes: boolean;
@@ -37,20 +37,20 @@ export interface WatcherOptions {
   readonly notifiesProgress: boolean;
 }
 
-/** The stream of a watcher, for the parts that have events for the watcher. */
-export interface Outlet {
+/** A watcher's stream, as seen by the code that delivers events. */
+export interface StreamPort {
   /** True when nothing more should be delivered until the stream is drained. */
   readonly isFull: boolean;
   /** Its watchers in state `lagging`. */
   readonly lagging: Set<Watcher>;
-  /** Sends the events, at least one, in a response stamped `revision`. */
+  /** Sends one or more events, in a response with `revision` in its header. */
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void;
-  readonly takesRuns: boolean;
+  readonly canCoalesce: boolean;
   /** Whether its responses must not be spooled. */
   readonly readsEvents: boolean;
-  /** Sends the responses of a run that suits the watcher. */
-  deliverRun(watcher: Watcher, run: CoalescedEvents): void;
-  /** Tells that revisions below `compactRevision` are gone; the stream is not full. */
+  /** Sends coalesced responses. `coalesced.appliesTo(watcher)` must be true. */
+  deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void;
+  /** Sends the response that cancels a compacted watcher. The stream must not be full. */
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void;
 }
 
@@ -58,26 +58,26 @@ export interface Outlet {
 export class Watcher {
   readonly id: WatchId;
   readonly options: WatcherOptions;
-  readonly outlet: Outlet;
+  readonly stream: StreamPort;
   state: WatcherState = 'closed';
-  /** Events of lower revisions are not, or no longer, due to it. */
+  /** The lowest revision that the watcher still needs. */
   next: Revision;
   /** True when no event went out since the last tick of the progress interval. */
   isIdle = true;
 
-  constructor(id: WatchId, options: WatcherOptions, outlet: Outlet, next: Revision) {
+  constructor(id: WatchId, options: WatcherOptions, stream: StreamPort, next: Revision) {
     this.id = id;
     this.options = options;
-    this.outlet = outlet;
+    this.stream = stream;
     this.next = next;
   }
 
-  /** Whether each event on its keys is due to it, from `revision` on. */
+  /** Whether the watcher wants every event on its keys, starting at `revision`. */
   wantsAllFrom(revision: Revision): boolean {
     return this.next <= revision && !this.options.dropsPuts && !this.options.dropsDeletes;
   }
 
-  /** Whether the event, on a key of this watcher, is due to it. */
+  /** Whether the watcher wants `event`, which must be on one of its keys. */
   wants(event: WatchEvent): boolean {
     if (event.revision < this.next) return false;
     return event.isDelete ? !this.options.dropsDeletes : !this.options.dropsPuts;

@@ -25,7 +25,7 @@ export async function encodeTimeToLive(
   await store.visitKeys(lease.keys, (key) => keys.add(key, keys.length));
   const { remainingTtlS: TTL, grantedTtlS: grantedTTL } = lease;
   const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] });
-  return [head, ...keys.pieces()];
+  return [head, ...keys.chunks()];
 }
 
 /** Wraps an encoded LeaseTimeToLiveResponse in the message that a leader sends to a follower. */

@@ -7,7 +7,7 @@ import { KeyIndex, NO_SLOT } from '../../../src/mvcc/key-index.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const KEYS = 12_000;
-const SILENT = { forgot: (): void => undefined, freed: (): void => undefined };
+const SILENT = { removed: (): void => undefined, freed: (): void => undefined };
 
 const orders: Record<string, (i: number) => number> = {
   ascending: (i) => i,

@@ -9,7 +9,7 @@ import { KeyIndex } from '../../../src/mvcc/key-index.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const ALL = { start: EMPTY_BYTES, end: undefined };
-const SILENT = { forgot: (): void => undefined, freed: (): void => undefined };
+const SILENT = { removed: (): void => undefined, freed: (): void => undefined };
 
 interface Change {
   readonly key: string;

@@ -40,29 +40,29 @@ class Pair {
   compact(floor: number, keysMax: number, between: readonly Uint8Array[]): void {
     const expected = this.model.compact(floor);
     this.floor = floor;
-    const forgotten: string[] = [];
+    const removedRevisions: string[] = [];
     let from: Uint8Array | undefined = EMPTY_BYTES;
     let left = [...between];
     while (from !== undefined) {
-      const before: number = forgotten.length;
+      const before: number = removedRevisions.length;
       let freed = 0;
       from = this.index.compact(
         floor,
         { from, keysMax },
         {
-          forgot: (revision) => forgotten.push(revisionText(revision)),
+          removed: (revision) => removedRevisions.push(revisionText(revision)),
           freed: (slot) => {
             assert.equal(this.index.find(this.index.key(slot)), slot);
             freed++;
           },
         },
       );
-      assert.ok(forgotten.length - before <= keysMax + freed + 1, 'a slice is bounded');
+      assert.ok(removedRevisions.length - before <= keysMax + freed + 1, 'a slice is bounded');
       if (left.length > 0) this.put(left.slice(0, 1));
       left = left.slice(1);
       this.checkHistory(from ?? EMPTY_BYTES);
     }
-    assert.deepEqual(forgotten.sort(), expected);
+    assert.deepEqual(removedRevisions.sort(), expected);
     this.index.checkInvariants();
     assert.equal(this.index.heldRevisions, this.model.revisions);
   }

@@ -12,7 +12,7 @@ import { joinUnspooled } from '../../../src/base/spool.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { MvccError } from '../../../src/mvcc/errors.ts';
-import { RangeAnswer } from '../../../src/mvcc/range/range-answer.ts';
+import { EncodedRangeResponse } from '../../../src/mvcc/range/range-response.ts';
 import { PrevKvsResponse } from '../../../src/mvcc/txn/long-responses.ts';
 import { isReadTxn } from '../../../src/mvcc/txn/txn-request.ts';
 import {
@@ -181,7 +181,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 
 /** The outcome as a client gets it: answers of ranges hold their rows in another form. */
 function asSent(outcome: unknown): unknown {
-  if (outcome instanceof RangeAnswer) return RangeResponse.decode(joinUnspooled(outcome.encode()));
+  if (outcome instanceof EncodedRangeResponse)
+    return RangeResponse.decode(joinUnspooled(outcome.encode()));
   if (outcome instanceof PrevKvsResponse)
     return DeleteRangeResponse.decode(joinUnspooled(outcome.encode()));
   const isTxn = typeof outcome === 'object' && outcome !== null && 'responses' in outcome;

@@ -19,7 +19,7 @@ function compact(index: KeyIndex, floor: number, keysMax = 1000): string[][] {
   while (from !== undefined) {
     const slice: string[] = [];
     const report = {
-      forgot: (revision: Parameters<typeof revisionText>[0]) => slice.push(revisionText(revision)),
+      removed: (revision: Parameters<typeof revisionText>[0]) => slice.push(revisionText(revision)),
       freed: () => undefined,
     };
     from = index.compact(floor, { from, keysMax }, report);
@@ -154,7 +154,7 @@ describe('key index: compaction', () => {
     compact(index, 7);
     assert.equal(index.heldKeys, 1);
     const freed: Slot[] = [];
-    const report = { forgot: () => undefined, freed: (gone: Slot) => freed.push(gone) };
+    const report = { removed: () => undefined, freed: (gone: Slot) => freed.push(gone) };
     index.compact(8, { from: EMPTY_BYTES, keysMax: 10 }, report);
     assert.deepEqual(freed, [slot]);
     assert.equal(index.heldKeys, 0);
@@ -167,12 +167,12 @@ describe('key index: compaction', () => {
     for (let main = 2; main <= 1001; main++) index.put(bytes('hot'), main, 0);
     const slot = index.find(bytes('hot'));
     let from: Uint8Array | undefined = EMPTY_BYTES;
-    let forgotten = 0;
+    let removedRevisions = 0;
     for (let slices = 1; from !== undefined; slices++) {
-      const before = forgotten;
-      const report = { forgot: () => forgotten++, freed: () => assert.fail('still live') };
+      const before = removedRevisions;
+      const report = { removed: () => removedRevisions++, freed: () => assert.fail('still live') };
       from = index.compact(901, { from, keysMax: 50 }, report);
-      assert.ok(forgotten - before <= 50);
+      assert.ok(removedRevisions - before <= 50);
       assert.ok(slices <= 19);
       for (const revision of [901, 902, 950, 1001]) {
         assert.deepEqual(index.at(slot, revision), { main: revision, sub: 0 });
@@ -180,7 +180,7 @@ describe('key index: compaction', () => {
       index.put(bytes('hot'), 1001 + slices, 0);
       index.checkInvariants();
     }
-    assert.equal(forgotten, 899);
+    assert.equal(removedRevisions, 899);
   });
 
   it('slices: each visits keysMax keys and says where the next starts', () => {

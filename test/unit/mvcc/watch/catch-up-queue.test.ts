@@ -3,25 +3,25 @@ import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
 import {
   CatchUpQueue,
-  PASS_LOOKS_MAX,
+  PASS_CANDIDATES_MAX,
   PASS_REVISIONS_MAX,
   PASS_WATCHERS_MAX,
 } from '../../../../src/mvcc/watch/catch-up-queue.ts';
-import { type Outlet, Watcher } from '../../../../src/mvcc/watch/watcher.ts';
+import { type StreamPort, Watcher } from '../../../../src/mvcc/watch/watcher.ts';
 
-function newOutlet(): Outlet {
+function newOutlet(): StreamPort {
   return {
     isFull: false,
     lagging: new Set(),
     deliver: () => {},
-    takesRuns: false,
+    canCoalesce: false,
     readsEvents: false,
-    deliverRun: () => {},
+    deliverCoalesced: () => {},
     deliverCompacted: () => {},
   };
 }
 
-function newWatcher(next: number, outlet: Outlet = newOutlet()): Watcher {
+function newWatcher(next: number, stream: StreamPort = newOutlet()): Watcher {
   const options = {
     key: 'k',
     range: 'single',
@@ -32,7 +32,7 @@ function newWatcher(next: number, outlet: Outlet = newOutlet()): Watcher {
     isFragmented: false,
     notifiesProgress: false,
   } as const;
-  const watcher = new Watcher(0n, options, outlet, next);
+  const watcher = new Watcher(0n, options, stream, next);
   watcher.state = 'queued';
   return watcher;
 }
@@ -82,7 +82,9 @@ describe('catch-up queue', () => {
 
   it('take: PASS_LOOKS_MAX watchers that do not fit -> goes with what it has', () => {
     const lead = newWatcher(5);
-    const far = Array.from({ length: PASS_LOOKS_MAX }, () => newWatcher(5 + PASS_REVISIONS_MAX));
+    const far = Array.from({ length: PASS_CANDIDATES_MAX }, () =>
+      newWatcher(5 + PASS_REVISIONS_MAX),
+    );
     const queue = queueOf([lead, ...far, newWatcher(5)]);
     assert.deepEqual(queue.take(), [lead]);
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RUN_BYTES_MAX } from '../../../../src/mvcc/watch/coalesced-events.ts';
+import { COALESCED_BYTES_MAX } from '../../../../src/mvcc/watch/coalesced-events.ts';
 import { type CreateText, createRequest, WatchBench } from '../../../support/watch/watch-bench.ts';
 
 function watching(bench: WatchBench, create: CreateText = {}, room?: number) {
@@ -62,7 +62,7 @@ describe('runs of events', () => {
       for (let at = 0; at < 100; at++) bench.put('a', 'v'.repeat(1000));
     });
     const bytes = slow.sink.responses.reduce((sum, { length }) => sum + length, 0);
-    assert.ok(bytes > RUN_BYTES_MAX / 2 && bytes <= RUN_BYTES_MAX, String(bytes));
+    assert.ok(bytes > COALESCED_BYTES_MAX / 2 && bytes <= COALESCED_BYTES_MAX, String(bytes));
     const first = slow.drain();
     await bench.catchUp();
     const revisions = [...first, ...slow.take()].flatMap(({ events = [] }) =>

@@ -27,13 +27,13 @@ function batchOf(...revisions: number[]): EventBatch {
 }
 
 function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = {}): Watcher {
-  const outlet = {
+  const stream = {
     isFull: false,
     lagging: new Set<Watcher>(),
     deliver() {},
-    takesRuns: false,
+    canCoalesce: false,
     readsEvents: false,
-    deliverRun() {},
+    deliverCoalesced() {},
     deliverCompacted() {},
   };
   const none = { dropsPuts: false, dropsDeletes: false, withPrevKv: false };
@@ -41,7 +41,7 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
   return new Watcher(
     id,
     { key: 'k', range: 'single', ...none, ...asked, ...options },
-    outlet,
+    stream,
     next,
   );
 }
@@ -53,12 +53,12 @@ describe('event batch', () => {
 
   it('due: all, those from the next revision on, or none', () => {
     const batch = batchOf(2, 3, 3, 4);
-    assert.equal(batch.dueTo(watcherOf(0n, 2)), batch);
-    assert.deepEqual(batch.dueTo(watcherOf(0n, 3))?.events, batch.events.slice(1));
-    assert.equal(batch.dueTo(watcherOf(0n, 3)), batch.dueTo(watcherOf(1n, 3)));
-    assert.equal(batch.dueTo(watcherOf(0n, 5)), undefined);
-    assert.equal(batch.dueTo(watcherOf(0n, 3, { dropsPuts: true })), undefined);
-    const withoutDeletes = batch.dueTo(watcherOf(0n, 1, { dropsDeletes: true }));
+    assert.equal(batch.filterFor(watcherOf(0n, 2)), batch);
+    assert.deepEqual(batch.filterFor(watcherOf(0n, 3))?.events, batch.events.slice(1));
+    assert.equal(batch.filterFor(watcherOf(0n, 3)), batch.filterFor(watcherOf(1n, 3)));
+    assert.equal(batch.filterFor(watcherOf(0n, 5)), undefined);
+    assert.equal(batch.filterFor(watcherOf(0n, 3, { dropsPuts: true })), undefined);
+    const withoutDeletes = batch.filterFor(watcherOf(0n, 1, { dropsDeletes: true }));
     assert.deepEqual(withoutDeletes?.events, batch.events);
   });
 

@@ -1,18 +1,18 @@
 /**
- * Shows at start that no batch is missing among those the backend gave back.
+ * Batch markers, which detect at startup that a committed batch is missing from the backend.
  *
- * LevelDB skips a damaged record of its log without a word, and a batch is one record: a later
- * batch can be there while an earlier one is gone. So each batch consumes a token:
+ * LevelDB silently skips a corrupt record of its own log, and a batch is one record, so a later
+ * batch can survive an earlier one. To detect that, each batch deletes a token:
  *
- * - Batch 1 creates token 0, which stays for ever, and tokens 2 to 64. Batch n > 1 removes token
- *   n, and when n is a multiple of 64 also creates the next 64 tokens. Each batch writes its n.
- * - After batch n, then, exactly token 0 and those above n (up to a multiple of 64) are there.
+ * - Batch 1 creates token 0, which is permanent, and tokens 2 to 64. Batch n > 1 deletes token n
+ *   and, if n is a multiple of 64, creates the next 64 tokens. Each batch also stores its n.
+ * - So after batch n, exactly token 0 and the tokens above n (up to a multiple of 64) exist.
  *
- * Let k be the first batch that is missing while some later one is there. Token k exists, as it
- * was created by a batch before k, and only batch k would have removed it: it is still there, with
- * k below the number of the last batch. If k is 1, token 0 is not there. So any lost batch but
- * the last ones shows, however long ago it was, by reading at most 65 rows. Losing the last
- * ones is no damage here: consistent_index is then lower, and the WAL has their entries.
+ * Let k be the first missing batch, with a later one present. An earlier batch created token k, and
+ * only batch k deletes it, so it still exists although k is below the last batch number. If k is 1,
+ * token 0 is missing. Reading at most 65 rows therefore detects any lost batch, however old, except
+ * the most recent ones. Losing those is harmless: consistent_index is then lower, and their entries
+ * are replayed from the WAL.
  */
 import { readU64Be, u64BeBytes, writeU64Be } from '../../base/bytes.ts';
 import { type Backend, BackendError, Bucket } from '../../base/ports/backend.ts';
@@ -25,14 +25,14 @@ export type BatchNumber = number;
 /** The row of bucket `own` with the number of the last batch. */
 export const BATCH_NUMBER_KEY: Uint8Array = utf8Bytes('batch');
 const TOKEN_PREFIX = utf8Bytes('batch-token/');
-/** The prefix with its last byte, `/`, one higher. */
+/** Exclusive end of the token keys: the prefix with its last byte incremented. */
 const TOKENS_END = utf8Bytes('batch-token0');
 const TOKEN_NONE = new Uint8Array(0);
-/** Tokens that are created together. */
+/** Number of tokens that are created at a time. */
 const TOKENS_STEP = 64;
 
-/** Seals batches; one instance for all batches of one backend. */
-export class BatchSeal {
+/** Adds a marker to each batch. Use one instance for all batches of a backend. */
+export class BatchMarker {
   #last: BatchNumber;
 
   /** `last` is what {@link verifyBatches} returned. */
@@ -40,8 +40,8 @@ export class BatchSeal {
     this.#last = last;
   }
 
-  /** Adds the seal to the next batch, of which `writer` writes the last operations. */
-  seal(writer: BucketWriter): void {
+  /** Writes the next batch's marker to `writer`, as the last operations of that batch. */
+  mark(writer: BucketWriter): void {
     const number = this.#last + 1;
     if (number === 1) writer.put(Bucket.own, tokenKey(0), TOKEN_NONE);
     else writer.remove(Bucket.own, tokenKey(number));
@@ -75,7 +75,7 @@ export async function verifyBatches(backend: Backend): Promise<BatchNumber> {
   );
 }
 
-/** Highest token there is after batch `number`. */
+/** The highest token that exists after batch `number`. */
 function tokensUpTo(number: BatchNumber): number {
   return number === 0 ? 0 : (Math.floor(number / TOKENS_STEP) + 1) * TOKENS_STEP;
 }

@@ -1,4 +1,4 @@
-/** The answer to a range: a RangeResponse whose rows are in their encoding already. */
+/** A RangeResponse whose rows are already in wire format. */
 import type { Revision } from '../../base/ids.ts';
 import { type SpoolableMessage, SpooledBytes } from '../../base/spool.ts';
 import { encodeBrief, RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
@@ -15,7 +15,7 @@ export function encodeGetResponse(header: ResponseHeader, row: Uint8Array): Uint
   return encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length });
 }
 
-export class RangeAnswer implements RangeResponse {
+export class EncodedRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
   readonly more: boolean;
   readonly count: number;
@@ -40,10 +40,7 @@ export class RangeAnswer implements RangeResponse {
     return this.#kvs;
   }
 
-  /**
-   * The encoded response; a long one comes in pieces, which belong one behind the other. They do
-   * not change any more.
-   */
+  /** The encoded response. A large one is a list of immutable chunks, to be sent in order. */
   encode(): SpoolableMessage {
     const rows = this.#rows.parts();
     const [first] = rows;

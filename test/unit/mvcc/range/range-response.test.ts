@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
 import { joinUnspooled } from '../../../../src/base/spool.ts';
-import { RangeAnswer } from '../../../../src/mvcc/range/range-answer.ts';
+import { EncodedRangeResponse } from '../../../../src/mvcc/range/range-response.ts';
 import { RowPages } from '../../../../src/mvcc/range/row-pages.ts';
 import { KeyValue, RangeResponse, ResponseHeader } from '../../../../src/pb/index.ts';
 
@@ -28,7 +28,7 @@ describe('RangeAnswer', () => {
       const kvs = rowsWith(lengths);
       const pages = new RowPages();
       for (const [i, row] of kvs.entries()) pages.add(row, kvs.length - i - 1);
-      const answer = new RangeAnswer(pages, { current: 7, more: true, count: 1234 });
+      const answer = new EncodedRangeResponse(pages, { current: 7, more: true, count: 1234 });
       answer.header = ResponseHeader.create({ revision: 7, clusterId: 1n, raftTerm: 3 });
       const { header } = answer;
       const expected = RangeResponse.encode({ header, kvs, more: true, count: 1234 });
@@ -65,15 +65,15 @@ describe('RangeAnswer', () => {
     const pages = new RowPages();
     const kvs = rowsWith(Array.from({ length: 10_000 }, () => 256));
     for (const [i, row] of kvs.entries()) pages.add(row, kvs.length - i - 1);
-    const held = pages.pieces().reduce((sum, page) => sum + page.buffer.byteLength, 0);
+    const held = pages.chunks().reduce((sum, page) => sum + page.buffer.byteLength, 0);
     assert.ok(held < pages.bytes * 1.1, `${held} bytes for ${pages.bytes}`);
-    assert.ok(pages.pieces().length < 50, `${pages.pieces().length} pages`);
+    assert.ok(pages.chunks().length < 50, `${pages.chunks().length} pages`);
   });
 
   it('a long row -> a piece of its own, not copied', () => {
     const kvs = rowsWith([10, 70_000, 10]);
     const pages = new RowPages();
     for (const row of kvs) pages.add(row, 0);
-    assert.ok(pages.pieces().includes(kvs[1] as Uint8Array));
+    assert.ok(pages.chunks().includes(kvs[1] as Uint8Array));
   });
 });

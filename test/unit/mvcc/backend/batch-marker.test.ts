@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Backend, BackendError, Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { BatchSeal, verifyBatches } from '../../../../src/mvcc/backend/batch-seal.ts';
+import { BatchMarker, verifyBatches } from '../../../../src/mvcc/backend/batch-marker.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 
 async function writeBatches(disk: MemoryBackendDisk, count: number): Promise<void> {
   const backend = await MemoryBackend.open(disk);
-  const seal = new BatchSeal(await verifyBatches(backend));
+  const seal = new BatchMarker(await verifyBatches(backend));
   for (let i = 0; i < count; i++) {
     const batch = backend.batch();
-    seal.seal(batch);
+    seal.mark(batch);
     await batch.commit();
   }
   await backend.close();
