@@ -1,9 +1,9 @@
-/** Calls with any number of requests and answers. */
+/** Bidirectional streaming calls. */
 import { copyBytes } from '../base/bytes.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { BidiCall, ServiceMethod } from './call.ts';
 import { PREFIX_BYTES } from './message-prefix.ts';
-import { expectRest, MessageReader } from './message-reader.ts';
+import { growWindowForMessage, MessageReader } from './message-reader.ts';
 import { receivedMessage } from './received-message.ts';
 import type { CallRequest } from './served-call.ts';
 import type { MethodScope } from './server-scope.ts';
@@ -12,8 +12,8 @@ import { ServedStreamCall } from './server-stream-call.ts';
 type Handler = Extract<ServiceMethod, { kind: 'bidi' }>['handler'];
 
 /**
- * The client gets back the room of a message when the handler has it, so that of a paused call
- * no more waits here than a window, or one message that is larger.
+ * A message's flow-control credit is returned only when the handler receives it. A paused call
+ * therefore buffers at most one window, or one message that is larger.
  */
 class ServedBidiCall extends ServedStreamCall implements BidiCall {
   readonly #request: CallRequest;
@@ -21,16 +21,16 @@ class ServedBidiCall extends ServedStreamCall implements BidiCall {
   #messageListener: ((message: Uint8Array) => void) | undefined = undefined;
   #halfCloseListener: (() => void) | undefined = undefined;
   #isPaused = false;
-  /** Whether the client has sent all, and the handler was not told yet. */
+  /** Whether the client has half-closed, and the handler has not been notified yet. */
   #isHalfClosing = false;
-  /** Whether the loop of `#deliver` runs. */
+  /** Keeps `#deliver` from being re-entered when a listener calls `resume`. */
   #isDelivering = false;
 
   constructor(scope: MethodScope, request: CallRequest) {
     super(scope, request);
     this.#request = request;
     // A few events of Kubernetes' size fill the send buffer within one turn. A watcher that is
-    // paused for that has to read them again from the history.
+    // paused by that becomes unsynced, and has to read them again from the history.
     request.stream.allowBursts();
     this.#reader = new MessageReader(scope.server.messageBytesMax);
   }
@@ -52,19 +52,19 @@ class ServedBidiCall extends ServedStreamCall implements BidiCall {
     this.#deliver();
   }
 
-  /** Takes a piece of the body. */
-  take(bytes: Uint8Array): void {
+  /** Handles a chunk of the request body. */
+  handleData(bytes: Uint8Array): void {
     this.#reader.push(bytes);
     this.#deliver();
   }
 
-  /** Notes that the body is complete. */
-  halfClose(): void {
+  /** Handles the end of the request body. */
+  handleHalfClose(): void {
     this.#isHalfClosing = true;
     this.#deliver();
   }
 
-  /** Tells the handler what there is, until it pauses. */
+  /** Delivers buffered messages, and then a half-close, until the handler pauses. */
   #deliver(): void {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
@@ -75,11 +75,11 @@ class ServedBidiCall extends ServedStreamCall implements BidiCall {
     }
     this.#isDelivering = false;
     if (credit > 0) this.#request.stream.credit(credit);
-    this.#reader.settle();
+    this.#reader.releaseInput();
     if (!this.#isFlowing) return;
     if (this.#reader.failure !== undefined) this.fail(this.#reader.failure);
     else if (this.#isHalfClosing) this.#deliverEnd();
-    else expectRest(this.#reader, this.#request.stream);
+    else growWindowForMessage(this.#reader, this.#request.stream);
   }
 
   get #isFlowing(): boolean {
@@ -93,50 +93,51 @@ class ServedBidiCall extends ServedStreamCall implements BidiCall {
       this.fail(message);
       return;
     }
-    this.received(message);
+    this.countReceived(message);
     try {
-      // Messages are small and are kept for long: a view would pin all that was read with it.
+      // Copied, because messages are small and long-lived, and a view would pin the whole socket
+      // read buffer.
       this.#messageListener?.(copyBytes(message));
     } catch (error) {
-      this.caught(error);
+      this.handleError(error);
     }
   }
 
   #deliverEnd(): void {
     this.#isHalfClosing = false;
     if (this.#reader.isInMessage) this.fail({ code: 'Internal', message: 'unexpected EOF' });
-    else if (this.#halfCloseListener !== undefined) this.tell(this.#halfCloseListener);
+    else if (this.#halfCloseListener !== undefined) this.notify(this.#halfCloseListener);
   }
 }
 
-/** Runs the handler at once, and hands it messages as they come. */
-export class BidiIntake implements StreamUser {
+/** Runs the handler immediately, and delivers messages to it as they arrive. */
+export class BidiReceiver implements StreamUser {
   readonly #call: ServedBidiCall;
 
   constructor(scope: MethodScope, handler: Handler, request: CallRequest) {
     const call = new ServedBidiCall(scope, request);
     this.#call = call;
-    call.started();
+    call.markStarted();
     try {
       handler(call);
     } catch (error) {
-      call.caught(error);
+      call.handleError(error);
     }
   }
 
   onData(bytes: Uint8Array): void {
-    if (this.#call.open) this.#call.take(bytes);
+    if (this.#call.open) this.#call.handleData(bytes);
   }
 
   onEnd(): void {
-    if (this.#call.open) this.#call.halfClose();
+    if (this.#call.open) this.#call.handleHalfClose();
   }
 
   onCancel(): void {
-    this.#call.lost();
+    this.#call.handleCancel();
   }
 
   onDrain(): void {
-    this.#call.drained();
+    this.#call.handleDrain();
   }
 }

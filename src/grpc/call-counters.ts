@@ -1,8 +1,8 @@
-/** Counts a server's calls, in plain numbers that cost next to nothing. */
+/** Counters for the gRPC metrics. They are plain numbers, so that counting is cheap. */
 import { Histogram } from '../base/histogram.ts';
 import { StatusCode } from './status.ts';
 
-/** Bounds of `grpc_server_handling_seconds`: the defaults of Prometheus' clients. */
+/** Buckets of `grpc_server_handling_seconds`: the defaults of the Prometheus client libraries. */
 const HANDLING_BOUNDS_S = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 /** Counts the calls of one method. */
@@ -10,7 +10,7 @@ export class MethodCounters {
   started = 0;
   receivedMessages = 0;
   sentMessages = 0;
-  /** Ended calls, at the number of their status. */
+  /** Completed calls, indexed by status code. */
   readonly ended: number[] = Object.values(StatusCode).map(() => 0);
   /** Durations of calls in seconds; undefined when they are not measured. */
   readonly handling: Histogram | undefined;
@@ -41,14 +41,14 @@ interface MethodCounts extends Omit<MethodCounters, 'handling' | 'take' | 'add'>
   readonly handling: Float64Array | undefined;
 }
 
-/** Counts on their way from the counters of one thread to those of another. */
+/** Counter deltas that one thread sends to another, which adds them to its counters. */
 export interface CallCounts {
   readonly receivedBytes: number;
   readonly sentBytes: number;
   readonly methods: readonly (readonly [path: string, counts: MethodCounts])[];
 }
 
-/** Counts the calls of all methods together, and of each. */
+/** The server's byte totals, and the counters of each method. */
 export class CallCounters {
   /** Bytes of messages, without framing. */
   receivedBytes = 0;
@@ -60,7 +60,7 @@ export class CallCounters {
     this.#hasExtensiveMetrics = options.hasExtensiveMetrics;
   }
 
-  /** Sets all counters to 0, and returns what they had. */
+  /** Returns the current values, and resets all counters to 0. */
   take(): CallCounts {
     const { receivedBytes, sentBytes } = this;
     this.receivedBytes = this.sentBytes = 0;

@@ -1,23 +1,21 @@
 /**
- * A call, as its service handler sees it. The handler knows no transport and needs no promise: the
- * answer is given when it is ready, in this turn or a later one.
+ * A call, as its service handler sees it. The interfaces are independent of the transport and need
+ * no promises: the handler responds when it is ready, in this turn or a later one.
  *
- * The first completion takes effect, from either side: the handler's reply, end or fail, the client's
- * cancellation, the deadline or an abort. What comes after it is ignored, so that a handler need
- * not know whether somebody still waits.
+ * The first completion takes effect: the handler's reply, end or fail, the client's cancellation,
+ * the deadline, or an abort. Later ones are ignored, so a handler need not check whether the client
+ * is still waiting.
  */
 import type { MaybeChunked } from '../base/chunks.ts';
 import type { MessageBatch } from './message-batch.ts';
 import type { RpcFailure } from './status.ts';
 
 export interface Call {
-  /**
-   * First value of a request header that is text, by lower-case name; a character for each byte.
-   */
+  /** The first value of a non-binary metadata key (lower case), decoded as Latin-1. */
   metadata(name: string): string | undefined;
   /**
-   * How long the client waits, counted from the moment the handler is called; undefined = for
-   * ever. The transport ends the call when the time is up; the handler sees that as cancelled.
+   * The time left until the client's deadline; undefined if there is none. At the deadline the
+   * transport completes the call, and the handler sees it as cancelled.
    */
   readonly timeoutMs: number | undefined;
   /** `address:port` of the client. */
@@ -26,90 +24,92 @@ export interface Call {
   readonly origin?: object | undefined;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
-  /** The way by which the call came, if not by a client port. */
+  /** Set if the call did not arrive on a client port. */
   readonly via?: 'console' | undefined;
-  /** Name of the user who calls, set by who finds it out; for records of the call only. */
+  /** The caller's user name, set by authentication. For the request log only. */
   user: string | undefined;
-  /** The kind of read, set by a handler that only reads; for records of the call only. */
+  /** The kind of read, set by a read-only handler. For the request log only. */
   reads: 'range' | 'txn' | undefined;
-  /** Set by the handler of a txn or delete that has changed keys; for records of the call only. */
+  /** Set by the handler of a txn or delete that has changed keys. For the request log only. */
   changedKeys?: boolean;
-  /** Set for a caller whose bytes are limited; a handler that reads tells it how many it sends. */
+  /** Set if the caller has a byte rate limit. A read handler calls it with the response size. */
   charge?: (bytes: number) => void;
-  /**
-   * Whether the call ended without the handler: client gone, cancelled, out of time, or aborted.
-   */
+  /** Whether the call was completed by a disconnect, cancellation, deadline or abort. */
   readonly cancelled: boolean;
-  /** Calls `listener` once, when the call becomes cancelled; at once if it is. One per call. */
+  /** Calls `listener` once on cancellation, or now if already cancelled. One listener per call. */
   onCancel(listener: () => void): void;
-  /** Calls `listener` once, when the call has completed, for any reason. One per call. */
+  /** Calls `listener` once when the call completes, for any reason. One listener per call. */
   onEnd(listener: () => void): void;
-  /** Ends the call with an error; messages already sent go out first. */
+  /** Completes the call with an error status, after the messages already sent. */
   fail(failure: RpcFailure): void;
-  /** Ends the call as `fail` does, but for others than its handler, who sees it as cancelled. */
+  /** Like `fail`, but for use from outside the handler, which sees the call as cancelled. */
   abort(failure: RpcFailure): void;
   /**
-   * Sends the next bytes of a message that is not in memory at once (`SpooledSender`). Its first part
-   * begins with the gRPC prefix, and nothing else may be sent before its last. Resolves to true when
-   * there is room for more, or to false when the call has completed. Calls that the member makes to
-   * itself lack it.
+   * Sends the next part of a message that is not in memory as a whole (see `SpooledSender`). The
+   * first part starts with the gRPC prefix, and nothing else may be sent before the last part.
+   * Resolves to true when the next part may be sent, or to false if the call has completed. Absent
+   * on the member's internal calls.
    */
   sendPart?(part: Uint8Array): Promise<boolean>;
 }
 
 export interface UnaryCall extends Call {
   /**
-   * Ends the call with its one answer, which may be in pieces: a long one then is never put
-   * together. The bytes must not change afterwards.
+   * Completes the call with its response. A response in chunks is sent without concatenating them.
+   * The bytes must not be modified afterwards.
    */
   reply(response: MaybeChunked): void;
   /** Completes the call after the last `sendPart`. */
   end?(): void;
 }
 
-/** A call that is answered by any number of messages. */
+/** A call with a stream of responses. */
 export interface StreamCall extends Call {
   /**
-   * Sends a message; the bytes must not change afterwards. Returns false when SEND_BUFFER_BYTES_MAX
-   * or more wait for a slow client, or somewhat later for a bidi call. Pause then until `onDrain`:
-   * what is sent meanwhile is buffered without bound.
+   * Sends a message, whose bytes must not be modified afterwards. Returns false (backpressure) once
+   * SEND_BUFFER_BYTES_MAX are buffered for the client, or somewhat later for a bidi call. The
+   * handler must then wait for `onDrain`: further messages are buffered without limit.
    */
   readonly send: (message: MaybeChunked) => boolean;
-  /** As `send` for each message. Calls that the member makes to itself lack it. */
-  sendMany?(run: MessageBatch): boolean;
-  /** Calls `listener` each time there is room again after `send` returned false. One per call. */
+  /** Like `send` for each message of the batch. Absent on the member's internal calls. */
+  sendMany?(batch: MessageBatch): boolean;
+  /**
+   * Calls `listener` when sending can resume after `send` returned false. One listener per call.
+   */
   onDrain(listener: () => void): void;
-  /** Ends the call with status OK after the messages sent. */
+  /** Completes the call with status OK, after the messages already sent. */
   end(): void;
 }
 
-/** A call with one request. */
+/** A server-streaming call: one request, and a stream of responses. */
 export interface ServerStreamCall extends StreamCall {
   /**
-   * Sends a message in pieces, as `send` does; they are not put together before they leave. They
-   * may change when SEND_BUFFER_BYTES_MAX more were sent and there was room again.
+   * Like `send`, for one message in chunks, which are not concatenated. The chunks may be reused
+   * once another SEND_BUFFER_BYTES_MAX have been sent and the call is writable again.
    */
-  sendPieces(pieces: readonly Uint8Array[]): boolean;
+  sendChunks(chunks: readonly Uint8Array[]): boolean;
 }
 
 /**
- * A call that takes any number of messages, too. Client streaming is this kind with one answer.
- * Messages flow once the handler has returned, unless it paused.
+ * A bidirectional streaming call. Client streaming is the special case with one response. Messages
+ * are delivered once the handler has returned, unless it has paused the call.
  */
 export interface BidiCall extends StreamCall {
-  /** Calls `listener` for each message. The bytes are the listener's to keep. One per call. */
+  /** Calls `listener` for each message, whose bytes it may keep. One listener per call. */
   onMessage(listener: (message: Uint8Array) => void): void;
-  /** Calls `listener` once, when the client has sent its last message. One per call. */
+  /** Calls `listener` once, when the client has sent its last message. One listener per call. */
   onHalfClose(listener: () => void): void;
-  /** Stops messages; once the transport's own buffers are full, the client is held back. */
+  /**
+   * Stops delivering messages. Once the transport's buffers fill, flow control blocks the client.
+   */
   pause(): void;
   resume(): void;
 }
 
-/** Bytes waiting for a slow client from which on `send` returns false. */
+/** `send` returns false once this many bytes are buffered for a slow client. */
 export const SEND_BUFFER_BYTES_MAX = 65536;
 
-/** One method of a service. Request bytes are the handler's to keep. */
+/** One method of a service. The handler may keep the request bytes. */
 export type ServiceMethod =
   | {
       readonly kind: 'unary';
@@ -121,5 +121,5 @@ export type ServiceMethod =
     }
   | { readonly kind: 'bidi'; readonly handler: (call: BidiCall) => void };
 
-/** Methods by path, as `/etcdserverpb.KV/Put`. */
+/** Methods by path, such as `/etcdserverpb.KV/Put`. */
 export type ServiceTable = ReadonlyMap<string, ServiceMethod>;

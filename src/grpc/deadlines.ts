@@ -1,23 +1,23 @@
 /**
- * The deadlines of all calls on one timer: a hashed wheel. A slot holds in a linked list what is
- * due in its milliseconds of this turn of the wheel or of a later one, so that to add and to remove
- * cost the same for any number of calls, and nothing is allocated.
+ * A hashed timing wheel that runs the deadlines of all calls on one timer. Each slot is an
+ * intrusive linked list of the items that are due in its interval, in this rotation or a later one.
+ * Adding and removing take constant time, and allocate nothing.
  */
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../base/ports/scheduler.ts';
 
-/** Milliseconds of a slot: deadlines are told up to so much late, never early. */
+/** The width of a slot. Deadlines fire up to this late, and never early. */
 const SLOT_MS = 8;
 const SLOTS = 1024;
-/** The list of items that are due and about to be told. */
+/** The index of the extra list for expired items that are about to fire. */
 const DUE = SLOTS;
 
 /** An item with a deadline. Only {@link Deadlines} writes these fields. */
 export interface Expiring {
   /** Milliseconds on the monotonic clock. */
   deadlineMs: number;
-  /** The list it is in, or -1. */
+  /** The index of the list that holds the item, or -1. */
   deadlineSlot: number;
   deadlineNext: Expiring | undefined;
   deadlinePrevious: Expiring | undefined;
@@ -30,7 +30,7 @@ export class Deadlines {
   /** The first item of each list. */
   readonly #lists: (Expiring | undefined)[] = Array.from({ length: SLOTS + 1 }, () => undefined);
   #count = 0;
-  /** Slots before this one, counted from the clock's start, are told. */
+  /** The first tick that has not been processed. A tick is monotonic time divided by `SLOT_MS`. */
   #nextTick = 0;
   #timer: Timer | undefined;
   #isClosed = false;
@@ -42,12 +42,12 @@ export class Deadlines {
     this.#scheduler = scheduler;
   }
 
-  /** Number of items that wait. */
+  /** The number of pending deadlines. */
   get count(): number {
     return this.#count;
   }
 
-  /** Calls `item.onDeadline()` in `timeoutMs`, unless it is removed before. */
+  /** Calls `item.onDeadline()` after `timeoutMs`, unless the item is removed first. */
   add(item: Expiring, timeoutMs: number): void {
     assert(item.deadlineSlot === -1, 'deadline: added once');
     const nowMs = this.#clock.monotonicMs();
@@ -59,14 +59,14 @@ export class Deadlines {
     this.#wakeFor(Math.min(tick, tickOf(nowMs) + SLOTS - 1), nowMs);
   }
 
-  /** Forgets the item, if it waits. */
+  /** Cancels the item's deadline, if it is pending. */
   remove(item: Expiring): void {
     if (item.deadlineSlot === -1) return;
     this.#unlink(item);
     this.#count--;
   }
 
-  /** Tells no more deadlines. */
+  /** Stops the timer. No deadline fires afterwards. */
   close(): void {
     this.#timer?.cancel();
     this.#isClosed = true;
@@ -93,7 +93,7 @@ export class Deadlines {
     );
   }
 
-  /** Has the timer fire when the slot of `tick` is over, or sooner. */
+  /** Ensures that the timer fires no later than the end of `tick`. */
   #wakeFor(tick: number, nowMs: number): void {
     if (this.#isClosed) return;
     if (this.#timer !== undefined) {
@@ -115,7 +115,7 @@ export class Deadlines {
     if (this.#count > 0) this.#wakeFor(this.#nextOccupied(), nowMs);
   }
 
-  /** Moves what is due to the list DUE: its members may remove one another when they are told. */
+  /** Moves expired items to the DUE list first, since their callbacks may remove other items. */
   #collect(nowMs: number): void {
     const nowTick = tickOf(nowMs);
     const last = Math.min(nowTick - 1, this.#nextTick + SLOTS - 1);
@@ -133,7 +133,7 @@ export class Deadlines {
     this.#nextTick = nowTick;
   }
 
-  /** The next tick whose slot holds anything, if only for a later turn of the wheel. */
+  /** The next tick whose slot is not empty, even if its items are due in a later rotation. */
   #nextOccupied(): number {
     let tick = this.#nextTick;
     while (this.#lists[tick % SLOTS] === undefined) tick++;

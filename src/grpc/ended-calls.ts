@@ -1,43 +1,43 @@
 /**
- * Hands the calls that have completed to their observer, all of a turn at once: so that
- * a call costs no look at the clock of its own, neither when it begins nor when it ends.
+ * Passes completed calls to the request log, in one batch per turn, so that a call needs no clock
+ * read of its own at its start or its end.
  */
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler } from '../base/ports/scheduler.ts';
 import type { RpcFailure } from './status.ts';
 
-/** A call that reached its handler, and has ended. */
+/** A call that reached its handler, and has completed. */
 export interface EndedCall {
-  /** As `/etcdserverpb.KV/Put`. */
+  /** For example, `/etcdserverpb.KV/Put`. */
   readonly path: string;
   readonly kind: 'unary' | 'server-stream' | 'bidi';
   /** `address:port` of the client. */
   readonly peer: string;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
-  /** The way by which the call came, if not by a client port. */
+  /** Set if the call did not arrive on a client port. */
   readonly via?: 'console' | undefined;
-  /** Name of the user who called, if that was found out. */
+  /** The caller's user name, if it is known. */
   readonly user: string | undefined;
-  /** The call's kind of read, if it did nothing else; undefined, too, if it was refused before. */
+  /** The kind of read of a read-only call; undefined if it was rejected before that was known. */
   readonly reads: 'range' | 'txn' | undefined;
   /** Whether it was a txn or delete that changed keys. */
   readonly changedKeys?: boolean;
-  /** Monotonic time at which the turn began that the call came in. */
+  /** Monotonic time of the turn in which the call arrived. */
   readonly startMs: number;
-  /** The request; undefined for a call that could send more than one. */
+  /** The request; undefined for a bidi call. */
   readonly request: Uint8Array | undefined;
   /** The response of a unary call that succeeded, in chunks; only the first, if it was spooled. */
   readonly response: readonly Uint8Array[] | undefined;
   /** The length of a response that was spooled. */
   readonly spooledBytes?: number | undefined;
-  /** The failure that ended the call; undefined when it went well. */
+  /** The error status; undefined if the call succeeded. */
   readonly failure: RpcFailure | undefined;
-  /** First value of a request header that is text, by lower-case name. */
+  /** The first value of a non-binary metadata key (lower case). */
   metadata(name: string): string | undefined;
 }
 
-/** Gets each call once, when its answer is on its way; `endMs` is monotonic time. */
+/** Receives each call once, after its response is queued. `endMs` is monotonic time. */
 export type CallRecorder = (calls: readonly EndedCall[], endMs: number) => void;
 
 export class EndedCalls {
@@ -45,7 +45,7 @@ export class EndedCalls {
   readonly #scheduler: Pick<Scheduler, 'defer'>;
   readonly #record: CallRecorder | undefined;
   #calls: EndedCall[] = [];
-  /** The time of this turn, once somebody has asked for it. */
+  /** Caches `turnMs` until the end of the turn. */
   #turnMs: number | undefined;
   #isTurnEnding = false;
 
@@ -61,7 +61,7 @@ export class EndedCalls {
     this.#record = record;
   }
 
-  /** Monotonic time, looked at once a turn: what was read in a turn has waited since it began. */
+  /** Monotonic time, read once per turn: all requests of a turn have waited since its start. */
   get turnMs(): number {
     if (this.#turnMs === undefined) {
       this.#turnMs = this.#clock.monotonicMs();

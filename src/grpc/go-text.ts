@@ -1,6 +1,6 @@
 /**
- * Header values in texts, as Go's formatting puts them there: values are byte strings (one
- * character per byte), and the texts are for `grpc-message`, which is UTF-8.
+ * Formats header values as Go's `fmt` does, to match grpc-go's error texts. The values are byte
+ * strings (one character per byte); the results go into `grpc-message`, which is UTF-8.
  */
 import { fromLatin1 } from '../base/bytes.ts';
 import { isPrintable } from '../base/printable-bytes.ts';
@@ -18,9 +18,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\v': '\\v',
 };
 
-/**
- * Verb `%q`: in quotes, with escapes for what cannot be printed and for bytes that are no UTF-8.
- */
+/** Go's `%q`: quoted, with escapes for unprintable characters and invalid UTF-8. */
 export function quotedText(value: string): string {
   let text = '"';
   for (const character of utf8Characters(fromLatin1(value))) {
@@ -29,9 +27,7 @@ export function quotedText(value: string): string {
   return `${text}"`;
 }
 
-/**
- * Verb `%s`: the bytes as they are, where the encoding of `grpc-message` replaces what is no UTF-8.
- */
+/** Go's `%s`, with invalid UTF-8 replaced by U+FFFD, as grpc-go does in `grpc-message`. */
 export function unquotedText(value: string): string {
   let text = '';
   for (const character of utf8Characters(fromLatin1(value))) {

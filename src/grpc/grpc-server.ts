@@ -1,12 +1,11 @@
 /**
- * Serves a table of methods on HTTP/2 streams: checks what a request says of its call, and hands
- * the call to its handler. Codes, texts and HTTP statuses of refusals are those of grpc-go.
+ * Serves a table of methods on HTTP/2 streams: validates the request headers, and dispatches the
+ * call to its handler. Rejections have grpc-go's codes, texts and HTTP statuses.
  */
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler } from '../base/ports/scheduler.ts';
 import type { RequestHead, StreamUser } from '../http2/index.ts';
-import { type AnswerFormat, answerFormat } from './answer-format.ts';
-import { BidiIntake } from './bidi-call.ts';
+import { BidiReceiver } from './bidi-call.ts';
 import type { ServiceMethod, ServiceTable } from './call.ts';
 import type { CallCounters } from './call-counters.ts';
 import { Deadlines } from './deadlines.ts';
@@ -14,22 +13,23 @@ import { type CallRecorder, EndedCalls } from './ended-calls.ts';
 import { quotedText, unquotedText } from './go-text.ts';
 import type { GzipCodec } from './gzip-codec.ts';
 import { RequestHeader } from './request-header.ts';
+import { type ResponseFormat, responseFormat } from './response-format.ts';
 import type { CallRequest, GrpcStream } from './served-call.ts';
 import type { CallOrigin, MethodScope, ServerScope } from './server-scope.ts';
-import { ServerStreamIntake } from './server-stream-call.ts';
+import { ServerStreamReceiver } from './server-stream-call.ts';
 import type { RpcFailure } from './status.ts';
-import { UnaryIntake } from './unary-call.ts';
+import { UnaryReceiver } from './unary-call.ts';
 
 /** Bytes by which a request message may be larger than the largest proposal, as in etcd. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
 
-/** Bytes of the largest message that a server takes. */
+/** The maximum size of a request message. */
 export function messageBytesMax(maxRequestBytes: number): number {
   return maxRequestBytes + REQUEST_OVERHEAD_BYTES;
 }
 
 export interface GrpcServerOptions {
-  /** `--max-request-bytes`; a message beyond it and 512 KiB ends as ResourceExhausted. */
+  /** `--max-request-bytes`. A message over this plus 512 KiB fails with ResourceExhausted. */
   readonly maxRequestBytes: number;
 }
 
@@ -39,32 +39,32 @@ export interface GrpcServerPorts {
   readonly gzip: GzipCodec;
   /** Counts the calls that reach a handler. */
   readonly counters: CallCounters;
-  /** Gets the calls that reached a handler and have ended, a turn's at once. */
+  /** Receives the completed calls that reached a handler, in one batch per turn. */
   readonly record?: CallRecorder;
-  /** Told of exceptions that escape a handler; its call ends as Internal. */
+  /** Receives exceptions that escape a handler. The call fails with Internal. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
-/** Makes a call of a request, and returns who hears of its body. */
-type Row = (request: CallRequest) => StreamUser;
+/** Creates the call for a request, and returns the receiver of the request body. */
+type CallFactory = (request: CallRequest) => StreamUser;
 
-/** Takes over a request whose head has been read. */
-type Serve = (stream: GrpcStream, from: CallOrigin) => StreamUser;
+/** Serves a request whose headers have been validated. */
+type Route = (stream: GrpcStream, from: CallOrigin) => StreamUser;
 
 /**
- * The plan for requests with one head. It is noted on the head, so that equal requests need no
- * second look.
+ * The route for one set of request headers. It is cached in `RequestHead.note`, so that requests
+ * with identical headers are validated only once.
  */
-class HeadPlan {
-  readonly serve: Serve;
+class CachedRoute {
+  readonly serve: Route;
 
-  constructor(serve: Serve) {
+  constructor(serve: Route) {
     this.serve = serve;
   }
 }
 
 export class GrpcServer {
-  readonly #rows = new Map<string, Row>();
+  readonly #factories = new Map<string, CallFactory>();
   readonly #services = new Set<string>();
   readonly #deadlines: Deadlines;
 
@@ -78,71 +78,75 @@ export class GrpcServer {
     };
     for (const [path, method] of table) {
       const counters = ports.counters.of(path);
-      this.#rows.set(path, rowOf(method, { path, kind: method.kind, counters, server }));
+      this.#factories.set(
+        path,
+        callFactoryOf(method, { path, kind: method.kind, counters, server }),
+      );
       this.#services.add(path.slice(1, path.lastIndexOf('/')));
     }
   }
 
   /**
-   * Takes a request over, whatever its content type; `from` is shared by the calls of a
-   * connection. The request may be answered, and the stream ended, when this returns.
+   * Accepts a request of any content type. `from` is shared by the calls of a connection. The
+   * response may already be sent, and the stream closed, when this returns.
    */
   accept(stream: GrpcStream, request: RequestHead, from: CallOrigin): StreamUser {
     const { note } = request;
-    const plan = note instanceof HeadPlan ? note : new HeadPlan(this.#plan(request));
-    request.note = plan;
-    return plan.serve(stream, from);
+    const route = note instanceof CachedRoute ? note : new CachedRoute(this.#resolveRoute(request));
+    request.note = route;
+    return route.serve(stream, from);
   }
 
-  /** Decides what becomes of requests with this head: a call of a method, or a refusal. */
-  #plan(request: RequestHead): Serve {
-    const { refusal, encoding, contentType, timeoutMs } = new RequestHeader(request);
-    const format = answerFormat(contentType, encoding === 'gzip');
-    if (refusal !== undefined) return refuse(format, refusal, refusal.httpStatus);
-    const row = this.#rows.get(request.path);
-    if (row === undefined) return refuse(format, unknownMethod(request.path, this.#services));
+  /** Resolves request headers to a call of a method, or to a rejection. */
+  #resolveRoute(request: RequestHead): Route {
+    const { rejection, encoding, contentType, timeoutMs } = new RequestHeader(request);
+    const format = responseFormat(contentType, encoding === 'gzip');
+    if (rejection !== undefined) return reject(format, rejection, rejection.httpStatus);
+    const createCall = this.#factories.get(request.path);
+    if (createCall === undefined)
+      return reject(format, unknownMethod(request.path, this.#services));
     if (encoding !== undefined && encoding !== 'gzip') {
       const message = `grpc: Decompressor is not installed for grpc-encoding ${quotedText(encoding)}`;
-      return refuse(format, { code: 'Unimplemented', message });
+      return reject(format, { code: 'Unimplemented', message });
     }
     const { fields } = request;
-    return (stream, from) => row({ stream, fields, from, format, timeoutMs });
+    return (stream, from) => createCall({ stream, fields, from, format, timeoutMs });
   }
 
-  /** Lets go of the timer; calls have no deadline any more. */
+  /** Stops the deadline timer. Deadlines are no longer enforced. */
   close(): void {
     this.#deadlines.close();
   }
 }
 
-function rowOf(method: ServiceMethod, scope: MethodScope): Row {
+function callFactoryOf(method: ServiceMethod, scope: MethodScope): CallFactory {
   switch (method.kind) {
     case 'unary':
-      return (request) => new UnaryIntake(scope, method.handler, request);
+      return (request) => new UnaryReceiver(scope, method.handler, request);
     case 'server-stream':
-      return (request) => new ServerStreamIntake(scope, method.handler, request);
+      return (request) => new ServerStreamReceiver(scope, method.handler, request);
     case 'bidi':
-      return (request) => new BidiIntake(scope, method.handler, request);
+      return (request) => new BidiReceiver(scope, method.handler, request);
   }
 }
 
-function refuse(format: AnswerFormat, failure: RpcFailure, httpStatus?: string): Serve {
-  const answer = format.failureAlone(failure, httpStatus);
+function reject(format: ResponseFormat, failure: RpcFailure, httpStatus?: string): Route {
+  const trailers = format.failureTrailersOnly(failure, httpStatus);
   return (stream) => {
-    stream.endWithTrailers(answer);
-    return NOBODY;
+    stream.endWithTrailers(trailers);
+    return DISCARD_BODY;
   };
 }
 
-/** Hears the rest of a request that was refused. */
-const NOBODY: StreamUser = {
+/** Discards the body of a rejected request. */
+const DISCARD_BODY: StreamUser = {
   onData: () => undefined,
   onEnd: () => undefined,
   onCancel: () => undefined,
   onDrain: () => undefined,
 };
 
-/** Why nobody serves `path`, given the services that have other methods. */
+/** The error for an unknown `path`. Its text depends on whether the service is known. */
 function unknownMethod(path: string, services: ReadonlySet<string>): RpcFailure {
   const at = path.lastIndexOf('/');
   const service = path.slice(1, at);

@@ -1,41 +1,41 @@
 /**
- * Calls by a client in the server's own process. They go through the server as calls over HTTP/2
- * do, so that limits, deadlines and counters hold for them, too.
+ * Calls from a client in the server's own process. They pass through `GrpcServer` like calls over
+ * HTTP/2, so the same limits, deadlines and counters apply.
  */
 import { assert } from '../base/assert.ts';
 import { concatBytes } from '../base/bytes.ts';
 import { type HeaderField, HpackDecoder } from '../http2/hpack/index.ts';
 import type { RequestField, StreamUser } from '../http2/index.ts';
-import { OK_TRAILERS } from './answer-format.ts';
 import type { GrpcServer } from './grpc-server.ts';
 import { framedMessage } from './message-prefix.ts';
 import { MessageReader } from './message-reader.ts';
+import { OK_TRAILERS } from './response-format.ts';
 import type { GrpcStream } from './served-call.ts';
 import type { CallOrigin } from './server-scope.ts';
 import { type RpcFailure, StatusCode, type StatusCodeName } from './status.ts';
 import { decodeStatusMessage } from './status-message.ts';
 
-/** Bytes of requests waiting for their handler from which on `send` returns false. */
+/** `send` returns false once this many request bytes are waiting for the handler. */
 export const REQUESTS_WAITING_BYTES_MAX = 65_536;
 
-/** Hears what becomes of a call. */
+/** Receives the responses and events of a call. */
 export interface CallClient {
   /**
-   * Takes a message, whose bytes do not change. False asks for no more until {@link
-   * InProcessCall.drained}.
+   * Receives a response, whose bytes do not change. Returning false applies backpressure until
+   * {@link InProcessCall.drained} is called.
    */
   onMessage(message: Uint8Array): boolean;
-  /** Told that the call has ended; `failure` is undefined when all went well. */
+  /** The call has completed. `failure` is undefined for status OK. */
   onEnd(failure: RpcFailure | undefined): void;
-  /** Told that the call is over without a status, as the client took too little to get one. */
-  onCut(): void;
-  /** Follows a `send` that returned false: the handler takes requests again. */
-  onRoom(): void;
+  /** The stream was reset without a status, because the client was not reading. */
+  onReset(): void;
+  /** Sending can resume after `send` returned false. */
+  onDrain(): void;
 }
 
 export interface CallTarget {
   readonly grpc: Pick<GrpcServer, 'accept'>;
-  /** As `/etcdserverpb.KV/Range`. */
+  /** For example, `/etcdserverpb.KV/Range`. */
   readonly path: string;
   /** Metadata of the call. */
   readonly fields: readonly RequestField[];
@@ -48,49 +48,49 @@ const COMMON_FIELDS: readonly RequestField[] = [
 
 export class InProcessCall {
   readonly #server: StreamUser;
-  readonly #answer: AnswerStream;
+  readonly #stream: InProcessStream;
 
-  /** Begins the call. The client may hear of its end before this returns. */
+  /** Starts the call. `client.onEnd` may be called before this returns. */
   constructor({ grpc, path, fields, from }: CallTarget, client: CallClient) {
-    this.#answer = new AnswerStream(client);
+    this.#stream = new InProcessStream(client);
     const head = { method: 'POST', scheme: 'http', authority: '', path };
     const all = [...COMMON_FIELDS, ...fields];
-    this.#server = grpc.accept(this.#answer, { ...head, fields: all }, from);
+    this.#server = grpc.accept(this.#stream, { ...head, fields: all }, from);
   }
 
-  /** Sends a message, which is copied. False asks for no more until `onRoom`. */
+  /** Sends a copy of `message`. After false, the caller should wait for `onDrain`. */
   send(message: Uint8Array): boolean {
-    if (this.#answer.isOver) return true;
+    if (this.#stream.isOver) return true;
     const frame = framedMessage(0, message);
-    this.#answer.waitingBytes += frame.length;
+    this.#stream.waitingBytes += frame.length;
     this.#server.onData(frame);
-    return this.#answer.hasRoom();
+    return this.#stream.isWritable();
   }
 
-  /** Says that there are no more messages. */
+  /** Half-closes the call. */
   closeSend(): void {
-    if (!this.#answer.isOver) this.#server.onEnd();
+    if (!this.#stream.isOver) this.#server.onEnd();
   }
 
-  /** Ends the call, for the client went away. */
+  /** Cancels the call, for example because the client has disconnected. */
   cancel(): void {
-    if (this.#answer.isOver) return;
-    this.#answer.isOver = true;
+    if (this.#stream.isOver) return;
+    this.#stream.isOver = true;
     this.#server.onCancel();
   }
 
-  /** To be called when the client takes messages again. */
+  /** Signals that the client accepts responses again. */
   drained(): void {
-    if (!this.#answer.isOver) this.#server.onDrain();
+    if (!this.#stream.isOver) this.#server.onDrain();
   }
 }
 
-/** The server's side of the stream, which would be HTTP/2's. */
-class AnswerStream implements GrpcStream {
+/** Stands in for the server's side of an HTTP/2 stream. */
+class InProcessStream implements GrpcStream {
   readonly #client: CallClient;
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
   isOver = false;
-  /** Bytes of requests that the handler has not taken. */
+  /** Request bytes that the handler has not received yet. */
   waitingBytes = 0;
   #isFull = false;
 
@@ -98,20 +98,20 @@ class AnswerStream implements GrpcStream {
     this.#client = client;
   }
 
-  hasRoom(): boolean {
+  isWritable(): boolean {
     this.#isFull = this.waitingBytes >= REQUESTS_WAITING_BYTES_MAX;
     return !this.#isFull;
   }
 
   sendHeaders(): void {}
 
-  /** Takes messages in pieces, each with its prefix. */
+  /** Accepts arbitrary chunks of length-prefixed messages. */
   send(bytes: Uint8Array): boolean {
-    let hasRoom = true;
+    let isWritable = true;
     this.#reader.push(bytes);
-    while (this.#reader.read()) hasRoom = this.#client.onMessage(this.#reader.message);
-    this.#reader.settle();
-    return hasRoom;
+    while (this.#reader.read()) isWritable = this.#client.onMessage(this.#reader.message);
+    this.#reader.releaseInput();
+    return isWritable;
   }
 
   sendMessage(message: Uint8Array): boolean {
@@ -121,8 +121,8 @@ class AnswerStream implements GrpcStream {
   /** The client decides about backpressure: this stream buffers nothing. */
   allowBursts(): void {}
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
-    return this.send(concatBytes(pieces));
+  sendChunks(chunks: readonly Uint8Array[]): boolean {
+    return this.send(concatBytes(chunks));
   }
 
   answer(_headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
@@ -137,12 +137,12 @@ class AnswerStream implements GrpcStream {
 
   reset(): void {
     this.isOver = true;
-    this.#client.onCut();
+    this.#client.onReset();
   }
 
   credit(bytes: number): void {
     this.waitingBytes -= bytes;
-    if (this.#isFull && !this.isOver && this.hasRoom()) this.#client.onRoom();
+    if (this.#isFull && !this.isOver && this.isWritable()) this.#client.onDrain();
   }
 
   expect(): void {}
@@ -152,10 +152,10 @@ const CODE_NAMES = new Map(
   Object.entries(StatusCode).map(([name, code]) => [String(code), name as StatusCodeName]),
 );
 
-/** One decoder for all calls, as the blocks of our gRPC server refer to no earlier ones. */
+/** One decoder serves all calls, since `GrpcServer` does not use HPACK's dynamic table. */
 const hpack = new HpackDecoder({ listBytesMax: Number.POSITIVE_INFINITY });
 
-/** The status that an answer ends with; undefined for OK. */
+/** Decodes the status in a trailers block; undefined for OK. */
 function failureIn(block: Uint8Array): RpcFailure | undefined {
   const fields: HeaderField[] = [];
   hpack.decode(block, 0, block.length, fields);

@@ -2,7 +2,7 @@ import { readU32Be } from '../base/bytes.ts';
 import { PREFIX_BYTES } from './message-prefix.ts';
 
 /**
- * Consecutive messages that many calls send alike. They are framed once, and queued as one chunk.
+ * Consecutive messages that are sent to many calls. They are framed once, and queued as one chunk.
  */
 export interface MessageBatch {
   /** The messages, each preceded by its 5-byte gRPC frame header. */

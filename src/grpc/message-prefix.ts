@@ -1,16 +1,16 @@
 import { writeU32Be } from '../base/bytes.ts';
 
-/** The frame of a message: a flag (1: compressed), its length in four bytes, the message. */
+/** The prefix of a gRPC message: a compressed flag (1 byte) and the length (4 bytes). */
 export const PREFIX_BYTES = 5;
 
-/** The frame's bytes before a message of `length` bytes. */
+/** The prefix for a message of `length` bytes. */
 export function messagePrefix(flag: 0 | 1, length: number): Uint8Array {
   const prefix = new Uint8Array(PREFIX_BYTES);
   writePrefix(prefix, flag, length);
   return prefix;
 }
 
-/** The message with its frame, in one piece. */
+/** The prefix and the message, in one buffer. */
 export function framedMessage(flag: 0 | 1, message: Uint8Array): Uint8Array {
   const frame = new Uint8Array(PREFIX_BYTES + message.length);
   writePrefix(frame, flag, message.length);

@@ -1,6 +1,5 @@
 /**
- * Takes messages out of a body: each has a prefix of five bytes, a flag (1: compressed) and its
- * length. However the bytes are split, the messages are the same.
+ * Splits a body into length-prefixed gRPC messages, regardless of how it is divided into chunks.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../base/bytes.ts';
@@ -9,38 +8,38 @@ import { PREFIX_BYTES } from './message-prefix.ts';
 import type { RpcFailure } from './status.ts';
 
 /**
- * The buffer of a cut message grows to so many times what has come, as each step copies all of
- * that.
+ * The growth factor of the buffer for an incomplete message. It is large because each step copies
+ * all bytes received so far.
  */
 const GROWTH = 4;
 
 export class MessageReader {
   readonly #messageBytesMax: number;
-  /** The part that is not read yet is `[start, end)` of the buffer. */
+  /** The unread bytes are `buffer[start, end)`. */
   #buffer: Uint8Array = EMPTY_BYTES;
   #start = 0;
   #end = 0;
-  /** Whether the buffer is this reader's own, not a view of what the socket read. */
-  #isOwn = true;
-  #isMissingTold = false;
-  /** First byte of the prefix of the message read last. */
+  /** Whether the reader owns the buffer. Otherwise it is a view of the socket's read buffer. */
+  #ownsBuffer = true;
+  #isMissingReported = false;
+  /** The compressed flag of the last message read. */
   flag = 0;
-  /** The message read last: a view of the pushed bytes, or of bytes nobody else holds. */
+  /** The last message read: a view of the pushed bytes, or of the reader's own buffer. */
   message: Uint8Array = EMPTY_BYTES;
-  /** Why no more can be read; undefined while all is well. */
+  /** The error that stopped the reader, if any. */
   failure: RpcFailure | undefined;
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;
   }
 
-  /** Adds a piece of the body: a view that is held until `settle`. */
+  /** Adds a chunk of the body. The reader may keep a view of it until `releaseInput`. */
   push(bytes: Uint8Array): void {
     if (this.#start === this.#end) {
       this.#buffer = bytes;
       this.#start = 0;
       this.#end = bytes.length;
-      this.#isOwn = false;
+      this.#ownsBuffer = false;
       return;
     }
     this.#reserve(bytes.length);
@@ -48,9 +47,7 @@ export class MessageReader {
     this.#end += bytes.length;
   }
 
-  /**
-   * Reads the next message into `message`; false when it is not complete, or there is a failure.
-   */
+  /** Reads the next message into `message`. Returns false if it is incomplete, or on a failure. */
   read(): boolean {
     const waiting = this.#end - this.#start;
     if (waiting < PREFIX_BYTES || this.failure !== undefined) return false;
@@ -65,35 +62,35 @@ export class MessageReader {
     this.flag = this.#buffer[this.#start] as number;
     this.message = this.#buffer.subarray(this.#start + PREFIX_BYTES, next);
     this.#start = next;
-    this.#isMissingTold = false;
+    this.#isMissingReported = false;
     return true;
   }
 
   /**
-   * Keeps what is not read in memory of its own, so that a few bytes do not pin all that the socket
-   * read with them. To be called when no more is read for now.
+   * Copies the unread bytes into the reader's own buffer, so that a few bytes do not pin the whole
+   * socket read buffer. Call it after each series of reads.
    */
-  settle(): void {
+  releaseInput(): void {
     this.message = EMPTY_BYTES;
     if (this.#start < this.#end) {
-      if (!this.#isOwn) this.#reserve(0);
+      if (!this.#ownsBuffer) this.#reserve(0);
       return;
     }
     this.#buffer = EMPTY_BYTES;
     this.#start = 0;
     this.#end = 0;
-    this.#isOwn = true;
+    this.#ownsBuffer = true;
   }
 
-  /** Bytes that the message at hand lacks, told once as soon as its length is known; or 0. */
+  /** The bytes missing from the current message, once its length is known. Later calls return 0. */
   takeMissing(): number {
-    if (this.#isMissingTold) return 0;
+    if (this.#isMissingReported) return 0;
     const missing = this.#missing();
-    this.#isMissingTold = missing > 0;
+    this.#isMissingReported = missing > 0;
     return missing;
   }
 
-  /** Whether an end here cuts a message. Less than a prefix is nothing, as for grpc-go. */
+  /** Whether EOF here would truncate a message. As in grpc-go, a partial prefix is ignored. */
   get isInMessage(): boolean {
     return this.#end - this.#start >= PREFIX_BYTES;
   }
@@ -101,8 +98,8 @@ export class MessageReader {
   checkInvariants(): void {
     assert(0 <= this.#start && this.#start <= this.#end, 'reader: start <= end');
     assert(this.#end <= this.#buffer.length, 'reader: end is within the buffer');
-    const isEarned = this.#buffer.length <= GROWTH * this.#end;
-    assert(!this.#isOwn || isEarned, 'reader: no claim is trusted');
+    const isProportional = this.#buffer.length <= GROWTH * this.#end;
+    assert(!this.#ownsBuffer || isProportional, 'reader: no claim is trusted');
   }
 
   #missing(): number {
@@ -115,24 +112,27 @@ export class MessageReader {
     return readU32Be(this.#buffer, this.#start + 1);
   }
 
-  /** Makes the buffer an own one with room for `bytes` behind its end. */
+  /** Ensures that the reader owns its buffer, and that `bytes` more fit after `#end`. */
   #reserve(bytes: number): void {
-    if (this.#isOwn && this.#end + bytes <= this.#buffer.length) return;
+    if (this.#ownsBuffer && this.#end + bytes <= this.#buffer.length) return;
     const held = this.#end - this.#start;
     const missing = this.#missing();
-    // The buffer is not made as large at once as the peer claims: memory is for bytes that came.
+    // Memory grows with the bytes received, not with the length that the prefix claims.
     const wanted = missing > 0 ? Math.min(GROWTH * held, held + missing) : GROWTH * held;
     const buffer = new Uint8Array(Math.max(held + bytes, wanted));
     buffer.set(this.#buffer.subarray(this.#start, this.#end));
     this.#buffer = buffer;
     this.#start = 0;
     this.#end = held;
-    this.#isOwn = true;
+    this.#ownsBuffer = true;
   }
 }
 
-/** Lets the client send the rest of a message that `reader` waits for, if it was not told so. */
-export function expectRest(reader: MessageReader, stream: Pick<Http2Stream, 'expect'>): void {
+/** Grows the flow-control window, once per message, to fit the rest of an incomplete message. */
+export function growWindowForMessage(
+  reader: MessageReader,
+  stream: Pick<Http2Stream, 'expect'>,
+): void {
   const missing = reader.takeMissing();
   if (missing > 0) stream.expect(missing);
 }

@@ -1,10 +1,10 @@
-/** Turns a message into its plain bytes: inflates it if its flag says so. */
+/** Decompresses a received message if its compressed flag is set. */
 import { GzipError } from './gzip-codec.ts';
 import type { MessageReader } from './message-reader.ts';
 import type { ServerScope } from './server-scope.ts';
 import type { RpcFailure } from './status.ts';
 
-/** The bytes of the message that `reader` has read, or why they are none. */
+/** Returns the uncompressed bytes of the message that `reader` has read, or a failure. */
 export function receivedMessage(
   reader: MessageReader,
   isGzip: boolean,
@@ -14,10 +14,10 @@ export function receivedMessage(
   if (flag === 0) return message;
   if (flag !== 1) return internal(`grpc: received unexpected payload format ${flag}`);
   if (!isGzip) return internal('grpc: compressed flag set with identity or empty encoding');
-  return inflated(message, server);
+  return decompress(message, server);
 }
 
-function inflated(
+function decompress(
   message: Uint8Array,
   { gzip, messageBytesMax }: ServerScope,
 ): Uint8Array | RpcFailure {

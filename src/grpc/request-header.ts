@@ -1,4 +1,4 @@
-/** Reads the header of a request: what it says of its call, or why there will be none. */
+/** Parses and validates the headers of a gRPC request. */
 
 import { badBase64At } from '../base/base64.ts';
 import type { RequestHead } from '../http2/index.ts';
@@ -6,39 +6,39 @@ import { quotedText } from './go-text.ts';
 import type { RpcFailure } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
-/** Why a request is no call; it is said in HTTP's words, too. */
-export interface CallRefusal extends RpcFailure {
+/** The gRPC status and the HTTP status for a request with invalid headers. */
+export interface CallRejection extends RpcFailure {
   readonly httpStatus: string;
 }
 
 const CONTENT_TYPE = 'application/grpc';
 
-/** A call with less time than this is over before it begins. */
+/** A call with a shorter timeout fails immediately with DeadlineExceeded. */
 const TIMEOUT_MS_MIN = 0.01;
 
-/** The header of a request as grpc-go reads it: of repeated fields the last counts. */
+/** The request headers as grpc-go reads them: the last value of a repeated field wins. */
 export class RequestHeader {
-  /** Content type of the answer: that of the request, if it is one of gRPC's. */
+  /** The content type of the response: that of the request, if it is a gRPC content type. */
   readonly contentType: string;
   /** `grpc-encoding`; undefined for identity. */
   readonly encoding: string | undefined;
   readonly timeoutMs: number | undefined;
-  /** Why there will be no call; of several mistakes the one that grpc-go tells. */
-  readonly refusal: CallRefusal | undefined;
+  /** Set if the request is invalid. Of several errors, it is the one that grpc-go reports. */
+  readonly rejection: CallRejection | undefined;
 
   constructor(request: RequestHead) {
-    const found = new FieldsFound();
+    const found = new ParsedFields();
     for (const { name, value } of request.fields) found.add(name, value);
     const { encoding } = found;
-    this.contentType = answerType(found.contentType);
+    this.contentType = responseContentType(found.contentType);
     this.encoding = encoding === '' || encoding === 'identity' ? undefined : encoding;
     this.timeoutMs = found.timeoutMs;
-    this.refusal = refusalOf(request, found);
+    this.rejection = rejectionOf(request, found);
   }
 }
 
-/** Collects what the fields of a request say. */
-class FieldsFound {
+/** Accumulates the header fields that gRPC interprets. */
+class ParsedFields {
   contentType = '';
   badContentType = '';
   encoding: string | undefined = undefined;
@@ -72,8 +72,8 @@ class FieldsFound {
   }
 
   /**
-   * Refuses a `-bin` header that is not base64, as grpc-go does. Nothing is decoded: no handler
-   * reads binary metadata.
+   * Rejects a `-bin` header that is not base64, as grpc-go does. Nothing is decoded, since no
+   * handler reads binary metadata.
    */
   #addBinary(name: string, value: string): void {
     const at = badBase64At(value);
@@ -83,16 +83,16 @@ class FieldsFound {
   }
 }
 
-function refusalOf(request: RequestHead, found: FieldsFound): CallRefusal | undefined {
+function rejectionOf(request: RequestHead, found: ParsedFields): CallRejection | undefined {
   const { hosts, contentType, badContentType, malformed, timeoutMs } = found;
   if (hosts > 1) return badRequest(hostsText(request, hosts));
   if (contentType === '') return unsupported(badContentType);
   if (malformed !== '') return badRequest(malformed);
   if (request.method !== 'POST') return notPost(request.method);
-  return timeoutMs !== undefined && timeoutMs < TIMEOUT_MS_MIN ? TOO_LATE : undefined;
+  return timeoutMs !== undefined && timeoutMs < TIMEOUT_MS_MIN ? DEADLINE_EXCEEDED : undefined;
 }
 
-/** `application/grpc`, alone or with a subtype behind `+` or `;`. */
+/** `application/grpc`, alone or with a subtype after `+` or `;`. */
 function isGrpc(contentType: string): boolean {
   if (contentType === CONTENT_TYPE) return true;
   if (!contentType.startsWith(CONTENT_TYPE)) return false;
@@ -100,7 +100,7 @@ function isGrpc(contentType: string): boolean {
   return separator === '+' || separator === ';';
 }
 
-function answerType(contentType: string): string {
+function responseContentType(contentType: string): string {
   if (contentType.length <= CONTENT_TYPE.length + 1) return CONTENT_TYPE;
   return `${CONTENT_TYPE}+${contentType.slice(CONTENT_TYPE.length + 1)}`;
 }
@@ -111,21 +111,21 @@ function hostsText(request: RequestHead, hosts: number): string {
   return `${counts}, both must only have 1 value as per HTTP/2 spec`;
 }
 
-function badRequest(message: string): CallRefusal {
+function badRequest(message: string): CallRejection {
   return { httpStatus: '400', code: 'Internal', message };
 }
 
-function unsupported(contentType: string): CallRefusal {
+function unsupported(contentType: string): CallRejection {
   const message = `invalid gRPC request content-type ${quotedText(contentType)}`;
   return { httpStatus: '415', code: 'InvalidArgument', message };
 }
 
-function notPost(method: string): CallRefusal {
+function notPost(method: string): CallRejection {
   const message = `Received a HEADERS frame with :method ${quotedText(method)} which should be POST`;
   return { httpStatus: '405', code: 'Internal', message };
 }
 
-const TOO_LATE: CallRefusal = {
+const DEADLINE_EXCEEDED: CallRejection = {
   httpStatus: '200',
   code: 'DeadlineExceeded',
   message: 'context deadline exceeded',

@@ -1,14 +1,14 @@
-/** The common part of calls of all kinds: how they end, and how their answer goes out. */
+/** The base class of all call kinds: completion, and sending the response. */
 
 import { concatBytes, readU32Be } from '../base/bytes.ts';
 import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import { ErrorCode, type Http2Stream, type RequestField } from '../http2/index.ts';
-import { type AnswerFormat, failureTrailers, OK_TRAILERS } from './answer-format.ts';
 import type { Call } from './call.ts';
 import type { Expiring } from './deadlines.ts';
 import type { EndedCall } from './ended-calls.ts';
 import { type MessageBatch, messagesOf } from './message-batch.ts';
 import { framedMessage, messagePrefix, PREFIX_BYTES } from './message-prefix.ts';
+import { failureTrailers, OK_TRAILERS, type ResponseFormat } from './response-format.ts';
 import type { CallOrigin, MethodScope } from './server-scope.ts';
 import { INTERNAL_FAILURE, type RpcFailure, StatusCode } from './status.ts';
 
@@ -18,7 +18,7 @@ export type GrpcStream = Pick<
   | 'sendHeaders'
   | 'send'
   | 'allowBursts'
-  | 'sendPieces'
+  | 'sendChunks'
   | 'sendMessage'
   | 'answer'
   | 'endWithTrailers'
@@ -27,12 +27,12 @@ export type GrpcStream = Pick<
   | 'expect'
 >;
 
-/** A request to a method, its messages aside. */
+/** A request to a method, without its messages. */
 export interface CallRequest {
   readonly stream: GrpcStream;
   readonly fields: readonly RequestField[];
   readonly from: CallOrigin;
-  readonly format: AnswerFormat;
+  readonly format: ResponseFormat;
   readonly timeoutMs: number | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface CallRequest {
 export const GZIP_BYTES_MAX: number = 2 * 1024 * 1024;
 
 const TIMED_OUT: RpcFailure = { code: 'DeadlineExceeded', message: 'context deadline exceeded' };
-const LOST: RpcFailure = { code: 'Canceled', message: 'context canceled' };
+const CANCELLED: RpcFailure = { code: 'Canceled', message: 'context canceled' };
 
 export abstract class ServedCall implements Call, Expiring, EndedCall {
   deadlineMs: number = Number.POSITIVE_INFINITY;
@@ -59,12 +59,12 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   spooledBytes: number | undefined = undefined;
   protected readonly scope: MethodScope;
   readonly #request: CallRequest;
-  #answer: MaybeChunked | undefined = undefined;
+  #response: MaybeChunked | undefined = undefined;
   #state: 'open' | 'ended' | 'cancelled' = 'open';
-  /** Whether the call was counted; one whose request is unreadable may end before. */
+  /** Whether the call was counted as started. A call with an unreadable request never is. */
   #isStarted = false;
   #areHeadersSent = false;
-  /** Whether `send` has returned false, and there was no room since. */
+  /** Whether `send` has returned false, and the stream has not drained since. */
   #isBlocked = false;
   #cancelListener: (() => void) | undefined = undefined;
   #endListener: (() => void) | undefined = undefined;
@@ -80,7 +80,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   }
 
   get response(): readonly Uint8Array[] | undefined {
-    return this.#answer instanceof Uint8Array ? [this.#answer] : this.#answer;
+    return this.#response instanceof Uint8Array ? [this.#response] : this.#response;
   }
 
   metadata(name: string): string | undefined {
@@ -137,13 +137,13 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   }
 
   fail(failure: RpcFailure): void {
-    if (!this.#leaveOpen(failure)) return;
+    if (!this.#tryComplete(failure)) return;
     this.#sendFailure(failure);
-    this.tell(this.#endListener);
+    this.notify(this.#endListener);
   }
 
   abort(failure: RpcFailure): void {
-    if (!this.#leaveOpen(failure)) return;
+    if (!this.#tryComplete(failure)) return;
     this.#sendFailure(failure);
     this.#becomeCancelled();
   }
@@ -155,7 +155,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
       this.#beginMessage(bytes);
       this.#partBytesLeft = PREFIX_BYTES + bytes;
       if (this.kind === 'unary')
-        [this.#answer, this.spooledBytes] = [part.subarray(PREFIX_BYTES), bytes];
+        [this.#response, this.spooledBytes] = [part.subarray(PREFIX_BYTES), bytes];
     }
     this.#partBytesLeft -= part.length;
     this.#isBlocked = !this.#request.stream.send(part);
@@ -168,40 +168,40 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     this.finish();
   }
 
-  /** To be called when the client has taken enough of what was sent. */
-  drained(): void {
+  /** Handles the stream's drain event. */
+  handleDrain(): void {
     this.unblock();
   }
 
   onDeadline(): void {
-    if (!this.#leaveOpen(TIMED_OUT)) return;
-    // A client that does not take what was sent would not take the status behind it, either.
+    if (!this.#tryComplete(TIMED_OUT)) return;
+    // The status would be queued after data that the client is not reading, so reset instead.
     if (this.#isBlocked) this.#request.stream.reset(ErrorCode.CANCEL);
     else this.#sendFailure(TIMED_OUT);
     this.#becomeCancelled();
   }
 
-  /** To be called when the client went away, or called the call off. */
-  lost(): void {
-    if (this.#leaveOpen(LOST)) this.#becomeCancelled();
+  /** Handles a client that has disconnected or cancelled the call. */
+  handleCancel(): void {
+    if (this.#tryComplete(CANCELLED)) this.#becomeCancelled();
   }
 
-  /** Counts the call: from here on it is one of its method. */
-  started(): void {
+  /** Counts the call as started. Only started calls appear in the metrics and the request log. */
+  markStarted(): void {
     const { counters, server } = this.scope;
     counters.started++;
     this.#isStarted = true;
     this.startMs = server.ended.turnMs;
   }
 
-  /** Counts a message of the client. */
-  received(message: Uint8Array): void {
+  /** Counts a message from the client. */
+  countReceived(message: Uint8Array): void {
     this.scope.counters.receivedMessages++;
     this.scope.server.counters.receivedBytes += message.length;
   }
 
-  /** To be called when an exception escaped the handler or one of its listeners. */
-  caught(error: unknown): void {
+  /** Handles an exception that escaped the handler or one of its listeners. */
+  handleError(error: unknown): void {
     this.fail(INTERNAL_FAILURE);
     this.scope.server.onHandlerError(error, this.scope.path);
   }
@@ -210,31 +210,31 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     const { stream, format } = this.#request;
     const { server } = this.scope;
     this.#beginMessage(message.length);
-    const hasRoom =
+    const isWritable =
       format.isGzip && message.length > 0 && message.length <= GZIP_BYTES_MAX
         ? stream.send(framedMessage(1, server.gzip.compress(message)))
         : stream.sendMessage(message);
-    this.#isBlocked = !hasRoom;
-    return hasRoom;
+    this.#isBlocked = !isWritable;
+    return isWritable;
   }
 
-  protected sendMessagePieces(pieces: readonly Uint8Array[]): boolean {
+  protected sendMessageChunks(chunks: readonly Uint8Array[]): boolean {
     const { stream, format } = this.#request;
-    const bytes = lengthOf(pieces);
-    if (format.isGzip && bytes <= GZIP_BYTES_MAX) return this.sendMessage(concatBytes(pieces));
+    const bytes = lengthOf(chunks);
+    if (format.isGzip && bytes <= GZIP_BYTES_MAX) return this.sendMessage(concatBytes(chunks));
     this.#beginMessage(bytes);
-    const hasRoom = stream.sendPieces([messagePrefix(0, bytes), ...pieces]);
-    this.#isBlocked = !hasRoom;
-    return hasRoom;
+    const isWritable = stream.sendChunks([messagePrefix(0, bytes), ...chunks]);
+    this.#isBlocked = !isWritable;
+    return isWritable;
   }
 
-  protected sendMessageRun(run: MessageBatch): boolean {
+  protected sendMessageBatch(batch: MessageBatch): boolean {
     const { stream, format } = this.#request;
     if (format.isGzip) {
-      for (const message of messagesOf(run)) this.sendMessage(message);
+      for (const message of messagesOf(batch)) this.sendMessage(message);
     } else {
-      this.#beginMessage(run.frames.length - run.count * PREFIX_BYTES, run.count);
-      this.#isBlocked = !stream.send(run.frames);
+      this.#beginMessage(batch.frames.length - batch.count * PREFIX_BYTES, batch.count);
+      this.#isBlocked = !stream.send(batch.frames);
     }
     return !this.#isBlocked;
   }
@@ -252,23 +252,23 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     this.scope.server.counters.sentBytes += bytes;
   }
 
-  /** Ends the call well, after `last` if there is one: a message, or its pieces. */
+  /** Completes the call with status OK, after sending the message `last`, if there is one. */
   protected finish(last?: MaybeChunked): void {
-    if (last !== undefined) this.#answer = last;
-    if (!this.#leaveOpen(undefined)) return;
+    if (last !== undefined) this.#response = last;
+    if (!this.#tryComplete(undefined)) return;
     const { stream, format } = this.#request;
     if (last instanceof Uint8Array && !this.#areHeadersSent && !format.isGzip) {
       this.#countSent(last.length);
       stream.answer(format.headers, last, OK_TRAILERS);
     } else {
       if (last instanceof Uint8Array) this.sendMessage(last);
-      else if (last !== undefined) this.sendMessagePieces(last);
-      stream.endWithTrailers(this.#areHeadersSent ? OK_TRAILERS : format.okAlone);
+      else if (last !== undefined) this.sendMessageChunks(last);
+      stream.endWithTrailers(this.#areHeadersSent ? OK_TRAILERS : format.okTrailersOnly);
     }
-    this.tell(this.#endListener);
+    this.notify(this.#endListener);
   }
 
-  /** Notes that there is room again; true when that is news. */
+  /** Clears the backpressure state, and returns whether the call was blocked. */
   protected unblock(): boolean {
     const wasBlocked = this.#isBlocked;
     this.#isBlocked = false;
@@ -276,8 +276,8 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return wasBlocked;
   }
 
-  /** Ends the call; true for the one who does so first. */
-  #leaveOpen(failure: RpcFailure | undefined): boolean {
+  /** Marks the call as completed. Returns false if it had already completed. */
+  #tryComplete(failure: RpcFailure | undefined): boolean {
     if (this.#state !== 'open') return false;
     this.#state = 'ended';
     this.failure = failure;
@@ -294,24 +294,24 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   #becomeCancelled(): void {
     this.#state = 'cancelled';
-    this.tell(this.#endListener);
-    this.tell(this.#cancelListener);
+    this.notify(this.#endListener);
+    this.notify(this.#cancelListener);
   }
 
   #sendFailure(failure: RpcFailure): void {
     const { stream, format } = this.#request;
     stream.endWithTrailers(
-      this.#areHeadersSent ? failureTrailers(failure) : format.failureAlone(failure),
+      this.#areHeadersSent ? failureTrailers(failure) : format.failureTrailersOnly(failure),
     );
   }
 
-  /** Runs code of the handler. */
-  protected tell(listener: (() => void) | undefined): void {
+  /** Runs one of the handler's listeners; an exception fails the call. */
+  protected notify(listener: (() => void) | undefined): void {
     if (listener === undefined) return;
     try {
       listener();
     } catch (error) {
-      this.caught(error);
+      this.handleError(error);
     }
   }
 }

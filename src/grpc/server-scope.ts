@@ -1,4 +1,4 @@
-/** The things that calls share: those of a server, of a method, of a connection. */
+/** The state that calls share per server, per method and per connection. */
 import type { Clock } from '../base/ports/clock.ts';
 import type { CallCounters, MethodCounters } from './call-counters.ts';
 import type { Deadlines } from './deadlines.ts';
@@ -14,7 +14,7 @@ export interface ServerScope {
   readonly ended: EndedCalls;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly gzip: GzipCodec;
-  /** Told of exceptions that escape a handler or one of its listeners: bugs, all of them. */
+  /** Receives exceptions that escape a handler or one of its listeners. Each is a bug. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
@@ -26,12 +26,12 @@ export interface MethodScope {
   readonly server: ServerScope;
 }
 
-/** Where calls come from: shared by all calls of a connection. */
+/** The client of a call. Shared by all calls of a connection. */
 export interface CallOrigin {
   /** `address:port` of the client. */
   readonly peer: string;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
-  /** The way by which the call came, if not by a client port. */
+  /** Set if the call did not arrive on a client port. */
   readonly via?: 'console' | undefined;
 }

@@ -1,10 +1,10 @@
-/** Calls with one request and any number of answers. */
+/** Server-streaming calls: one request, and any number of responses. */
 import { copyBytes } from '../base/bytes.ts';
 import type { MaybeChunked } from '../base/chunks.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServerStreamCall, ServiceMethod } from './call.ts';
 import type { MessageBatch } from './message-batch.ts';
-import { expectRest, MessageReader } from './message-reader.ts';
+import { growWindowForMessage, MessageReader } from './message-reader.ts';
 import { receivedMessage } from './received-message.ts';
 import { type CallRequest, ServedCall } from './served-call.ts';
 import type { MethodScope } from './server-scope.ts';
@@ -15,31 +15,31 @@ export class ServedStreamCall extends ServedCall implements ServerStreamCall {
   #drainListener: (() => void) | undefined = undefined;
 
   send(message: MaybeChunked): boolean {
-    if (!(message instanceof Uint8Array)) return this.sendPieces(message);
+    if (!(message instanceof Uint8Array)) return this.sendChunks(message);
     return this.open ? this.sendMessage(message) : true;
   }
 
-  sendMany(run: MessageBatch): boolean {
-    return this.open ? this.sendMessageRun(run) : true;
+  sendMany(batch: MessageBatch): boolean {
+    return this.open ? this.sendMessageBatch(batch) : true;
   }
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
-    return this.open ? this.sendMessagePieces(pieces) : true;
+  sendChunks(chunks: readonly Uint8Array[]): boolean {
+    return this.open ? this.sendMessageChunks(chunks) : true;
   }
 
   onDrain(listener: () => void): void {
     this.#drainListener = listener;
   }
 
-  override drained(): void {
+  override handleDrain(): void {
     if (!this.unblock() || !this.open) return;
     const listener = this.#drainListener;
-    if (listener !== undefined) this.tell(listener);
+    if (listener !== undefined) this.notify(listener);
   }
 }
 
-/** Hands the handler the one message once the body has ended behind it. */
-export class ServerStreamIntake implements StreamUser {
+/** Runs the handler once the request body has ended after exactly one message. */
+export class ServerStreamReceiver implements StreamUser {
   readonly #call: ServedStreamCall;
   readonly #scope: MethodScope;
   readonly #handler: Handler;
@@ -53,16 +53,16 @@ export class ServerStreamIntake implements StreamUser {
     this.#request = request;
     this.#reader = new MessageReader(scope.server.messageBytesMax);
     this.#call = new ServedStreamCall(scope, request);
-    this.#call.started();
+    this.#call.markStarted();
   }
 
   onData(bytes: Uint8Array): void {
     const reader = this.#reader;
     reader.push(bytes);
-    while (this.#call.open && reader.read()) this.#take();
+    while (this.#call.open && reader.read()) this.#handleMessage();
     if (reader.failure !== undefined) this.#call.fail(reader.failure);
-    reader.settle();
-    expectRest(reader, this.#request.stream);
+    reader.releaseInput();
+    growWindowForMessage(reader, this.#request.stream);
   }
 
   onEnd(): void {
@@ -77,20 +77,20 @@ export class ServerStreamIntake implements StreamUser {
       try {
         this.#handler(call, message);
       } catch (error) {
-        call.caught(error);
+        call.handleError(error);
       }
     }
   }
 
   onCancel(): void {
-    this.#call.lost();
+    this.#call.handleCancel();
   }
 
   onDrain(): void {
-    this.#call.drained();
+    this.#call.handleDrain();
   }
 
-  #take(): void {
+  #handleMessage(): void {
     const { format } = this.#request;
     const message = receivedMessage(this.#reader, format.isGzip, this.#scope.server);
     if (!(message instanceof Uint8Array)) {
@@ -99,8 +99,9 @@ export class ServerStreamIntake implements StreamUser {
       const what = 'received multiple request messages for non-client-streaming RPC';
       this.#call.fail(violation(what));
     } else {
-      this.#call.received(message);
-      // Small, and kept until the body ends: a view would pin all that was read with it.
+      this.#call.countReceived(message);
+      // Copied, because it is kept until the body ends, and a view would pin the whole socket read
+      // buffer.
       this.#message = copyBytes(message);
       this.#call.request = this.#message;
     }

@@ -1,6 +1,6 @@
 /**
- * Sends messages that are in a spool. Each is read back a part at a time, as the client takes it, so
- * that a stream holds only one part in memory.
+ * Sends messages that are stored in a spool. Each is read back one part at a time, as the client
+ * reads it, so that a stream holds only one part in memory.
  */
 import { concatBytes } from '../base/bytes.ts';
 import { ChunkCutter, lengthOf } from '../base/chunks.ts';
@@ -9,16 +9,16 @@ import { BLOCK_BYTES, type Part, type SpoolableMessage, SpooledBytes } from '../
 import type { Call } from './call.ts';
 import { messagePrefix } from './message-prefix.ts';
 
-/** Parts double up to this size, so that a stalled client holds no more than it has read. */
+/** Parts double in size up to this limit, so a stalled client pins no more than it has read. */
 const PART_BYTES_MAX = 8 * BLOCK_BYTES;
 
-/** etcd's limit. The prefix of a message cannot express more than twice as much. */
+/** etcd's maximum message size. The 32-bit length prefix allows only twice as much. */
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
 export interface SenderEvents {
-  /** Takes a whole message instead of a call that takes no parts. */
+  /** Sends a complete message, for a call that does not support `sendPart`. */
   whole(message: Uint8Array): void;
-  /** All messages so far have been sent, and the client has room for more. */
+  /** All queued messages have been sent, and the call is writable. */
   idle(): void;
 }
 
@@ -26,7 +26,7 @@ export class SpooledSender {
   readonly #call: Pick<Call, 'sendPart' | 'abort'>;
   readonly #events: SenderEvents;
   readonly #queue: (readonly Part[])[] = [];
-  /** For the spools of the messages in the queue. */
+  /** Release the spools of the queued messages. */
   readonly #releases: (() => void)[] = [];
   #partBytes = BLOCK_BYTES;
 
@@ -35,7 +35,9 @@ export class SpooledSender {
     this.#events = events;
   }
 
-  /** While it is, any further message of the call must be added here, to keep the order. */
+  /**
+   * While true, all further messages of the call must go through `add`, to preserve their order.
+   */
   get isBusy(): boolean {
     return this.#queue.length > 0;
   }

@@ -1,11 +1,11 @@
-/** The text of a status in `grpc-message`: percent-encoded UTF-8, as the gRPC protocol has it. */
+/** The encoding of `grpc-message`: percent-encoded UTF-8, as the gRPC protocol specifies. */
 import { fromLatin1, latin1 } from '../base/bytes.ts';
 import { utf8Bytes, utf8Text } from '../base/utf8.ts';
 
 const PLAIN = /^[ -$&-~]*$/;
 
 /**
- * Encodes a text: printable ASCII stays, `%` and all else become `%XX`; a lone surrogate becomes
+ * Keeps printable ASCII, and encodes `%` and all other bytes as `%XX`. A lone surrogate becomes
  * U+FFFD.
  */
 export function encodeStatusMessage(message: string): string {
@@ -20,7 +20,7 @@ export function encodeStatusMessage(message: string): string {
 
 const HEX = '0123456789ABCDEF';
 
-/** The text that was encoded; what is no encoding stays as it is. */
+/** Decodes a `grpc-message` value. Invalid escapes are left unchanged. */
 export function decodeStatusMessage(encoded: string): string {
   if (!encoded.includes('%')) return encoded;
   const decoded = encoded.replaceAll(/%([\dA-Fa-f]{2})/g, (_escape, digits: string) =>

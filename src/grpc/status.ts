@@ -23,14 +23,14 @@ export const StatusCode = {
 
 export type StatusCodeName = keyof typeof StatusCode;
 
-/** How a call fails. A plain object will do, so that frequent failures need no stack trace. */
+/** An error status. A plain object is enough, so frequent failures need no stack trace. */
 export interface RpcFailure {
   readonly code: Exclude<StatusCodeName, 'OK'>;
   /** The exact text for the client: etcd's clients match on it. */
   readonly message: string;
 }
 
-/** Thrown when a request must end with a gRPC status. */
+/** Thrown to fail a request with a gRPC status. */
 export class RpcError extends CodedError<RpcFailure['code']> implements RpcFailure {
   override readonly name = 'RpcError';
 
@@ -39,5 +39,5 @@ export class RpcError extends CodedError<RpcFailure['code']> implements RpcFailu
   }
 }
 
-/** Ends a call whose handler threw; the exception's text is not for clients. */
+/** The status of a call whose handler threw. The exception's text is not sent to the client. */
 export const INTERNAL_FAILURE: RpcFailure = { code: 'Internal', message: 'internal server error' };

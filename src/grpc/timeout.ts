@@ -10,12 +10,12 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** Go's durations end here: 2^63 - 1 nanoseconds, some 292 years. */
+/** The maximum Go duration: 2^63 - 1 nanoseconds, about 292 years. */
 const DURATION_MS_MAX = 9_223_372_036_854.775;
 
 /**
- * Milliseconds of a timeout of at most eight digits and a unit. For any other value, a text that
- * says what is wrong.
+ * Parses a timeout of at most eight digits and a unit into milliseconds. For an invalid value,
+ * returns grpc-go's error text.
  */
 export function parseTimeout(value: string): number | string {
   if (value.length < 2) return `transport: timeout string is too short: ${quotedText(value)}`;
@@ -33,7 +33,7 @@ export function parseTimeout(value: string): number | string {
 
 const DIGITS_MAX = 99_999_999;
 
-/** The header for a timeout: whole milliseconds, or whole seconds beyond a day. */
+/** Formats a timeout, rounded up to milliseconds, or to seconds if it would exceed 8 digits. */
 export function timeoutText(timeoutMs: number): string {
   const wholeMs = Math.ceil(timeoutMs);
   if (wholeMs <= DIGITS_MAX) return `${wholeMs}m`;

@@ -1,10 +1,10 @@
-/** Calls with one request and one answer. */
+/** Unary calls: one request and one response. */
 import { readU32Be } from '../base/bytes.ts';
 import type { MaybeChunked } from '../base/chunks.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServiceMethod, UnaryCall } from './call.ts';
 import { PREFIX_BYTES } from './message-prefix.ts';
-import { expectRest, MessageReader } from './message-reader.ts';
+import { growWindowForMessage, MessageReader } from './message-reader.ts';
 import { receivedMessage } from './received-message.ts';
 import { type CallRequest, ServedCall } from './served-call.ts';
 import type { MethodScope } from './server-scope.ts';
@@ -18,10 +18,10 @@ class ServedUnaryCall extends ServedCall implements UnaryCall {
 }
 
 /**
- * Hands the handler the first message as soon as it is complete, without waiting for the end of
- * the body; what follows it is dropped, as grpc-go does it.
+ * Runs the handler as soon as the first message is complete, without waiting for the end of the
+ * body. Later data is dropped, as in grpc-go.
  */
-export class UnaryIntake implements StreamUser {
+export class UnaryReceiver implements StreamUser {
   readonly #call: ServedUnaryCall;
   readonly #scope: MethodScope;
   readonly #handler: Handler;
@@ -51,30 +51,30 @@ export class UnaryIntake implements StreamUser {
 
   onEnd(): void {
     if (this.#isServed) return;
-    const isCut = this.#reader?.isInMessage === true;
-    this.#call.fail({ code: 'Unknown', message: isCut ? 'unexpected EOF' : 'EOF' });
+    const isTruncated = this.#reader?.isInMessage === true;
+    this.#call.fail({ code: 'Unknown', message: isTruncated ? 'unexpected EOF' : 'EOF' });
   }
 
   onCancel(): void {
-    this.#call.lost();
+    this.#call.handleCancel();
   }
 
   onDrain(): void {
-    this.#call.drained();
+    this.#call.handleDrain();
   }
 
   #collect(reader: MessageReader, bytes: Uint8Array): void {
     reader.push(bytes);
     if (reader.read()) {
       const message = receivedMessage(reader, this.#request.format.isGzip, this.#scope.server);
-      reader.settle();
+      reader.releaseInput();
       if (message instanceof Uint8Array) this.#serve(message);
       else this.#call.fail(message);
     } else if (reader.failure !== undefined) {
       this.#call.fail(reader.failure);
     } else {
-      reader.settle();
-      expectRest(reader, this.#request.stream);
+      reader.releaseInput();
+      growWindowForMessage(reader, this.#request.stream);
     }
   }
 
@@ -82,18 +82,18 @@ export class UnaryIntake implements StreamUser {
     this.#isServed = true;
     this.#reader = undefined;
     const call = this.#call;
-    call.started();
-    call.received(message);
+    call.markStarted();
+    call.countReceived(message);
     call.request = message;
     try {
       this.#handler(call, message);
     } catch (error) {
-      call.caught(error);
+      call.handleError(error);
     }
   }
 }
 
-/** Where the message at the start of `bytes` ends; 0 when it is cut, compressed or too large. */
+/** The end offset of the first message; 0 if it is incomplete, compressed or too large. */
 function plainMessageEnd(bytes: Uint8Array, messageBytesMax: number): number {
   if (bytes.length < PREFIX_BYTES || bytes[0] !== 0) return 0;
   const length = readU32Be(bytes, 1);

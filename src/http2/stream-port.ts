@@ -72,8 +72,8 @@ export interface Http2Stream {
    */
   allowBursts(): void;
 
-  /** As `send`, of bytes in pieces. */
-  sendPieces(pieces: readonly Uint8Array[]): boolean;
+  /** Like `send`, for bytes in several chunks. */
+  sendChunks(chunks: readonly Uint8Array[]): boolean;
 
   /** As `send`, with gRPC's five-byte prefix of an uncompressed message before the bytes. */
   sendMessage(bytes: Uint8Array): boolean;

@@ -101,7 +101,7 @@ export class Stream implements Http2Stream {
     this.#allowsBursts = true;
   }
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
+  sendChunks(pieces: readonly Uint8Array[]): boolean {
     if (this.#isOver) return true;
     const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
     for (const piece of pieces) this.body.add(piece, 0);

@@ -73,8 +73,8 @@ export class StreamTap implements Http2Stream, StreamUser {
     this.#stream.allowBursts();
   }
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
-    return this.#sent(this.#stream.sendPieces(pieces));
+  sendChunks(pieces: readonly Uint8Array[]): boolean {
+    return this.#sent(this.#stream.sendChunks(pieces));
   }
 
   sendMessage(bytes: Uint8Array): boolean {

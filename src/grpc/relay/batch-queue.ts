@@ -2,9 +2,9 @@
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { Steps } from '../../base/steps.ts';
 
-/** Bytes that one step of filling copies, exceeded by at most one chunk. */
+/** Bytes that one copy step handles. A step may exceed this by at most one chunk. */
 export const STEP_BYTES: number = 1024 * 1024;
-/** Twice what all ranges together read in a turn, so that their responses do not pile up. */
+/** Copy steps per turn: twice what all ranges read in a turn, so that responses do not pile up. */
 export const TURN_STEPS_MAX = 8;
 
 /** One side of the channel between two threads. */
@@ -16,14 +16,14 @@ export interface RelayPort {
 
 export class BatchQueue {
   readonly #port: RelayPort;
-  /** While there are any, `#serve` is scheduled. */
+  /** `#serve` is scheduled whenever this is not empty. */
   readonly #waiting: (Uint8Array | Steps<Uint8Array>)[] = [];
 
   constructor(port: RelayPort) {
     this.#port = port;
   }
 
-  /** Takes a batch, or the steps that fill one. */
+  /** Queues a batch, or the steps that fill one. */
   add(batch: Uint8Array | Steps<Uint8Array>): void {
     if (this.#waiting.length === 0) {
       if (batch instanceof Uint8Array) return this.#port.post(batch);

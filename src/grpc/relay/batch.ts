@@ -53,15 +53,18 @@ export const Relayed = {
   /** From the main thread, for the request log: the call has changed keys. */
   CHANGED: 11,
   /**
-   * From the main thread, the body is the argument of `sendPart`. Back to it, without a body: there
-   * is room for the next part.
+   * From the main thread, the body is the argument of `sendPart`. To the main thread, without a
+   * body, it requests the next part.
    */
   PART: 12,
   /** From the main thread; completes the call. Body: the response. */
   REPLY: 13,
   /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
   FAIL: 14,
-  /** From the main thread; completes a stream or the PARTs of a response with status OK, or acknowledges CANCEL. */
+  /**
+   * From the main thread. Completes a stream, or a response sent in PARTs, with status OK, or
+   * acknowledges CANCEL.
+   */
   END: 15,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
@@ -100,7 +103,7 @@ export class BatchWriter {
   /** Appends a record. `body` is copied, so the caller may reuse it. */
   write(kind: RelayedKind, id: number, argument = 0, body: Uint8Array = EMPTY_BYTES): void {
     const size = wordsFor(body.length);
-    if (size > BATCH_WORDS) return this.writePieces(kind, id, argument, [body]);
+    if (size > BATCH_WORDS) return this.writeChunks(kind, id, argument, [body]);
     if (this.#fill + size > BATCH_WORDS) this.flush();
     const words = this.#words;
     const at = this.#fill;
@@ -119,13 +122,13 @@ export class BatchWriter {
    * Posts one record, whose body is the concatenation of the chunks in `body`, as a batch of its
    * own. The chunks are copied now.
    */
-  writePieces(kind: RelayedKind, id: number, argument: number, body: Chunks): void {
+  writeChunks(kind: RelayedKind, id: number, argument: number, body: Chunks): void {
     this.flush();
     this.#queue.add(runSteps(singleRecord([kind, id, argument], body)));
   }
 
   /**
-   * As {@link writePieces}, but copies over several turns, so the chunks must not change. Later
+   * As {@link writeChunks}, but copies over several turns, so the chunks must not change. Later
    * records wait for this one.
    */
   writeInSlices(kind: RelayedKind, id: number, body: Chunks): void {
@@ -147,7 +150,7 @@ export class BatchWriter {
   };
 }
 
-export type RecordTaker = (
+export type RecordHandler = (
   kind: RelayedKind,
   id: number,
   argument: number,
@@ -158,12 +161,12 @@ export type RecordTaker = (
  * Calls `take` for each record, in order. The batch must span its whole ArrayBuffer. Bodies are
  * views into it, so a body that is retained keeps the entire batch in memory.
  */
-export function readBatch({ buffer }: Uint8Array, take: RecordTaker): void {
+export function readBatch({ buffer }: Uint8Array, handle: RecordHandler): void {
   const words = new Int32Array(buffer);
   for (let at = 0; at < words.length; ) {
     const length = (words[at + 3] as number) >>> 0;
     const body = length === 0 ? EMPTY_BYTES : new Uint8Array(buffer, 4 * (at + HEAD_WORDS), length);
-    take(words[at] as RelayedKind, words[at + 1] as number, words[at + 2] as number, body);
+    handle(words[at] as RelayedKind, words[at + 1] as number, words[at + 2] as number, body);
     at += wordsFor(length);
   }
 }

@@ -19,7 +19,7 @@ import {
   MESSAGE_WEIGHT,
   REQUEST_WINDOW_BYTES,
   RESPONSE_WINDOW_BYTES,
-  type RecordTaker,
+  type RecordHandler,
   Relayed,
   readBatch,
 } from './batch.ts';
@@ -31,7 +31,7 @@ import { SharedMessagesReader } from './shared-messages.ts';
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
 /**
  * Requests of up to `SMALL_REQUEST_BYTES` may exceed that limit by this much, so that one client's
- * backlog of large requests does not cause the reads and put bundles of all others to be rejected.
+ * backlog of large requests does not get the reads and batched puts of other clients rejected.
  */
 export const SMALL_REQUEST_RESERVE_BYTES: number = 32 * 1024 * 1024;
 const SMALL_REQUEST_BYTES = 65_536;
@@ -68,7 +68,7 @@ class Forwarded {
   /** Whether the client is applying backpressure: `send` returned false, and no drain followed. */
   isBlocked = false;
   /** Pauses and resumes reading from the client; set for bidi calls only. */
-  intake: Pick<BidiCall, 'pause' | 'resume'> | undefined = undefined;
+  input: Pick<BidiCall, 'pause' | 'resume'> | undefined = undefined;
 
   constructor(id: number, call: Call, weight: number) {
     this.weight = weight;
@@ -114,7 +114,7 @@ export class CallForwarder {
 
   /** Handles a batch from the main thread. */
   receive(batch: Uint8Array): void {
-    readBatch(batch, this.#take);
+    readBatch(batch, this.#handleRecord);
   }
 
   /** Posts the pending records now, instead of at the end of the turn. */
@@ -149,8 +149,8 @@ export class CallForwarder {
     if (timeoutMs !== undefined)
       this.#out.write(Relayed.TIMEOUT, id, Math.min(timeoutMs, TIMEOUT_MS_MAX));
     this.#out.write(Relayed.OPEN, id, (slot << 8) | method, request);
-    // Still registered means that the call completed on this side: by a cancellation, deadline or
-    // abort.
+    // If the call is still in `#calls`, it was completed on this thread, by a cancellation, deadline
+    // or abort, and the main thread does not know yet.
     call.onEnd(() => {
       if (this.#calls[id] === forwarded) this.#out.write(Relayed.CANCEL, id);
     });
@@ -163,7 +163,7 @@ export class CallForwarder {
     call.onDrain(() => {
       forwarded.isBlocked = false;
       this.#credit(forwarded);
-      updateIntake(forwarded);
+      pauseOrResumeInput(forwarded);
     });
     return forwarded;
   }
@@ -171,7 +171,7 @@ export class CallForwarder {
   #openBidi(call: BidiCall, method: number): void {
     const forwarded = this.#openStream(call, method, EMPTY_BYTES);
     if (forwarded === undefined) return;
-    forwarded.intake = call;
+    forwarded.input = call;
     call.onHalfClose(() => this.#out.write(Relayed.HALF_CLOSE, forwarded.id));
     call.onMessage((message) => {
       this.#out.write(Relayed.MESSAGE, forwarded.id, 0, message);
@@ -180,7 +180,7 @@ export class CallForwarder {
     });
   }
 
-  readonly #take: RecordTaker = (kind, id, argument, body) => {
+  readonly #handleRecord: RecordHandler = (kind, id, argument, body) => {
     const forwarded = defined(this.#calls[id], 'the main thread sends records for open calls only');
     const { call } = forwarded;
     // Release first, so that the `onEnd` listener does not respond to the completion with CANCEL.
@@ -198,7 +198,7 @@ export class CallForwarder {
         return this.#sendPart(forwarded, body);
       case Relayed.CREDIT:
         forwarded.inFlight -= argument;
-        return updateIntake(forwarded);
+        return pauseOrResumeInput(forwarded);
       case Relayed.USER:
         call.user = utf8Text(body);
         return;
@@ -211,7 +211,7 @@ export class CallForwarder {
       case Relayed.FAIL:
         return call.fail(fromJsonBytes(body) as RpcFailure);
       default:
-        // END, which does nothing where it acknowledges CANCEL.
+        // END. It has no effect if it only acknowledges CANCEL.
         (call as UnaryCall).end?.();
     }
   };
@@ -238,7 +238,7 @@ export class CallForwarder {
     if (isWritable) return this.#credit(forwarded);
     if (forwarded.isBlocked) return;
     forwarded.isBlocked = true;
-    updateIntake(forwarded);
+    pauseOrResumeInput(forwarded);
     this.#scheduler.defer(() => this.#closeWindow(forwarded));
   }
 
@@ -272,7 +272,7 @@ export class CallForwarder {
  * responses. Unread messages stay in the HTTP/2 connection, where they count against its memory
  * limits.
  */
-function updateIntake({ intake, isBlocked, inFlight }: Forwarded): void {
-  if (isBlocked || inFlight >= REQUEST_WINDOW_BYTES) intake?.pause();
-  else intake?.resume();
+function pauseOrResumeInput({ input, isBlocked, inFlight }: Forwarded): void {
+  if (isBlocked || inFlight >= REQUEST_WINDOW_BYTES) input?.pause();
+  else input?.resume();
 }

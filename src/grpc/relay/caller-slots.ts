@@ -9,7 +9,7 @@ import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Call } from '../call.ts';
 import { type BatchWriter, Relayed } from './batch.ts';
 
-/** Slots per thread. Closed connections free none: when all are in use, all are forgotten. */
+/** Slots per thread. Closing a connection frees no slot; when all are in use, all are cleared. */
 export const CALLER_SLOTS_MAX = 16_384;
 /** A caller whose JSON is longer is not cached, but sent with every call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;

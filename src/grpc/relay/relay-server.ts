@@ -2,7 +2,7 @@
 import { defined } from '../../base/assert.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import type { ServiceMethod } from '../call.ts';
-import { BatchWriter, type RecordTaker, Relayed, readBatch } from './batch.ts';
+import { BatchWriter, type RecordHandler, Relayed, readBatch } from './batch.ts';
 import type { RelayPort } from './batch-queue.ts';
 import type { RelayPlan } from './call-forwarder.ts';
 import type { RelayedCaller } from './caller-slots.ts';
@@ -63,7 +63,7 @@ export class RelayServer {
   /** Handles a batch from the connection thread. */
   receive(batch: Uint8Array): void {
     this.#receivedMs = this.#scope.clock.monotonicMs();
-    readBatch(batch, this.#take);
+    readBatch(batch, this.#handleRecord);
   }
 
   /** Cancels all calls: the connection thread has exited. */
@@ -71,7 +71,7 @@ export class RelayServer {
     for (const call of this.#scope.calls) call?.handleCancel();
   }
 
-  readonly #take: RecordTaker = (kind, id, argument, body) => {
+  readonly #handleRecord: RecordHandler = (kind, id, argument, body) => {
     if (kind === Relayed.OPEN) return this.#open(id, argument, body);
     if (kind === Relayed.TIMEOUT) {
       this.#deadlineMs = this.#receivedMs + argument;
@@ -87,7 +87,7 @@ export class RelayServer {
     if (kind === Relayed.PART) return call?.handlePart();
     if (!(call instanceof RelayedStream)) return;
     if (kind === Relayed.CREDIT) call.handleCredit(argument);
-    else call.take(kind === Relayed.MESSAGE ? body : undefined);
+    else call.handleMessage(kind === Relayed.MESSAGE ? body : undefined);
   };
 
   #open(id: number, argument: number, request: Uint8Array): void {

@@ -138,7 +138,7 @@ export class RelayedCall implements UnaryCall {
     if (response instanceof Uint8Array) out.write(Relayed.REPLY, this.id, 0, response);
     else if (lengthOf(response) > REPLY_BYTES_MAX)
       out.writeInSlices(Relayed.REPLY, this.id, response);
-    else out.writePieces(Relayed.REPLY, this.id, 0, response);
+    else out.writeChunks(Relayed.REPLY, this.id, 0, response);
     this.#close();
   }
 
@@ -148,7 +148,7 @@ export class RelayedCall implements UnaryCall {
     return new Promise((resolve) => (this.#afterPart = resolve));
   }
 
-  /** Handles PART: the client has room for the next one. */
+  /** Handles PART: the client is ready for the next part. */
   handlePart(): void {
     this.#afterPart?.(true);
   }
@@ -178,7 +178,8 @@ export class RelayedCall implements UnaryCall {
   }
 
   /**
-   * Handles an exception from the handler or a listener: fails the call as Internal, reports it.
+   * Handles an exception from the handler or a listener: fails the call with Internal, and reports
+   * the exception.
    */
   handleError(error: unknown): void {
     this.fail(INTERNAL_FAILURE);
@@ -253,13 +254,13 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     scope.out.write(Relayed.SHARED, id, messageCount, offsetBytes);
   }
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
+  sendChunks(chunks: readonly Uint8Array[]): boolean {
     if (!this.isOpen) return true;
-    this.scope.out.writePieces(Relayed.MESSAGE, this.id, 0, pieces);
+    this.scope.out.writeChunks(Relayed.MESSAGE, this.id, 0, chunks);
     // This record replaces the connection thread's last message, so AGAIN cannot repeat the old
     // one.
     this.scope.lastMessage = undefined;
-    return this.#consumeWindow(lengthOf(pieces));
+    return this.#consumeWindow(lengthOf(chunks));
   }
 
   onDrain(listener: () => void): void {
@@ -284,7 +285,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   }
 
   /** Handles a MESSAGE of the client, or HALF_CLOSE if `message` is undefined. */
-  take(message: Uint8Array | undefined): void {
+  handleMessage(message: Uint8Array | undefined): void {
     // Copied, because a view would keep the whole batch in memory while the message is retained.
     this.#inbox.push(message && copyBytes(message));
     this.#deliver();

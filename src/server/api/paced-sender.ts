@@ -17,7 +17,7 @@ export class PacedSender {
 
   /** Sends a message; resolves when the client has room for the next one, or is gone. */
   async send(pieces: readonly Uint8Array[]): Promise<void> {
-    if (this.#call.sendPieces(pieces) || this.#call.cancelled) return;
+    if (this.#call.sendChunks(pieces) || this.#call.cancelled) return;
     await new Promise<void>((resolve) => {
       this.#goOn = resolve;
     });

@@ -192,7 +192,7 @@ export class RemoteCall implements Expiring {
     }
     const { failure } = this.#reader;
     if (failure !== undefined) this.fail({ ...failure, progress: 'taken' });
-    this.#reader.settle();
+    this.#reader.releaseInput();
   }
 
   #complete({ rstCode }: ClientHttp2Stream, isLost: boolean): void {

@@ -77,8 +77,8 @@ export class SnapshotDownloads {
           else if (response.headersSent) response.destroy();
           else sendText(response, 503, `${failure.message}\n`);
         },
-        onCut: () => response.destroy(),
-        onRoom: () => undefined,
+        onReset: () => response.destroy(),
+        onDrain: () => undefined,
       },
     );
     this.#tasks.add(task);

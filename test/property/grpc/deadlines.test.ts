@@ -1,4 +1,4 @@
-/** The wheel against a list of all deadlines. */
+/** Checks the timing wheel against a plain map of all deadlines. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -6,7 +6,7 @@ import { Deadlines, type Expiring } from '../../../src/grpc/deadlines.ts';
 import { ManualTime } from '../../support/grpc/fake-server.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
-/** How late a deadline may be told. */
+/** How late a deadline may fire. */
 const LATE_MS_MAX = 8;
 
 class Item implements Expiring {
@@ -14,14 +14,14 @@ class Item implements Expiring {
   deadlineSlot = -1;
   deadlineNext: Expiring | undefined;
   deadlinePrevious: Expiring | undefined;
-  readonly tell: () => void;
+  readonly callback: () => void;
 
-  constructor(tell: () => void) {
-    this.tell = tell;
+  constructor(callback: () => void) {
+    this.callback = callback;
   }
 
   onDeadline(): void {
-    this.tell();
+    this.callback();
   }
 }
 
@@ -33,7 +33,7 @@ const step = fc.oneof(
   fc.record({ pass: fc.oneof(fc.nat(20), fc.nat(30_000)) }),
 );
 
-test('Deadlines: each is told once, in time, unless it was removed (GRPC-I7)', () => {
+test('Deadlines: each fires once and on time, unless it was removed (GRPC-I7)', () => {
   const check = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const time = new ManualTime();
     const deadlines = new Deadlines(time, time);
@@ -42,7 +42,7 @@ test('Deadlines: each is told once, in time, unless it was removed (GRPC-I7)', (
       if ('add' in one) {
         const dueMs = time.nowMs + one.add;
         const item = new Item(() => {
-          assert.ok(waiting.delete(item), 'told once, and not after it was removed');
+          assert.ok(waiting.delete(item), 'fires once, and not after it was removed');
           assert.ok(
             time.nowMs >= dueMs && time.nowMs <= dueMs + LATE_MS_MAX,
             `${time.nowMs - dueMs} ms late`,

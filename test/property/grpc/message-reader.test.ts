@@ -1,4 +1,4 @@
-/** However a body is split, and whenever it is read, its messages are the same. */
+/** A body yields the same messages however it is split, and whenever it is read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -13,14 +13,14 @@ const message = fc.uint8Array({ maxLength: MESSAGE_BYTES_MAX });
 const messages = fc.array(fc.record({ flag: fc.constantFrom(0 as const, 1 as const), message }), {
   maxLength: 12,
 });
-/** Sizes of pieces, and whether the reader is asked after each. */
-const pieces = fc.array(
+/** Chunk sizes, and whether messages are read after each chunk. */
+const chunks = fc.array(
   fc.record({ size: fc.oneof(fc.nat(7), fc.nat(400)), isRead: fc.boolean() }),
   { maxLength: 60 },
 );
 
 test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', () => {
-  const check = fc.property(messages, pieces, fc.nat(20), (sent, cuts, tail) => {
+  const check = fc.property(messages, chunks, fc.nat(20), (sent, cuts, tail) => {
     const all = concatBytes(sent.map((one) => framedMessage(one.flag, one.message)));
     const cut = Math.max(0, all.length - tail);
     const whole = wholeWithin(sent, cut);
@@ -32,22 +32,22 @@ test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', () 
         got.push({ flag: reader.flag as 0 | 1, message: Uint8Array.from(reader.message) });
         announced = 0;
       }
-      reader.settle();
+      reader.releaseInput();
       reader.checkInvariants();
       const missing = reader.takeMissing();
-      assert.ok(missing === 0 || announced === 0, 'told once');
+      assert.ok(missing === 0 || announced === 0, 'reported once');
       announced += missing;
     };
     let at = 0;
     for (const { size, isRead } of cuts) {
       const end = Math.min(cut, at + size);
-      // A copy that is overwritten once it may be: what is kept must not be a view of it.
-      const piece = all.slice(at, end);
-      if (piece.length > 0) reader.push(piece);
+      // The chunk is overwritten after `releaseInput`, so the reader must not keep a view of it.
+      const chunk = all.slice(at, end);
+      if (chunk.length > 0) reader.push(chunk);
       at = end;
       if (isRead) readAll();
-      else reader.settle();
-      piece.fill(0xff);
+      else reader.releaseInput();
+      chunk.fill(0xff);
     }
     if (at < cut) reader.push(all.subarray(at, cut));
     readAll();
@@ -60,7 +60,7 @@ test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', () 
   fc.assert(check, { seed: SEED, numRuns: 300 });
 });
 
-/** How many messages lie whole within the first `cut` bytes, and how long they are together. */
+/** The number and total size of the complete messages in the first `cut` bytes. */
 function wholeWithin(
   sent: readonly { readonly message: Uint8Array }[],
   cut: number,

@@ -5,7 +5,7 @@ import { decodeStatusMessage, encodeStatusMessage } from '../../../src/grpc/stat
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 
-test('encodeStatusMessage: any text comes back, in printable ASCII between', () => {
+test('encodeStatusMessage: any text round-trips, and is encoded as printable ASCII', () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 40 });
   const check = fc.property(text, (message) => {
     const encoded = encodeStatusMessage(message);

@@ -34,7 +34,7 @@ export class FakeStream implements GrpcStream {
 
   allowBursts(): void {}
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
+  sendChunks(pieces: readonly Uint8Array[]): boolean {
     return this.send(concatBytes(pieces));
   }
 

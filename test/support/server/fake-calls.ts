@@ -137,7 +137,7 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
     return hasRoom;
   }
 
-  sendPieces(pieces: readonly Uint8Array[]): boolean {
+  sendChunks(pieces: readonly Uint8Array[]): boolean {
     return this.send(concatBytes(pieces));
   }
 

@@ -44,7 +44,7 @@ describe('GRPC-I4: counters', () => {
     return Object.fromEntries(names.map(([name, code]) => [name, counts[code] ?? 0]));
   };
 
-  it('unary calls: by outcome, with their messages, bytes and durations', async () => {
+  it('unary calls: counted by status, with their messages, bytes and durations', async () => {
     const methods = {
       '/t.T/Reply': unary((call) => call.reply(bytes('four'))),
       '/t.T/Fail': unary((call) => call.fail({ code: 'NotFound', message: 'no' })),
@@ -63,7 +63,7 @@ describe('GRPC-I4: counters', () => {
       assert.deepEqual(ended(served, '/t.T/Reply'), { OK: 2 });
       assert.deepEqual(ended(served, '/t.T/Fail'), { NotFound: 1 });
       assert.deepEqual(ended(served, '/t.T/Throw'), { Internal: 1 });
-      assert.equal(started(served, '/t.T/None'), 0, 'a method that nobody handles');
+      assert.equal(started(served, '/t.T/None'), 0, 'an unknown method');
       const { receivedMessages, sentMessages, handling } = counters.of('/t.T/Reply');
       assert.deepEqual(
         { receivedMessages, sentMessages },
@@ -76,7 +76,7 @@ describe('GRPC-I4: counters', () => {
     });
   });
 
-  it('streams: each message, and Canceled when the client goes', async () => {
+  it("streams: each message is counted, and a client's cancellation counts as Canceled", async () => {
     const cancelled = signal();
     const methods = {
       '/t.T/Echo': bidi((call) => {
@@ -107,11 +107,11 @@ describe('GRPC-I4: counters', () => {
     });
   });
 
-  it('a deadline that passes -> DeadlineExceeded', async () => {
+  it('an expired deadline -> counted as DeadlineExceeded', async () => {
     const cancelled = signal();
     const method = unary((call) => call.onCancel(() => cancelled.resolve()));
     await withServer({ '/t.T/Wait': method }, async (served) => {
-      // Not a deadline of the client's own, at which it would cancel, and perhaps be first.
+      // Only the header: with a deadline of its own, the client might cancel the call first.
       const outcome = await served.client.unary('/t.T/Wait', '', {
         headers: { 'grpc-timeout': '30m' },
       });

@@ -7,7 +7,7 @@ import { FakeServer } from '../../support/grpc/fake-server.ts';
 const REQUEST = Uint8Array.of(1, 2);
 const BODY = framedMessage(0, REQUEST);
 
-/** Calls of `/t.T/M` wait in `calls`. */
+/** A server whose `/t.T/M` handler only collects its calls in `calls`. */
 function serving(): { server: FakeServer; calls: UnaryCall[] } {
   const calls: UnaryCall[] = [];
   const table: ServiceTable = new Map([
@@ -17,7 +17,7 @@ function serving(): { server: FakeServer; calls: UnaryCall[] } {
 }
 
 describe('ended calls', () => {
-  it('GRPC-I8: all of a turn at once, each with its beginning, request and outcome', () => {
+  it("GRPC-I8: a turn's calls are logged together, with start time, request and result", () => {
     const { server, calls } = serving();
     const { time, records } = server;
     time.nowMs = 10;
@@ -49,7 +49,7 @@ describe('ended calls', () => {
     ]);
   });
 
-  it('the client goes away, or its time is up -> with the status it would have got', () => {
+  it('a cancelled or timed-out call -> logged as Canceled or DeadlineExceeded', () => {
     const { server } = serving();
     const { user } = server.begin();
     user.onData(BODY);
@@ -61,7 +61,7 @@ describe('ended calls', () => {
     assert.deepEqual(codes, ['Canceled', 'DeadlineExceeded']);
   });
 
-  it('a new turn -> a new look at the clock', () => {
+  it('the clock is read again in each turn', () => {
     const { server, calls } = serving();
     for (const nowMs of [10, 20]) {
       server.time.nowMs = nowMs;

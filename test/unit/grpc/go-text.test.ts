@@ -4,8 +4,8 @@ import { quotedText, unquotedText } from '../../../src/grpc/go-text.ts';
 
 const utf8 = (text: string): string => Buffer.from(text).toString('latin1');
 
-describe('texts of Go', () => {
-  it('quotedText: as strconv.Quote', () => {
+describe('Go string formatting', () => {
+  it('quotedText: matches strconv.Quote', () => {
     const cases: readonly (readonly [string, string])[] = [
       ['plain', '"plain"'],
       ['"\\', '"\\"\\\\"'],
@@ -18,7 +18,7 @@ describe('texts of Go', () => {
     for (const [value, text] of cases) assert.equal(quotedText(value), text);
   });
 
-  it('plainText: bytes that are no UTF-8 -> U+FFFD each', () => {
+  it('unquotedText: each invalid UTF-8 byte -> U+FFFD', () => {
     assert.equal(unquotedText(`s\xff\xfe${utf8('é')}`), 's\ufffd\ufffdé');
   });
 });

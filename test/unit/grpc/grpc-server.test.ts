@@ -1,5 +1,6 @@
 /**
- * Requests that become calls, and refusals of the others: as real etcd 3.6.14 answers raw frames.
+ * Tests which requests are accepted and rejected. The expected responses are those of etcd 3.6.14
+ * to the same raw frames.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -12,7 +13,7 @@ import { type FakeRequest, FakeServer, MESSAGE_BYTES_MAX } from '../../support/g
 const TEXT = new TextEncoder().encode('text');
 const BODY = framedMessage(0, TEXT);
 
-/** Every kind of method answers what it was sent. */
+/** One echo method of each kind. */
 const ECHO: ServiceTable = new Map([
   ['/t.T/M', { kind: 'unary', handler: (call, request) => call.reply(request) }],
   [
@@ -37,7 +38,7 @@ const ECHO: ServiceTable = new Map([
   ],
 ]);
 
-function answerTo(request: FakeRequest, body: Uint8Array = BODY): string {
+function responseTo(request: FakeRequest, body: Uint8Array = BODY): string {
   const stream = new FakeServer(ECHO).call(body, request);
   assert.equal(stream.events.at(-1), 'end');
   const first = stream.headers ?? stream.trailers;
@@ -48,7 +49,7 @@ const withField = (name: string, ...values: string[]): FakeRequest => ({
   fields: values.map((value) => [name, value] as const),
 });
 
-/** A frame whose prefix says `length`, with no message. */
+/** A prefix that claims `length` bytes, without the message. */
 function lyingPrefix(length: number, flag = 0): Uint8Array {
   const prefix = framedMessage(0, EMPTY_BYTES);
   new DataView(prefix.buffer).setUint32(1, length);
@@ -56,7 +57,7 @@ function lyingPrefix(length: number, flag = 0): Uint8Array {
   return prefix;
 }
 
-describe('answers', () => {
+describe('responses', () => {
   it('with a message: headers, message, trailers', () => {
     const stream = new FakeServer(ECHO).call(BODY);
     assert.deepEqual(stream.events, ['headers', 'message', 'end']);
@@ -71,7 +72,7 @@ describe('answers', () => {
     ]);
   });
 
-  it('without a message: one block', () => {
+  it('without a message: Trailers-Only', () => {
     const stream = new FakeServer(ECHO).call(EMPTY_BYTES, { path: '/t.T/B' });
     assert.deepEqual(stream.events, ['end']);
     assert.deepEqual(Object.entries(stream.trailers ?? {}), [
@@ -82,7 +83,7 @@ describe('answers', () => {
     ]);
   });
 
-  it('a failure: one block, or trailers behind what was sent', () => {
+  it('a failure: Trailers-Only, or trailers after the messages already sent', () => {
     const fail = (call: BidiCall | UnaryCall): void =>
       call.fail({ code: 'NotFound', message: '100 % gone' });
     const server = new FakeServer(
@@ -113,7 +114,7 @@ describe('answers', () => {
 });
 
 describe('methods', () => {
-  it('unknown or malformed -> Unimplemented, in the words of grpc-go', () => {
+  it("unknown or malformed -> Unimplemented, with grpc-go's text", () => {
     const texts: readonly (readonly [string, string])[] = [
       ['/t.T/Nothing', 'unknown method Nothing for service t.T'],
       ['/t.T/', 'unknown method  for service t.T'],
@@ -127,13 +128,13 @@ describe('methods', () => {
       ['/s\xff/\xc3\xa9"', 'unknown service s%EF%BF%BD'],
     ];
     for (const [path, text] of texts) {
-      assert.equal(answerTo({ path }), `200 application/grpc 12 ${text}`, path);
+      assert.equal(responseTo({ path }), `200 application/grpc 12 ${text}`, path);
     }
   });
 });
 
 describe('request headers', () => {
-  it('content type -> the answer has it, behind a +', () => {
+  it('a content subtype -> echoed in the response, after a +', () => {
     const types: readonly (readonly [string, string])[] = [
       ['application/grpc', 'application/grpc'],
       ['application/grpc+proto', 'application/grpc+proto'],
@@ -142,68 +143,68 @@ describe('request headers', () => {
       ['application/grpc+', 'application/grpc'],
       ['application/grpc;', 'application/grpc'],
     ];
-    for (const [type, answered] of types) {
-      assert.equal(answerTo(withField('content-type', type)), `200 ${answered} 0 `, type);
+    for (const [type, echoed] of types) {
+      assert.equal(responseTo(withField('content-type', type)), `200 ${echoed} 0 `, type);
     }
     const both = ['application/grpc+a', 'text/x', 'application/grpc+b'];
-    assert.equal(answerTo(withField('content-type', ...both)), '200 application/grpc+b 0 ');
+    assert.equal(responseTo(withField('content-type', ...both)), '200 application/grpc+b 0 ');
   });
 
   it('another content type, or none -> 415', () => {
-    const refused = (type: string): string =>
+    const rejected = (type: string): string =>
       `415 application/grpc 3 invalid gRPC request content-type ${type}`;
     for (const type of ['application/grpcx', 'Application/grpc', 'application/json', '']) {
-      assert.equal(answerTo(withField('content-type', type)), refused(`"${type}"`));
+      assert.equal(responseTo(withField('content-type', type)), rejected(`"${type}"`));
     }
-    assert.equal(answerTo(withField('content-type', 'text/\xe9"')), refused('"text/\\xe9\\""'));
+    assert.equal(responseTo(withField('content-type', 'text/\xe9"')), rejected('"text/\\xe9\\""'));
   });
 
-  it('another method than POST -> 405', () => {
+  it('a method other than POST -> 405', () => {
     for (const method of ['GET', 'post', '']) {
       const text = `Received a HEADERS frame with :method "${method}" which should be POST`;
-      assert.equal(answerTo({ method }), `405 application/grpc 13 ${text}`);
+      assert.equal(responseTo({ method }), `405 application/grpc 13 ${text}`);
     }
   });
 
-  it('a malformed timeout -> 400; none left -> DeadlineExceeded', () => {
+  it('a malformed timeout -> 400; an expired one -> DeadlineExceeded', () => {
     const bad = 'malformed grpc-timeout: transport: timeout string is too short: "x"';
     for (const values of [['x'], ['1H', 'x'], ['x', '1H']]) {
       assert.equal(
-        answerTo(withField('grpc-timeout', ...values)),
+        responseTo(withField('grpc-timeout', ...values)),
         `400 application/grpc 13 ${bad}`,
       );
     }
     for (const value of ['0S', '1n', '1u']) {
       const text = 'context deadline exceeded';
-      assert.equal(answerTo(withField('grpc-timeout', value)), `200 application/grpc 4 ${text}`);
+      assert.equal(responseTo(withField('grpc-timeout', value)), `200 application/grpc 4 ${text}`);
     }
   });
 
-  it('binary metadata that is no base64 -> 400', () => {
-    assert.equal(answerTo(withField('x-bin', 'YWJj')), '200 application/grpc 0 ');
+  it('binary metadata that is not base64 -> 400', () => {
+    assert.equal(responseTo(withField('x-bin', 'YWJj')), '200 application/grpc 0 ');
     assert.equal(
-      answerTo(withField('x-bin', 'Y\xc3\xa9b"')),
+      responseTo(withField('x-bin', 'Y\xc3\xa9b"')),
       '400 application/grpc 13 malformed binary metadata "Y%C3%A9b\\"" in header "x-bin": ' +
         'illegal base64 data at input byte 1',
     );
   });
 
-  it('host twice -> 400', () => {
+  it('a duplicate host header -> 400', () => {
     const text = (authorities: number): string =>
       `400 application/grpc 13 num values of :authority: ${authorities}, num values of host: 2, ` +
       'both must only have 1 value as per HTTP/2 spec';
-    assert.equal(answerTo(withField('host', 'a', 'b')), text(1));
-    assert.equal(answerTo({ ...withField('host', 'a', 'b'), authority: '' }), text(0));
-    assert.equal(answerTo(withField('host', 'a')), '200 application/grpc 0 ');
+    assert.equal(responseTo(withField('host', 'a', 'b')), text(1));
+    assert.equal(responseTo({ ...withField('host', 'a', 'b'), authority: '' }), text(0));
+    assert.equal(responseTo(withField('host', 'a')), '200 application/grpc 0 ');
   });
 
-  it('several mistakes -> host, content type, the last malformed field, method, in this order', () => {
+  it('error precedence: host, content type, the last malformed field, method', () => {
     const fields: [string, string][] = [
       ['x-bin', '!'],
       ['grpc-timeout', 'x'],
     ];
     const code = (request: FakeRequest): string =>
-      answerTo({ path: '/x', method: 'GET', ...request });
+      responseTo({ path: '/x', method: 'GET', ...request });
     assert.match(
       code({ fields: [...fields, ['content-type', 'a'], ['host', 'a'], ['host', 'b']] }),
       /^400 .* num values/,
@@ -212,11 +213,14 @@ describe('request headers', () => {
     assert.match(code({ fields }), /^400 .* grpc-timeout/);
     assert.match(code({ fields: fields.reverse() }), /^400 .* binary metadata/);
     assert.match(code({ fields: [['grpc-timeout', '0S']] }), /^405 /);
-    assert.match(answerTo({ path: '/x', fields: [['grpc-timeout', '0S']] }), /^200 .* 4 /);
-    assert.match(answerTo({ path: '/x', fields: [['grpc-encoding', 'zip']] }), /malformed method/);
+    assert.match(responseTo({ path: '/x', fields: [['grpc-timeout', '0S']] }), /^200 .* 4 /);
+    assert.match(
+      responseTo({ path: '/x', fields: [['grpc-encoding', 'zip']] }),
+      /malformed method/,
+    );
   });
 
-  it('metadata: the first value of a name; none of binary ones', () => {
+  it('metadata: returns the first value of a key, and nothing for binary keys', () => {
     const server = new FakeServer(
       new Map([
         [
@@ -241,15 +245,15 @@ describe('request headers', () => {
         ['x-bin', 'YWJj'],
       ],
     });
-    const answer: unknown = JSON.parse(Buffer.from(stream.body.subarray(5)).toString());
-    assert.deepEqual(answer, ['a\xff', null, null, '192.0.2.1:7', 'root']);
+    const response: unknown = JSON.parse(Buffer.from(stream.body.subarray(5)).toString());
+    assert.deepEqual(response, ['a\xff', null, null, '192.0.2.1:7', 'root']);
   });
 });
 
 describe('compression', () => {
   const gzip = withField('grpc-encoding', 'gzip');
 
-  it('gzip -> answers are compressed, too, empty ones aside', () => {
+  it('a gzip request -> responses are compressed too, except empty ones', () => {
     for (const path of ['/t.T/M', '/t.T/S', '/t.T/B']) {
       for (const body of [framedMessage(1, nodeGzip.compress(TEXT)), BODY]) {
         const stream = new FakeServer(ECHO).call(body, { path, ...gzip });
@@ -262,17 +266,17 @@ describe('compression', () => {
     assert.equal(empty.headers?.['grpc-encoding'], 'gzip');
   });
 
-  it('what inflates beyond the limit -> ResourceExhausted', () => {
+  it('a message over the limit after decompression -> ResourceExhausted', () => {
     const bomb = (bytes: number): Uint8Array =>
       framedMessage(1, nodeGzip.compress(new Uint8Array(bytes)));
     const text = `grpc: received message after decompression larger than max ${MESSAGE_BYTES_MAX}`;
-    assert.equal(answerTo(gzip, bomb(MESSAGE_BYTES_MAX + 1)), `200 application/grpc 8 ${text}`);
-    assert.equal(answerTo(gzip, bomb(MESSAGE_BYTES_MAX)), '200 application/grpc 0 ');
+    assert.equal(responseTo(gzip, bomb(MESSAGE_BYTES_MAX + 1)), `200 application/grpc 8 ${text}`);
+    assert.equal(responseTo(gzip, bomb(MESSAGE_BYTES_MAX)), '200 application/grpc 0 ');
   });
 
-  it('no gzip -> Internal', () => {
+  it('invalid gzip data -> Internal', () => {
     const text = 'grpc: failed to read decompressed data: gzip: invalid header';
-    assert.equal(answerTo(gzip, framedMessage(1, TEXT)), `200 application/grpc 13 ${text}`);
+    assert.equal(responseTo(gzip, framedMessage(1, TEXT)), `200 application/grpc 13 ${text}`);
   });
 
   it('a compressed message without an encoding -> Internal', () => {
@@ -283,34 +287,34 @@ describe('compression', () => {
       withField('grpc-encoding', ''),
     ]) {
       assert.equal(
-        answerTo(request, framedMessage(1, nodeGzip.compress(TEXT))),
+        responseTo(request, framedMessage(1, nodeGzip.compress(TEXT))),
         `200 application/grpc 13 ${text}`,
       );
-      assert.equal(answerTo(request), '200 application/grpc 0 ');
+      assert.equal(responseTo(request), '200 application/grpc 0 ');
     }
   });
 
-  it('another encoding -> Unimplemented, whatever the message', () => {
+  it('an unsupported encoding -> Unimplemented, even for an uncompressed message', () => {
     for (const path of ['/t.T/M', '/t.T/S', '/t.T/B']) {
       const text = 'grpc: Decompressor is not installed for grpc-encoding "snappy"';
       const request = { path, ...withField('grpc-encoding', 'gzip', 'snappy') };
-      assert.equal(answerTo(request), `200 application/grpc 12 ${text}`);
+      assert.equal(responseTo(request), `200 application/grpc 12 ${text}`);
     }
   });
 
-  it('any other flag -> Internal', () => {
+  it('a compressed flag other than 0 or 1 -> Internal', () => {
     for (const flag of [2, 3, 128, 255]) {
       const body = concatBytes([lyingPrefix(TEXT.length, flag), TEXT]);
       const text = `grpc: received unexpected payload format ${flag}`;
       for (const path of ['/t.T/M', '/t.T/S', '/t.T/B']) {
-        assert.equal(answerTo({ path }, body), `200 application/grpc 13 ${text}`);
+        assert.equal(responseTo({ path }, body), `200 application/grpc 13 ${text}`);
       }
     }
   });
 });
 
 describe('message size', () => {
-  it('a prefix beyond the limit -> ResourceExhausted before the message comes', () => {
+  it('a length prefix over the limit -> ResourceExhausted before the message arrives', () => {
     for (const length of [MESSAGE_BYTES_MAX + 1, 2 ** 32 - 1]) {
       for (const path of ['/t.T/M', '/t.T/S', '/t.T/B']) {
         const { stream, user } = new FakeServer(ECHO).begin({ path });
@@ -322,7 +326,7 @@ describe('message size', () => {
     }
   });
 
-  it('a message as large as the limit -> the client may send it whole as soon as its length is known (GRPC-I5)', () => {
+  it('a message at the size limit -> the window grows once its length is known (GRPC-I5)', () => {
     const message = new Uint8Array(MESSAGE_BYTES_MAX).fill(1);
     const body = framedMessage(0, message);
     for (const path of ['/t.T/M', '/t.T/S', '/t.T/B']) {
@@ -340,19 +344,19 @@ describe('message size', () => {
   });
 });
 
-describe('how many messages', () => {
+describe('request cardinality', () => {
   const TWICE = concatBytes([BODY, BODY]);
-  const answer = (path: string, body: Uint8Array): string =>
-    answerTo({ path }, body).replace('200 application/grpc ', '');
+  const response = (path: string, body: Uint8Array): string =>
+    responseTo({ path }, body).replace('200 application/grpc ', '');
 
-  it('unary: none or half a prefix -> EOF; a cut one -> unexpected EOF', () => {
-    assert.equal(answer('/t.T/M', EMPTY_BYTES), '2 EOF');
-    assert.equal(answer('/t.T/M', BODY.subarray(0, 3)), '2 EOF');
-    assert.equal(answer('/t.T/M', BODY.subarray(0, 5)), '2 unexpected EOF');
-    assert.equal(answer('/t.T/M', BODY.subarray(0, 7)), '2 unexpected EOF');
+  it('unary: no message or a partial prefix -> EOF; a truncated message -> unexpected EOF', () => {
+    assert.equal(response('/t.T/M', EMPTY_BYTES), '2 EOF');
+    assert.equal(response('/t.T/M', BODY.subarray(0, 3)), '2 EOF');
+    assert.equal(response('/t.T/M', BODY.subarray(0, 5)), '2 unexpected EOF');
+    assert.equal(response('/t.T/M', BODY.subarray(0, 7)), '2 unexpected EOF');
   });
 
-  it('unary: the first counts, and is served before the body ends', () => {
+  it('unary: the first message is served before the body ends, and the rest is ignored', () => {
     const server = new FakeServer(ECHO);
     const { stream, user } = server.begin();
     user.onData(concatBytes([TWICE, Uint8Array.of(9, 9)]));
@@ -363,16 +367,16 @@ describe('how many messages', () => {
     assert.deepEqual(stream.events, ['headers', 'message', 'end']);
   });
 
-  it('server stream: exactly one, and then the end', () => {
+  it('server stream: requires exactly one message, followed by the end of the body', () => {
     const violation = 'cardinality violation: received';
     const kind = 'for non-client-streaming RPC';
-    assert.equal(answer('/t.T/S', BODY), '0 ');
-    assert.equal(answer('/t.T/S', concatBytes([BODY, Uint8Array.of(1)])), '0 ');
+    assert.equal(response('/t.T/S', BODY), '0 ');
+    assert.equal(response('/t.T/S', concatBytes([BODY, Uint8Array.of(1)])), '0 ');
     const none = `13 ${violation} no request message from non-client-streaming RPC`;
-    assert.equal(answer('/t.T/S', EMPTY_BYTES), none);
-    assert.equal(answer('/t.T/S', BODY.subarray(0, 3)), none);
-    assert.equal(answer('/t.T/S', TWICE), `13 ${violation} multiple request messages ${kind}`);
-    assert.equal(answer('/t.T/S', BODY.subarray(0, 7)), '13 unexpected EOF');
+    assert.equal(response('/t.T/S', EMPTY_BYTES), none);
+    assert.equal(response('/t.T/S', BODY.subarray(0, 3)), none);
+    assert.equal(response('/t.T/S', TWICE), `13 ${violation} multiple request messages ${kind}`);
+    assert.equal(response('/t.T/S', BODY.subarray(0, 7)), '13 unexpected EOF');
     const { stream, user } = new FakeServer(ECHO).begin({ path: '/t.T/S' });
     user.onData(BODY);
     assert.deepEqual(stream.events, []);
@@ -380,10 +384,10 @@ describe('how many messages', () => {
     assert.deepEqual(stream.events, ['headers', 'message', 'end']);
   });
 
-  it('bidi: any number; half a prefix is nothing, a cut one is unexpected', () => {
-    assert.equal(answer('/t.T/B', EMPTY_BYTES), '0 ');
-    assert.equal(answer('/t.T/B', TWICE), '0 ');
-    assert.equal(answer('/t.T/B', BODY.subarray(0, 3)), '0 ');
-    assert.equal(answer('/t.T/B', concatBytes([BODY, BODY.subarray(0, 7)])), '13 unexpected EOF');
+  it('bidi: any number of messages; a partial prefix is ignored, a truncated message fails', () => {
+    assert.equal(response('/t.T/B', EMPTY_BYTES), '0 ');
+    assert.equal(response('/t.T/B', TWICE), '0 ');
+    assert.equal(response('/t.T/B', BODY.subarray(0, 3)), '0 ');
+    assert.equal(response('/t.T/B', concatBytes([BODY, BODY.subarray(0, 7)])), '13 unexpected EOF');
   });
 });

@@ -1,4 +1,4 @@
-/** Calls within the process are calls like others: the server's rules hold for them. */
+/** In-process calls follow the same server rules as calls over HTTP/2. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY_BYTES } from '../../../src/base/bytes.ts';
@@ -30,11 +30,11 @@ class RecordingClient implements CallClient {
     this.events.push(failure ?? 'OK');
   }
 
-  onCut(): void {
+  onReset(): void {
     this.events.push('cut');
   }
 
-  onRoom(): void {
+  onDrain(): void {
     this.events.push('room');
   }
 }
@@ -56,7 +56,7 @@ const unary = (handler: (call: UnaryCall, request: Uint8Array) => void): Service
 });
 
 describe('in-process call', () => {
-  it('unary: the handler gets message, metadata and peer; the client the answer', () => {
+  it('unary: the handler receives message, metadata and peer; the client, the response', () => {
     const seen: unknown[] = [];
     const { client, call, server } = begin(
       unary((call, request) => {
@@ -71,14 +71,14 @@ describe('in-process call', () => {
     assert.equal(server.counters.of('/t.T/M').ended[0], 1);
   });
 
-  it('a failure keeps its text, whatever is in it', () => {
+  it('a failure keeps its message, including special characters', () => {
     const failure = { code: 'NotFound', message: 'no 100% ÿ\n' } as const;
     const { client, call } = begin(unary((call) => call.fail(failure)));
     call.send(ABC);
     assert.deepEqual(client.events, [failure]);
   });
 
-  it('an unknown method ends before the call is made', () => {
+  it('an unknown method fails before the constructor returns', () => {
     const server = new FakeServer(new Map());
     const client = new RecordingClient();
     const target = { grpc: server.server, path: '/t.T/M', fields: [], from: FROM };
@@ -89,7 +89,7 @@ describe('in-process call', () => {
     assert.deepEqual(client.events, [{ code: 'Unimplemented', message: 'unknown service t.T' }]);
   });
 
-  it('the limit of messages and deadlines hold', () => {
+  it('the message size limit and deadlines apply', () => {
     const large = begin(unary(() => undefined));
     large.call.send(new Uint8Array(MESSAGE_BYTES_MAX + 1));
     assert.equal((large.client.events[0] as RpcFailure).code, 'ResourceExhausted');
@@ -102,7 +102,7 @@ describe('in-process call', () => {
     assert.equal((late.client.events[0] as RpcFailure).code, 'DeadlineExceeded');
   });
 
-  it('stream: messages, pieces of one message, end; a full client is waited for', () => {
+  it('server stream: delivers whole and chunked messages, with backpressure', () => {
     const calls: ServerStreamCall[] = [];
     const handler = (call: ServerStreamCall): void => void calls.push(call);
     const { client, call } = begin({ kind: 'server-stream', handler });
@@ -113,14 +113,14 @@ describe('in-process call', () => {
     served.onDrain(() => drains++);
     assert.equal(served.send(ABC), true);
     client.hasRoom = false;
-    assert.equal(served.sendPieces([ABC, ABC]), false);
+    assert.equal(served.sendChunks([ABC, ABC]), false);
     call.drained();
     assert.equal(drains, 1);
     served.end();
     assert.deepEqual(client.events, [[1, 2, 3], [1, 2, 3, 1, 2, 3], 'OK']);
   });
 
-  it('at REQUESTS_WAITING_BYTES_MAX for a handler that pauses: no room, until it goes on', () => {
+  it('a paused handler: send returns false at REQUESTS_WAITING_BYTES_MAX, until it resumes', () => {
     const calls: BidiCall[] = [];
     const got: number[] = [];
     const { client, call } = begin(bidi((call) => void calls.push(call)));
@@ -134,7 +134,7 @@ describe('in-process call', () => {
     assert.deepEqual([got, client.events], [[3, REQUESTS_WAITING_BYTES_MAX], ['room']]);
   });
 
-  it('a client that goes away cancels the call, and hears nothing more', () => {
+  it('cancel notifies the handler once, and the client receives no further events', () => {
     const events: string[] = [];
     const { client, call } = begin(
       bidi((call) => {

@@ -25,12 +25,12 @@ import { FakeBidiCall, FakeUnaryCall, runOf } from '../../support/server/fake-ca
 
 const BUSY = { code: 'ResourceExhausted', message: 'busy' } as const;
 
-/** A relay to one method, whose three queues move only when they are told to. */
+/** A relay with one method. Its three queues advance only through `step` and `settle`. */
 function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
   const queues: (() => void)[][] = [[], [], []];
   const scheduler = { defer: (task: () => void) => void queues[0]?.push(task) };
   const seen = { errors: [] as unknown[], bytesBack: 0, nowMs: 0 };
-  const core: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
+  const main: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
     scheduler,
     shared,
     clock: { monotonicMs: () => seen.nowMs, wallMs: () => 0 },
@@ -40,8 +40,8 @@ function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
     },
     onHandlerError: (error) => seen.errors.push(error),
   });
-  const post = (batch: Uint8Array) => void queues[2]?.push(() => core.receive(batch));
-  const thread = new CallForwarder(core.plan, { scheduler, post }, BUSY);
+  const post = (batch: Uint8Array) => void queues[2]?.push(() => main.receive(batch));
+  const thread = new CallForwarder(main.plan, { scheduler, post }, BUSY);
   return {
     seen,
     step: (queue: number) => queues[queue]?.shift()?.(),
@@ -75,11 +75,11 @@ function randomStreams(random: SeededRandom): void {
   const streams = [open()];
   for (let step = 0; step < 400; step++) {
     const { call, sent, got } = random.pick(streams);
-    const draw = random.below(100);
-    if (draw < 3) streams.push(open());
-    else if (draw < 5) call.cancel();
-    else if (draw < 20) got.push(...call.take());
-    else if (draw < 70) relay.step(random.below(3));
+    const roll = random.below(100);
+    if (roll < 3) streams.push(open());
+    else if (roll < 5) call.cancel();
+    else if (roll < 20) got.push(...call.take());
+    else if (roll < 70) relay.step(random.below(3));
     else {
       sent.push(new Uint8Array(random.pick([0, 1, 7, 300, 65_520, 70_001])).fill(step));
       call.receive(sent.at(-1) as Uint8Array);
@@ -97,11 +97,11 @@ function randomStreams(random: SeededRandom): void {
 }
 
 describe('a relay between threads', () => {
-  it('RELAY-I1: streams at random paces, some cancelled -> each gets its own messages, and ends once', () => {
+  it('RELAY-I1: random interleavings and cancellations -> each stream gets its own messages, and completes once', () => {
     for (let seed = 1; seed <= 100; seed++) randomStreams(new SeededRandom(seed));
   });
 
-  it('RELAY-I1: an answer crosses its cancellation -> the next call gets its own', () => {
+  it('RELAY-I1: a response races with a cancellation -> the next call gets its own response', () => {
     const relay = relayTo({ kind: 'unary', handler: (call, request) => call.reply([request]) });
     relay.open(new FakeUnaryCall(), Uint8Array.of(1)).cancel();
     const next = relay.open(new FakeUnaryCall(), Uint8Array.of(2));
@@ -122,7 +122,7 @@ describe('a relay between threads', () => {
     for (const queue of [0, 2]) relay.step(queue);
     let tasks = 0;
     for (; relay.seen.bytesBack === 0 && tasks < 100; tasks++) relay.step(0);
-    // One task ends the turn of the calls, and four copy.
+    // One task ends the turn in which the calls ran, and four tasks copy the response.
     assert.equal(tasks, 5);
     relay.step(1);
     assert.ok(Buffer.concat(chunks).equals(long.response ?? Buffer.of()));
@@ -146,7 +146,7 @@ describe('a relay between threads', () => {
     assert.ok(relay.seen.bytesBack < 3000);
   });
 
-  it('RELAY-I2: a client that does not read -> its messages stay with its connection', () => {
+  it('RELAY-I2: a client that does not read -> its requests stay buffered in its connection', () => {
     const relay = relayTo({ kind: 'bidi', handler: echo });
     const call = relay.open(Object.assign(new FakeBidiCall(), { sendMax: 1 }));
     for (let at = 0; at < 1000; at++) call.receive(new Uint8Array(1024));
@@ -170,7 +170,7 @@ describe('a relay between threads', () => {
     assert.deepEqual([admitted(large), admitted(small)], [0, 64]);
   });
 
-  it('RELAY-I4: calls with and without a deadline -> each handler sees the time that its own has left', () => {
+  it('RELAY-I4: calls with and without a deadline -> each handler sees its own remaining time', () => {
     const held: UnaryCall[] = [];
     const relay = relayTo({ kind: 'unary', handler: (call) => held.push(call) });
     for (const timeoutMs of [100.5, undefined, 0, 10, 1e12]) {
@@ -200,7 +200,7 @@ describe('a relay between threads', () => {
     for (const call of calls) assert.equal(call.user, `${call.peer} ${call.metadata('token')}`);
   });
 
-  it('one message to a hundred streams -> its bytes cross once', () => {
+  it('one message to a hundred streams -> its bytes are relayed once', () => {
     const message = new Uint8Array(10_000).fill(3);
     const relay = relayTo({ kind: 'bidi', handler: (call) => call.send(message) });
     const calls = Array.from({ length: 100 }, () => relay.open(new FakeBidiCall()));
@@ -209,7 +209,7 @@ describe('a relay between threads', () => {
     assert.ok(relay.seen.bytesBack < 2 * message.length);
   });
 
-  it('a connection with 1000 dear calls -> another passes it, and those taken back never run', () => {
+  it('1000 expensive calls on one connection -> another is not starved, and cancelled calls never run', () => {
     const order: string[] = [];
     const relay = relayTo({
       kind: 'unary',
@@ -251,7 +251,7 @@ describe('a relay between threads', () => {
   });
 });
 
-/** One stream, as its handler and its client have it. */
+/** Opens one relayed stream, and returns its handler's side and its client's side. */
 function streamOver(shared?: SharedMessages) {
   const served: BidiCall[] = [];
   const relay = relayTo({ kind: 'bidi', handler: (call) => void served.push(call) }, shared);
@@ -262,15 +262,15 @@ function streamOver(shared?: SharedMessages) {
   return stream;
 }
 
-/** How many messages of 1000 bytes are sent until there is no room. */
+/** Sends 1000-byte messages until `send` returns false, and returns their number. */
 function fill(call: BidiCall, between = (): void => undefined): number {
   let count = 1;
   for (; call.send(new Uint8Array(1000)); count++) between();
   return count;
 }
 
-describe('the window of answers', () => {
-  it('RELAY-I2: a thread that has no turn -> one window is sent, and more after its turn', () => {
+describe('the response flow-control window', () => {
+  it('RELAY-I2: a stalled connection thread -> one window is sent, and more once it runs', () => {
     const stream = streamOver();
     const count = fill(stream.call);
     assert.ok(
@@ -282,7 +282,7 @@ describe('the window of answers', () => {
     assert.ok(fill(stream.call) >= (1 - CREDIT_SHARE) * count);
   });
 
-  it('RELAY-I2: a client that stops reading -> gets one message more, and a whole window when it reads', () => {
+  it('RELAY-I2: a client that stops reading -> gets one more message, and a full window when it resumes', () => {
     const stream = streamOver();
     stream.client.sendMax = 3;
     assert.equal(
@@ -297,7 +297,7 @@ describe('the window of answers', () => {
     assert.equal(fill(stream.call), fill(streamOver().call));
   });
 
-  it('a client that is full within a turn only -> the main thread is not notified', () => {
+  it('backpressure that clears within a turn -> the main thread is not notified', () => {
     const { relay, client, call } = streamOver();
     client.sendMax = 1;
     call.send(Uint8Array.of(1));
@@ -308,8 +308,8 @@ describe('the window of answers', () => {
   });
 });
 
-describe('long messages over relays', () => {
-  it('RELAY-I3: for several threads -> in no batch while the ring has room, in each when it has none', () => {
+describe('large messages over relays', () => {
+  it('RELAY-I3: sent to several threads -> shared through the ring, or copied to each batch if it is full', () => {
     const shared = new SharedMessages(15_000);
     const streams = [streamOver(shared), streamOver(shared), streamOver(shared)];
     const messages = [1, 2].map((byte) => new Uint8Array(10_000).fill(byte));
@@ -321,7 +321,7 @@ describe('long messages over relays', () => {
     }
   });
 
-  it('RELAY-I3: for a client that has gone meanwhile -> its room in the ring is free again', () => {
+  it("RELAY-I3: the client has cancelled -> the message's space in the ring is freed", () => {
     const shared = new SharedMessages(15_000);
     const { relay, client, call } = streamOver(shared);
     call.send(new Uint8Array(10_000));
@@ -331,16 +331,16 @@ describe('long messages over relays', () => {
   });
 });
 
-describe('runs over a relay', () => {
-  it('one run for many streams -> crosses once; each gets its messages, and what follows', () => {
+describe('message batches over a relay', () => {
+  it('one batch for many streams -> relayed once; each stream gets its messages, then later ones', () => {
     const served: BidiCall[] = [];
     const relay = relayTo({ kind: 'bidi', handler: (call) => void served.push(call) });
     const calls = Array.from({ length: 10 }, () => relay.open(new FakeBidiCall()));
     relay.settle();
     const messages = [1, 2, 3].map((byte) => new Uint8Array(1000).fill(byte));
     const last = Uint8Array.of(4);
-    const run = runOf(messages);
-    for (const call of served) call.sendMany?.(run);
+    const batch = runOf(messages);
+    for (const call of served) call.sendMany?.(batch);
     for (const call of served) call.send(last);
     relay.settle();
     for (const call of calls) assert.deepEqual(call.take(), [...messages, last]);

@@ -1,4 +1,4 @@
-/** Calls in their turns: who ends them, what is told, what the client may send meanwhile. */
+/** The lifecycle of a call: completion, listener events, and flow control in both directions. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -29,11 +29,11 @@ type AnyCall = Call & Partial<UnaryCall & BidiCall & ServerStreamCall>;
 interface Started extends FakeCall {
   readonly server: FakeServer;
   readonly call: AnyCall;
-  /** What the call told its handler. */
+  /** The events that the handler's listeners received. */
   readonly events: string[];
 }
 
-/** A call of each kind that has reached its handler, which does nothing. */
+/** Starts a call of this kind, whose handler only records events. */
 function started(kind: ServiceMethod['kind'], fields: readonly [string, string][] = []): Started {
   const events: string[] = [];
   const calls: AnyCall[] = [];
@@ -53,7 +53,7 @@ function started(kind: ServiceMethod['kind'], fields: readonly [string, string][
 
 const KINDS = ['unary', 'server-stream', 'bidi'] as const;
 
-/** The statuses by which calls of the one method were counted as ended. */
+/** The statuses with which calls of the test method were counted as completed. */
 function endedAs({ counters }: FakeServer): string[] {
   const { ended } = counters.of('/t.T/M');
   return Object.keys(StatusCode).filter(
@@ -61,9 +61,9 @@ function endedAs({ counters }: FakeServer): string[] {
   );
 }
 
-describe('GRPC-I1: a call ends once', () => {
+describe('GRPC-I1: a call completes once', () => {
   for (const kind of KINDS) {
-    it(`${kind}: failed -> ended; nothing after that counts`, () => {
+    it(`${kind}: fail -> completes the call, and later completions are ignored`, () => {
       const { stream, user, server, call, events } = started(kind);
       call.fail(GONE);
       call.fail({ code: 'Internal', message: 'late' });
@@ -86,7 +86,7 @@ describe('GRPC-I1: a call ends once', () => {
       );
     });
 
-    it(`${kind}: the client goes -> cancelled, and nothing is sent`, () => {
+    it(`${kind}: the client cancels -> the call is cancelled, and nothing is sent`, () => {
       const { stream, user, server, call, events } = started(kind);
       user.onCancel();
       call.fail(GONE);
@@ -98,7 +98,7 @@ describe('GRPC-I1: a call ends once', () => {
       assert.equal(events.filter((event) => event === 'asked late').length, 2);
     });
 
-    it(`${kind}: the time is up -> DeadlineExceeded, not before and at most 8 ms late`, () => {
+    it(`${kind}: the deadline expires -> DeadlineExceeded, never early and at most 8 ms late`, () => {
       const { stream, server, call, events } = started(kind, [['grpc-timeout', '50m']]);
       assert.equal(call.timeoutMs, 50);
       server.time.pass(49);
@@ -110,12 +110,12 @@ describe('GRPC-I1: a call ends once', () => {
     });
   }
 
-  it('a call without a timeout has none', () => {
+  it('a call without grpc-timeout has no deadline and no timer', () => {
     const { server, call } = started('unary');
     assert.deepEqual([call.timeoutMs, server.time.timers.size], [undefined, 0]);
   });
 
-  it('the time is up before the request is complete -> DeadlineExceeded, counted as no call', () => {
+  it('the deadline expires before the request is complete -> DeadlineExceeded, not counted', () => {
     const server = new FakeServer(new Map([['/t.T/M', { kind: 'unary', handler: assert.fail }]]));
     const { stream, user } = server.begin({ fields: [['grpc-timeout', '1S']] });
     user.onData(BODY.subarray(0, 6));
@@ -126,7 +126,7 @@ describe('GRPC-I1: a call ends once', () => {
     assert.deepEqual([server.counters.of('/t.T/M').started, endedAs(server)], [0, []]);
   });
 
-  it('the time is up while the client does not read -> the stream is reset', () => {
+  it('the deadline expires while the client is not reading -> the stream is reset', () => {
     const { stream, server, call } = started('bidi', [['grpc-timeout', '1S']]);
     stream.hasRoom = false;
     call.send?.(TEXT);
@@ -137,7 +137,7 @@ describe('GRPC-I1: a call ends once', () => {
     );
   });
 
-  it('closed server -> no timer is left, and none is made', () => {
+  it('a closed server -> no timer remains, and none is started', () => {
     const { server } = started('unary', [['grpc-timeout', '1S']]);
     server.server.close();
     server.begin({ fields: [['grpc-timeout', '1m']] });
@@ -161,7 +161,7 @@ describe('GRPC-I2: exceptions', () => {
       assert.deepEqual(endedAs(server), ['Internal']);
     });
 
-    it(`${kind}: in onEnd and onCancel -> reported; the client is answered all the same`, () => {
+    it(`${kind}: in onEnd and onCancel -> reported, and the client still gets its status`, () => {
       const { stream, server, call } = started(kind);
       call.onEnd(fail);
       call.onCancel(fail);
@@ -189,11 +189,11 @@ describe('GRPC-I2: exceptions', () => {
 });
 
 describe('GRPC-I3: sending', () => {
-  it('the bound is that of the stream', () => {
+  it('the send buffer limit equals that of the HTTP/2 stream', () => {
     assert.equal(SEND_BUFFER_BYTES_MAX, SEND_BUFFER_BYTES);
   });
 
-  it('a client that does not read -> send is false; onDrain once for each time it was', () => {
+  it('a client that does not read -> send returns false, and onDrain fires once per stall', () => {
     const { stream, user, call, events } = started('server-stream');
     assert.equal(call.send?.(TEXT), true);
     user.onDrain();
@@ -209,35 +209,35 @@ describe('GRPC-I3: sending', () => {
     assert.equal(stream.status, '0 ');
   });
 
-  it('a message in pieces -> on the wire as in one; false when the client does not read', () => {
+  it('a message in chunks -> the same bytes on the wire, and the same backpressure', () => {
     const { stream, server, call } = started('server-stream');
-    const pieces = [TEXT.subarray(0, 1), EMPTY_BYTES, TEXT.subarray(1)];
-    assert.equal(call.sendPieces?.(pieces), true);
+    const chunks = [TEXT.subarray(0, 1), EMPTY_BYTES, TEXT.subarray(1)];
+    assert.equal(call.sendChunks?.(chunks), true);
     stream.hasRoom = false;
-    assert.equal(call.sendPieces?.(pieces), false);
+    assert.equal(call.sendChunks?.(chunks), false);
     call.end?.();
-    assert.equal(call.sendPieces?.(pieces), true);
+    assert.equal(call.sendChunks?.(chunks), true);
     assert.deepEqual(stream.body, concatBytes([BODY, BODY]));
     assert.equal(stream.events.filter((event) => event === 'headers').length, 1);
     assert.equal(server.counters.sentBytes, 2 * TEXT.length);
   });
 
-  it('a reply in pieces -> as one in one piece', () => {
+  it('a reply in chunks -> the same bytes as a contiguous reply', () => {
     const { stream, call } = started('unary');
     call.reply?.([TEXT.subarray(0, 1), TEXT.subarray(1)]);
     assert.deepEqual([stream.body, stream.status], [BODY, '0 ']);
   });
 
-  it('a message in pieces for a client that takes gzip -> compressed as a whole', () => {
+  it('a message in chunks on a gzip call -> compressed as a whole', () => {
     const { stream, call } = started('server-stream', [['grpc-encoding', 'gzip']]);
-    call.sendPieces?.([TEXT.subarray(0, 1), TEXT.subarray(1)]);
+    call.sendChunks?.([TEXT.subarray(0, 1), TEXT.subarray(1)]);
     const whole = started('server-stream', [['grpc-encoding', 'gzip']]);
     whole.call.send?.(TEXT);
     assert.equal(stream.body[0], 1);
     assert.deepEqual(stream.body, whole.stream.body);
   });
 
-  it('a message for a client that takes gzip -> uncompressed beyond GZIP_BYTES_MAX', () => {
+  it('a message over GZIP_BYTES_MAX on a gzip call -> sent uncompressed', () => {
     const flags = [GZIP_BYTES_MAX, GZIP_BYTES_MAX + 1].flatMap((length) =>
       [new Uint8Array(length), [new Uint8Array(length)]].map((message) => {
         const { stream, call } = started('unary', [['grpc-encoding', 'gzip']]);
@@ -249,7 +249,7 @@ describe('GRPC-I3: sending', () => {
   });
 
   for (const encoding of ['identity', 'gzip']) {
-    it(`a run of messages, ${encoding} -> sent, counted and held back as they are one by one`, () => {
+    it(`sendMany, ${encoding} -> the same bytes, counters and backpressure as separate sends`, () => {
       const messages = [TEXT, EMPTY_BYTES, TEXT.subarray(1)];
       const play = (send: (call: AnyCall) => boolean | undefined) => {
         const { stream, call, user, server, events } = started('bidi', [
@@ -267,7 +267,7 @@ describe('GRPC-I3: sending', () => {
     });
   }
 
-  it('room after the end -> nobody is told', () => {
+  it('a drain after completion -> onDrain is not called', () => {
     const { stream, user, call, events } = started('bidi');
     stream.hasRoom = false;
     call.send?.(TEXT);
@@ -287,7 +287,7 @@ describe('GRPC-I5: receiving', () => {
     return { ...begun, got };
   }
 
-  it('what the handler has got is given back to the client, and no more', () => {
+  it('flow-control credit is returned only for messages that the handler has received', () => {
     const { stream, user, got } = listening();
     user.onData(concatBytes([message(1), message(2), message(3).subarray(0, 7)]));
     assert.deepEqual([got, stream.credited], [[1, 2], 13]);
@@ -296,7 +296,7 @@ describe('GRPC-I5: receiving', () => {
     assert.deepEqual([got, stream.credited], [[1, 2, 3], 21]);
   });
 
-  it('a message that waits for the end of its body pins nothing of what came with it', () => {
+  it('a request that is kept until the body ends does not pin the read buffer', () => {
     const got: Uint8Array[] = [];
     const handler = (_call: Call, bytes: Uint8Array): void => void got.push(bytes);
     const server = new FakeServer(new Map([['/t.T/M', { kind: 'server-stream', handler }]]));
@@ -309,7 +309,7 @@ describe('GRPC-I5: receiving', () => {
     assert.equal(got[0]?.buffer.byteLength, 3);
   });
 
-  it('paused -> nothing is delivered or given back; resume delivers all, in order', () => {
+  it('paused -> nothing is delivered or credited; resume delivers all, in order', () => {
     const { stream, user, call, got, events } = listening();
     call.pause?.();
     user.onData(concatBytes([message(1), message(2)]));
@@ -335,7 +335,7 @@ describe('GRPC-I5: receiving', () => {
     assert.deepEqual(got, [2, 4, 5, 6, 8]);
   });
 
-  it("messages are the listener's to keep", () => {
+  it('the listener gets a copy of each message, which it may keep', () => {
     const { user, call } = started('bidi');
     const got: Uint8Array[] = [];
     call.onMessage?.((bytes) => got.push(bytes));
@@ -346,7 +346,7 @@ describe('GRPC-I5: receiving', () => {
     assert.ok(got.every((bytes) => bytes.buffer.byteLength === bytes.length));
   });
 
-  it('half-closed -> told once, and the server goes on', () => {
+  it('a half-close -> reported once, and the handler can still send', () => {
     const { stream, user, call, events } = listening();
     user.onEnd();
     call.resume?.();
@@ -355,7 +355,7 @@ describe('GRPC-I5: receiving', () => {
     assert.deepEqual(stream.events, ['headers', 'message']);
   });
 
-  it('messages behind the end of the call are not delivered', () => {
+  it('messages are not delivered after the call has completed', () => {
     const { user, call, got } = listening();
     call.onMessage?.(() => {
       got.push(0);
@@ -369,7 +369,7 @@ describe('GRPC-I5: receiving', () => {
 });
 
 describe('GRPC-I4: counters', () => {
-  it('messages and their bytes, as the handler has them', () => {
+  it('messages and their bytes are counted, without framing', () => {
     const server = new FakeServer(
       new Map<string, ServiceMethod>([
         ['/t.T/M', { kind: 'unary', handler: (call) => call.reply(EMPTY_BYTES) }],
@@ -400,7 +400,7 @@ describe('GRPC-I4: counters', () => {
     assert.equal(server.counters.of('/t.T/None').started, 0);
   });
 
-  it('how long calls take', () => {
+  it('the duration of a call is recorded', () => {
     const { server, call } = started('unary');
     server.time.pass(2000);
     call.fail(GONE);

@@ -14,12 +14,12 @@ function ring(bytes: number) {
 }
 
 describe('shared messages', () => {
-  it('RELAY-I3: threads that take at their own paces -> each gets the bytes that it was offered', () => {
+  it('RELAY-I3: threads that read at different rates -> each gets the bytes that it was offered', () => {
     const random = new SeededRandom(1);
     const { shared, reader } = ring(40_000);
-    const threads = [[], [], []] as [place: number, message: Uint8Array][][];
+    const threads = [[], [], []] as [offset: number, message: Uint8Array][][];
     const messages: Uint8Array[] = [];
-    const seen = { taken: 0, refused: 0 };
+    const seen = { taken: 0, rejected: 0 };
     for (let step = 0; step < 30_000; step++) {
       const thread = random.pick(threads);
       if (random.below(2) === 0) {
@@ -27,20 +27,20 @@ describe('shared messages', () => {
           messages.unshift(new Uint8Array(SHARED_BYTES_MIN + random.below(9000)).fill(step));
         }
         const message = random.pick(messages.slice(0, 5));
-        const place = shared.offer(message);
-        if (place === undefined) seen.refused++;
-        else thread.push([place, message]);
+        const offset = shared.offer(message);
+        if (offset === undefined) seen.rejected++;
+        else thread.push([offset, message]);
       } else {
-        for (const [place, message] of thread.splice(0, 1)) {
-          assert.deepEqual(reader.take(place), message);
+        for (const [offset, message] of thread.splice(0, 1)) {
+          assert.deepEqual(reader.take(offset), message);
           seen.taken++;
         }
       }
     }
-    assert.ok(seen.taken > 5000 && seen.refused > 500, JSON.stringify(seen));
+    assert.ok(seen.taken > 5000 && seen.rejected > 500, JSON.stringify(seen));
   });
 
-  it('a message that fills the ring -> any thread may be offered it, and no other until all have it', () => {
+  it('a message that fills the ring -> can be offered again, and blocks others until all copies are taken', () => {
     const { shared, reader } = ring(4096);
     const [first, second] = [new Uint8Array(4088).fill(1), new Uint8Array(4088).fill(2)];
     assert.deepEqual([shared.offer(first), shared.offer(first)], [0, 0]);
@@ -52,7 +52,7 @@ describe('shared messages', () => {
     assert.throws(() => reader.take(0), InvariantError);
   });
 
-  it('a short message, or one longer than the ring -> no place', () => {
+  it('a message that is too short, or larger than the ring -> not stored', () => {
     const { shared } = ring(4096);
     assert.equal(shared.offer(new Uint8Array(SHARED_BYTES_MIN - 1)), undefined);
     assert.equal(shared.offer(new Uint8Array(4089)), undefined);

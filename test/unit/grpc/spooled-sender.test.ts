@@ -61,7 +61,7 @@ async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean, 
 for (const isRelayed of [false, true]) {
   describe(`GRPC-I9: a spooled message${isRelayed ? ' through a relay' : ''}`, () => {
     for (const kind of ['unary', 'server-stream'] as const) {
-      it(`of a ${kind} call is read only as the client takes it`, async () => {
+      it(`of a ${kind} call is read back only as fast as the client reads`, async () => {
         const { server, stream, read, file } = await stalledCall(kind, isRelayed);
         assert.equal(file.bytesRead, BLOCK_BYTES);
         await read();
@@ -77,7 +77,7 @@ for (const isRelayed of [false, true]) {
       });
     }
 
-    it('is dropped when the client goes away', async () => {
+    it('is dropped when the client cancels', async () => {
       const { user, file } = await stalledCall('server-stream', isRelayed);
       user.onCancel();
       await settle();
@@ -90,7 +90,7 @@ for (const isRelayed of [false, true]) {
       assert.deepEqual([stream.body.length, file.isClosed], [0, true]);
     });
 
-    it('fails its call if it is corrupt, and sends no wrong byte', async () => {
+    it('fails its call if it is corrupt, and sends no corrupt bytes', async () => {
       const { stream, read, file } = await stalledCall('unary', isRelayed);
       file.bytes.fill(0, 5 * BLOCK_BYTES, 6 * BLOCK_BYTES);
       await read();

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { encodeStatusMessage } from '../../../src/grpc/status-message.ts';
 
 describe('encodeStatusMessage', () => {
-  it('printable ASCII but for % stays; all else is percent-encoded UTF-8', () => {
+  it('keeps printable ASCII except %, and percent-encodes all else as UTF-8', () => {
     const cases: readonly (readonly [string, string])[] = [
       ['', ''],
       ['etcdserver: key "~ is not provided', 'etcdserver: key "~ is not provided'],

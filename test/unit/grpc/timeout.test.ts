@@ -17,11 +17,11 @@ describe('parseTimeout', () => {
     for (const [value, ms] of good) assert.equal(parseTimeout(value), ms, value);
   });
 
-  it('more than a Go duration holds -> its largest', () => {
+  it('a value over the maximum Go duration -> clamped', () => {
     assert.equal(parseTimeout('99999999H'), 9_223_372_036_854.775);
   });
 
-  it('anything else -> what grpc-go says of it', () => {
+  it("an invalid value -> grpc-go's error text", () => {
     const bad: readonly (readonly [string, string])[] = [
       ['', 'transport: timeout string is too short: ""'],
       ['S', 'transport: timeout string is too short: "S"'],
@@ -39,7 +39,7 @@ describe('parseTimeout', () => {
 });
 
 describe('timeoutText', () => {
-  it('never less than what was asked for, in eight digits', () => {
+  it('rounds up, and uses at most eight digits', () => {
     const timeouts = [0, 0.2, 5000, 99_999_999, 99_999_999.5, 1e11, 1e15];
     assert.deepEqual(timeouts.map(timeoutText), [
       '0m',

@@ -55,7 +55,7 @@ describe('http2: H2-I9 bytes held for a peer', () => {
     const first = asked();
     first.acceptor.stream(3).answer(OK, new Uint8Array(HELD_BYTES_TOTAL_MAX), OK);
     const second = asked(first);
-    second.acceptor.stream(3).sendPieces([LONG, LONG]);
+    second.acceptor.stream(3).sendChunks([LONG, LONG]);
     for (const peer of [first, second]) {
       peer.send(PIECE, headers(5, GET, 'end'));
       peer.acceptor.stream(5).answer(OK, SHORT, OK);

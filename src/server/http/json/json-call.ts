@@ -81,11 +81,11 @@ export class JsonCall implements ChannelUser, CallClient {
     this.#answer.end(failure);
   }
 
-  onCut(): void {
+  onReset(): void {
     this.#channel.cut();
   }
 
-  onRoom(): void {
+  onDrain(): void {
     if (this.#intake !== 'waiting') return;
     this.#intake = 'open';
     this.#channel.resume();

@@ -16,7 +16,10 @@ import type { PeerRequest } from './peer-client.ts';
 import { awaitPostAccepted, responseStatus } from './response.ts';
 import type { UrlPicker } from './url-picker.ts';
 
-/** Concurrent snapshots to one peer; another is reported lost. Raft sends one at a time. */
+/**
+ * Maximum number of concurrent snapshots to one peer. Any more are reported to raft as failed. Raft
+ * itself sends one at a time.
+ */
 export const SNAPSHOTS_SENDING_MAX = 2;
 /** A transfer is aborted when the peer has read nothing for this long. */
 export const SNAPSHOT_STALL_MS = 30_000;

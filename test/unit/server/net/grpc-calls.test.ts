@@ -16,10 +16,10 @@ async function withMethod(
   }
 }
 
-describe('calls that others end', () => {
+describe('aborted calls', () => {
   const gone: RpcFailure = { code: 'Unavailable', message: 'gone' };
 
-  it('abort of a stream -> the client gets the failure behind what was sent, the handler a cancellation (GRPC-I1)', async () => {
+  it('abort of a stream -> the client gets the status after the sent messages, the handler a cancellation (GRPC-I1)', async () => {
     const events: string[] = [];
     const handler = (call: BidiCall): void => {
       call.onEnd(() => events.push('ended'));
@@ -45,7 +45,7 @@ describe('calls that others end', () => {
     });
   });
 
-  it('abort of a unary call -> its failure; the handler may answer in vain', async () => {
+  it('abort of a unary call -> the client gets the status, and a later reply is ignored', async () => {
     const handler = (call: UnaryCall, request: Uint8Array): void => {
       call.onCancel(() => call.reply(request));
       call.abort(gone);
@@ -57,7 +57,7 @@ describe('calls that others end', () => {
     });
   });
 
-  it('abort of a call that has ended -> nothing', async () => {
+  it('abort of a completed call -> no effect', async () => {
     const events: string[] = [];
     const handler = (call: UnaryCall, request: Uint8Array): void => {
       call.onCancel(() => events.push('cancelled'));

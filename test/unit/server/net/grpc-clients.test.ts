@@ -73,7 +73,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('fail -> exactly that code and text, whatever characters it has', async () => {
+  it('fail -> exactly that code and message, including special characters', async () => {
     const message = 'etcdserver: mvcc: 100% "gone", größe\nzwei';
     const method = unary((call) => call.fail({ code: 'OutOfRange', message }));
     await withServer({ '/t.T/M': method }, async ({ client }) => {
@@ -85,7 +85,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('every code -> the number gRPC gives it', async () => {
+  it('every status code -> has the same number as in grpc-js', async () => {
     const method = unary((call, request) => {
       call.fail(new RpcError(text(request) as Exclude<StatusCodeName, 'OK'>, 'no'));
     });
@@ -99,7 +99,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('two answers -> the first one counts (GRPC-I1)', async () => {
+  it('several completions -> the first one wins (GRPC-I1)', async () => {
     const methods = {
       '/t.T/Reply': unary((call) => {
         call.reply(bytes('first'));
@@ -162,7 +162,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('deadline: the handler knows the time left and is cancelled when it is up', async () => {
+  it('deadline: the handler sees the remaining time, and is cancelled when it expires', async () => {
     const cancelled = signal<number | undefined>();
     const method = unary((call) => call.onCancel(() => cancelled.resolve(call.timeoutMs)));
     await withServer({ '/t.T/M': method }, async ({ client }) => {
@@ -180,7 +180,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('cancelled by the client -> onCancel, also when asked late; a reply is ignored', async () => {
+  it('cancelled by the client -> onCancel fires, even if registered later; a reply is ignored', async () => {
     const started = signal<UnaryCall>();
     const cancelled = signal<void>();
     const method = unary((call) => {
@@ -204,7 +204,7 @@ describe('unary calls', () => {
     });
   });
 
-  it('a call that ended well is not cancelled afterwards', async () => {
+  it('a successful call is not cancelled afterwards', async () => {
     let call: UnaryCall | undefined;
     let cancelled = false;
     const method = unary((started) => {
@@ -259,7 +259,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('server stream: fail after messages -> these, then the failure', async () => {
+  it('server stream: fail after messages -> the messages, then the error status', async () => {
     const methods: Record<string, ServiceMethod> = {
       '/t.T/S': {
         kind: 'server-stream',
@@ -280,7 +280,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('bidi: each message is answered; half-close -> end', async () => {
+  it('bidi: each message is echoed; half-close -> end', async () => {
     const echo = bidi((call) => {
       call.onMessage((message) => call.send(bytes(`echo ${text(message)}`)));
       call.onHalfClose(() => call.end());
@@ -295,7 +295,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('bidi: the server goes on after the half-close of the client', async () => {
+  it('bidi: the server can still send after the client half-closes', async () => {
     const late = bidi((call) => {
       call.onHalfClose(() =>
         setImmediate(() => {
@@ -311,7 +311,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('client streaming: a bidi handler that answers once', async () => {
+  it('client streaming: a bidi handler that responds once', async () => {
     const sum = bidi((call) => {
       let total = 0;
       call.onMessage((message) => {
@@ -348,7 +348,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('cancelled by the client -> onCancel; sending is then a no-op that asks for no wait', async () => {
+  it('cancelled by the client -> onCancel; send is then a no-op that returns true', async () => {
     const cancelled = signal<BidiCall>();
     const method = bidi((call) => {
       call.onCancel(() => cancelled.resolve(call));
@@ -366,7 +366,7 @@ describe('streaming calls', () => {
     });
   });
 
-  it('slow reader: send says when to stop, onDrain when to go on, nothing is lost (GRPC-I3)', async () => {
+  it('slow reader: send and onDrain signal backpressure, and nothing is lost (GRPC-I3)', async () => {
     const blocked = signal<number>();
     const total = 200;
     let sent = 0;
@@ -439,7 +439,7 @@ describe('streaming calls', () => {
 });
 
 describe('shutdown', () => {
-  it('waits for running calls within the grace time', async () => {
+  it('waits for running calls during the grace period', async () => {
     const started = signal<UnaryCall>();
     const method = unary((call) => started.resolve(call));
     await withServer({ '/t.T/M': method }, async ({ client, server }) => {
@@ -452,7 +452,7 @@ describe('shutdown', () => {
     });
   });
 
-  it('cuts off calls that outlast the grace time; their handlers see it', async () => {
+  it('cancels calls that outlast the grace period, and notifies their handlers', async () => {
     const started = signal<void>();
     const cancelled = signal<void>();
     const method = bidi((call) => {

@@ -116,7 +116,7 @@ describe('http peer transport', () => {
     assert.deepEqual(received, appends);
     assert.ok(a.transport.activeSince(B) !== undefined);
     assert.equal(a.transport.activePeers, 1);
-    await until(() => a.events.others.includes(`active ${B}`), 'told that it is active');
+    await until(() => a.events.others.includes(`active ${B}`), 'the becameActive event');
     const counters = a.transport.meters.of(B);
     assert.ok(counters.sentBytes > 0 && counters.receivedBytes > 0 && counters.isActive);
   });
@@ -195,7 +195,7 @@ describe('http peer transport', () => {
     a.transport.addPeer(B, [url]);
     const sent = message(MessageType.MsgVote, A, B, { index: 3 });
     a.transport.send([sent]);
-    await until(() => a.transport.activePeers === 1, 'the answer');
+    await until(() => a.transport.activePeers === 1, 'the response');
     assert.deepEqual(Message.decode(Buffer.concat(bodies)), sent);
     const names = recording('pipeline')
       .requestHead.slice(1)
@@ -250,7 +250,7 @@ describe('http peer transport', () => {
     await until(() => a.transport.activePeers === 1 && streams === 2, 'both streams');
     await settled();
     time.advance(STREAM_READ_TIMEOUT_MS + 1);
-    await until(() => a.transport.activePeers === 0, 'given up');
+    await until(() => a.transport.activePeers === 0, 'the read timeout');
     await until(() => {
       time.advance(DIAL_RETRY_MS);
       return streams === 4;

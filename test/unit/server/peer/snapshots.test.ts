@@ -153,7 +153,7 @@ describe('snapshot transfer between peers', () => {
   it('SNAPSHOTS_SENDING_MAX are in flight -> another one is reported lost', async () => {
     const aborts: (() => void)[] = [];
     a.snapshots.open = () =>
-      new Promise((_, reject) => aborts.push(() => reject(new TypeError('given up'))));
+      new Promise((_, reject) => aborts.push(() => reject(new TypeError('aborted'))));
     for (let i = 0; i < SNAPSHOTS_SENDING_MAX; i++) a.transport.send([snapshotMessage()]);
     await until(() => aborts.length === SNAPSHOTS_SENDING_MAX, 'the snapshots');
     assert.equal(outcome(), undefined);

@@ -1,4 +1,4 @@
-/** The header blocks of answers, prepared as bytes where they are always the same. */
+/** The HPACK header blocks of responses. Constant blocks are encoded once. */
 import { encodeHeaderBlock } from '../http2/hpack/index.ts';
 import { type RpcFailure, StatusCode } from './status.ts';
 import { encodeStatusMessage } from './status-message.ts';
@@ -10,16 +10,16 @@ const OK_FIELDS: readonly Field[] = [
   ['grpc-message', ''],
 ];
 
-/** The end of a call that went well. */
+/** The trailers of a successful call. */
 export const OK_TRAILERS: Uint8Array = encodeHeaderBlock(OK_FIELDS);
 
-/** The header blocks that answers of one content type and encoding have in common. */
-export class AnswerFormat {
+/** The header blocks shared by all responses with one content type and encoding. */
+export class ResponseFormat {
   readonly isGzip: boolean;
-  /** The block before the first message. */
+  /** The response headers, sent before the first message. */
   readonly headers: Uint8Array;
-  /** The one block of an answer that is OK but has no message. */
-  readonly okAlone: Uint8Array;
+  /** The Trailers-Only response of a successful call without messages. */
+  readonly okTrailersOnly: Uint8Array;
   readonly #contentType: string;
 
   constructor(contentType: string, isGzip: boolean) {
@@ -27,15 +27,15 @@ export class AnswerFormat {
       [':status', '200'],
       ['content-type', contentType],
     ];
-    this.okAlone = encodeHeaderBlock([...fields, ...OK_FIELDS]);
+    this.okTrailersOnly = encodeHeaderBlock([...fields, ...OK_FIELDS]);
     if (isGzip) fields.push(['grpc-encoding', 'gzip']);
     this.headers = encodeHeaderBlock(fields);
     this.isGzip = isGzip;
     this.#contentType = contentType;
   }
 
-  /** The one block of an answer without messages; HTTP's status is 200 unless said otherwise. */
-  failureAlone(failure: RpcFailure, httpStatus = '200'): Uint8Array {
+  /** Encodes the Trailers-Only response of a call that failed before its headers were sent. */
+  failureTrailersOnly(failure: RpcFailure, httpStatus = '200'): Uint8Array {
     return encodeHeaderBlock([
       [':status', httpStatus],
       ['content-type', this.#contentType],
@@ -44,7 +44,7 @@ export class AnswerFormat {
   }
 }
 
-/** The end of a call that failed after its headers were sent. */
+/** The trailers of a call that failed after its headers were sent. */
 export function failureTrailers(failure: RpcFailure): Uint8Array {
   return encodeHeaderBlock(statusFields(failure));
 }
@@ -56,18 +56,18 @@ function statusFields({ code, message }: RpcFailure): Field[] {
   ];
 }
 
-/** The formats that nearly all clients ask for. */
+/** The formats that nearly all clients use. */
 const COMMON = ['application/grpc', 'application/grpc+proto'].flatMap((contentType) =>
   [false, true].map((isGzip) => ({
     contentType,
     isGzip,
-    format: new AnswerFormat(contentType, isGzip),
+    format: new ResponseFormat(contentType, isGzip),
   })),
 );
 
-export function answerFormat(contentType: string, isGzip: boolean): AnswerFormat {
+export function responseFormat(contentType: string, isGzip: boolean): ResponseFormat {
   for (const common of COMMON) {
     if (common.isGzip === isGzip && common.contentType === contentType) return common.format;
   }
-  return new AnswerFormat(contentType, isGzip);
+  return new ResponseFormat(contentType, isGzip);
 }
