@@ -2,14 +2,17 @@
  * `--root-password-file`: enables authentication before the member serves its first client, which
  * otherwise takes three etcdctl commands against a cluster that is open until the last one.
  */
+
 import { AuthError } from '../../auth/index.ts';
 import { messageOf } from '../../base/error-text.ts';
+import { retry } from '../../base/retry.ts';
 import {
   AuthEnableRequest,
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
   AuthUserGrantRoleRequest,
 } from '../../pb/index.ts';
+import { ServerError } from '../cluster/server-error.ts';
 import { ConfigError } from '../config/errors.ts';
 import { propose, sleep } from '../member/tasks/async-calls.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
@@ -57,17 +60,22 @@ export async function enableAuth(path: string, ports: RootPasswordPorts): Promis
   const password = await readRootPassword(path, ports.readFile);
   if (password !== password.trim())
     logger.warn('the password in --root-password-file begins or ends with a space, which is kept');
-  while (!isEnabled()) {
-    try {
-      await setUpRoot(password, ports);
-      await propose(member, 'authEnable', AuthEnableRequest.create({}));
-      logger.info('enabled authentication with the password of --root-password-file');
-    } catch (error) {
-      if (isEnabled()) return;
+  const attempt = async (): Promise<void> => {
+    if (isEnabled()) return;
+    await setUpRoot(password, ports);
+    await propose(member, 'authEnable', AuthEnableRequest.create({}));
+    logger.info('enabled authentication with the password of --root-password-file');
+  };
+  await retry(attempt, {
+    pause: (ms) => sleep(scheduler, ms),
+    delayMs: (error) => {
+      // Another member was faster; the next attempt has nothing to do.
+      if (isEnabled()) return 0;
+      if (error instanceof ServerError && error.code === 'SERVER_STOPPED') return undefined;
       logger.warn('failed to enable authentication; retrying', { error });
-      await sleep(scheduler, RETRY_MS);
-    }
-  }
+      return RETRY_MS;
+    },
+  });
 }
 
 async function setUpRoot(

@@ -2,7 +2,9 @@
  * Whether two lists of peer URLs lead to the same places: host names count as their addresses, as
  * with etcd. `localhost` and sockets stand for themselves.
  */
+
 import { messageOf } from '../../base/error-text.ts';
+import { retry } from '../../base/retry.ts';
 import { ConfigError } from './errors.ts';
 import { quoted } from './go-values.ts';
 import type { MemberUrl } from './member-url.ts';
@@ -55,16 +57,15 @@ async function resolvedTexts(urls: readonly MemberUrl[], names: NameResolver): P
 
 async function resolvedText(url: MemberUrl, names: NameResolver): Promise<string> {
   if (!('host' in url) || url.host === 'localhost') return url.text;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return `${url.scheme}://${await resolvedAddress(url, names)}`;
-    } catch (error) {
-      if (attempt === ATTEMPTS_MAX) {
-        const text = `failed to resolve ${quoted(url.text)} (${messageOf(error)})`;
-        throw new ConfigError('CONFIG_INVALID', text, error);
-      }
-      await names.pause(RETRY_MS);
-    }
+  try {
+    const address = await retry(() => resolvedAddress(url, names), {
+      pause: (ms) => names.pause(ms),
+      delayMs: (_error, failures) => (failures < ATTEMPTS_MAX ? RETRY_MS : undefined),
+    });
+    return `${url.scheme}://${address}`;
+  } catch (error) {
+    const text = `failed to resolve ${quoted(url.text)} (${messageOf(error)})`;
+    throw new ConfigError('CONFIG_INVALID', text, error);
   }
 }
 

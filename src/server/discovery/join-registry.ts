@@ -4,6 +4,7 @@
  */
 
 import type { Logger } from '../../base/ports/logger.ts';
+import { retry } from '../../base/retry.ts';
 import type { Registration } from '../storage/bootstrap-plan.ts';
 import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
@@ -89,22 +90,21 @@ function sizeOf(text: string | undefined): number {
 }
 
 /** Repeats `attempt` until it succeeds, or fails with an error that a retry cannot fix. */
-async function persistently<T>(
+function persistently<T>(
   reason: string,
   attempt: () => Promise<T>,
   { logger, pause }: JoinPorts,
 ): Promise<T> {
-  for (let failures = 1; ; failures++) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (isFinal(error)) throw error;
+  return retry(attempt, {
+    pause,
+    delayMs: (error, failures) => {
+      if (isFinal(error)) return undefined;
       const seconds = 2 ** Math.min(failures, DOUBLINGS_MAX);
       const fields = { reason, backoff: `${seconds}s`, error };
       logger.warn('retry connecting to discovery service', fields);
-      await pause(seconds * 1000);
-    }
-  }
+      return seconds * 1000;
+    },
+  });
 }
 
 function isFinal(error: unknown): boolean {

@@ -2,7 +2,9 @@
  * `etcdutl-ts member replace`: removes a dead member and adds a new one, through etcd's Cluster
  * API. The two steps are not atomic and a removal cannot be undone, so all checks come first.
  */
+
 import { messageOf } from '../../base/error-text.ts';
+import { retry } from '../../base/retry.ts';
 import { ClusterService, type Member } from '../../pb/index.ts';
 import type { Session } from '../client/session.ts';
 import { hexId } from '../cluster/member.ts';
@@ -208,18 +210,15 @@ function majorityOf(count: number): number {
 }
 
 /** Retries `call` while it fails with "unhealthy cluster", up to `TRIES` attempts. */
-async function retryUnhealthy<T>(
+function retryUnhealthy<T>(
   call: () => Promise<T>,
   pause: (ms: number) => Promise<void>,
 ): Promise<T> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await call();
-    } catch (error) {
-      if (tries === TRIES || !messageOf(error).includes('unhealthy cluster')) throw error;
-      await pause(TRY_MS);
-    }
-  }
+  return retry(call, {
+    pause,
+    delayMs: (error, failures) =>
+      failures < TRIES && messageOf(error).includes('unhealthy cluster') ? TRY_MS : undefined,
+  });
 }
 
 function namesOf(members: readonly Member[]): string {

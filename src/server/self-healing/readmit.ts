@@ -6,6 +6,7 @@
  * new address. A voter is replaced by a voter, not by a learner: the old member was not voting
  * either, so the quorum ends up as it was.
  */
+import { retry } from '../../base/retry.ts';
 import { hexId } from '../cluster/member.ts';
 import { replacementRefusal } from '../cluster/quorum-rules.ts';
 import { awaitReadIndex, reconfigure, sleep } from '../member/tasks/async-calls.ts';
@@ -73,20 +74,21 @@ export async function readmit(
   });
   if (refusal !== undefined) throw rejection(refusal);
   const next = reconfiguration.newMember(old.peerURLs, old.isLearner);
-  const step = (): Promise<void> =>
-    reconfigure((done) =>
-      member.cluster.isRemoved(old.id)
-        ? reconfiguration.add(next, done)
-        : reconfiguration.remove(old.id, done),
-    );
+  const finish = async (): Promise<void> => {
+    while (member.cluster.member(next.id) === undefined) {
+      await reconfigure((done) =>
+        member.cluster.isRemoved(old.id)
+          ? reconfiguration.add(next, done)
+          : reconfiguration.remove(old.id, done),
+      );
+    }
+  };
   // After the removal no membership lists the URLs, so no other member could finish the job. This
   // member keeps trying even if it loses the leadership: a follower forwards its proposals.
-  for (let triesLeft = TRIES; member.cluster.member(next.id) === undefined; triesLeft--) {
-    await step().catch((error: unknown) => {
-      if (triesLeft <= 0) throw error;
-      return sleep(scheduler, TRY_MS);
-    });
-  }
+  await retry(finish, {
+    pause: (ms) => sleep(scheduler, ms),
+    delayMs: (_error, failures) => (failures <= TRIES ? TRY_MS : undefined),
+  });
   const fields = {
     name: old.name,
     'former-member-id': hexId(old.id),

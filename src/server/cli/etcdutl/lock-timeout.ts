@@ -1,5 +1,6 @@
 import { BackendError } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { retry } from '../../../base/retry.ts';
 import type { OfflinePorts } from '../../offline/ports.ts';
 
 /** Time between two attempts, as bbolt has it. */
@@ -15,36 +16,34 @@ export function withLockTimeout(
   logger: Logger,
 ): OfflinePorts {
   const { clock, locks, files, openBackend, pause } = ports;
-  /** Gives a function that waits a moment, and resolves to false once there is no more time. */
-  const waitingFor = (path: string): (() => Promise<boolean>) => {
+  /** Returns a function that gives the next delay, or undefined once the time is up. */
+  const delaysFor = (path: string): (() => number | undefined) => {
     const startMs = clock.monotonicMs();
     let hasWaited = false;
-    return async () => {
-      if (timeoutMs !== 0 && clock.monotonicMs() - startMs > timeoutMs - RETRY_MS) return false;
+    return () => {
+      if (timeoutMs !== 0 && clock.monotonicMs() - startMs > timeoutMs - RETRY_MS) return undefined;
       if (!hasWaited) logger.info('waiting for another process to close the files', { path });
       hasWaited = true;
-      await pause(RETRY_MS);
-      return true;
+      return RETRY_MS;
     };
   };
   return {
     ...ports,
     untilUnlocked: async (path) => {
-      const wait = waitingFor(path);
+      const nextDelayMs = delaysFor(path);
       const isLocked = (): boolean =>
         files.stat(path) !== undefined && locks.lockedByOthers([path]).length > 0;
-      while (isLocked() && (await wait()));
+      while (isLocked() && nextDelayMs() !== undefined) await pause(RETRY_MS);
     },
-    openBackend: async (folder, mode) => {
-      const wait = waitingFor(folder);
-      for (;;) {
-        try {
-          return await openBackend(folder, mode);
-        } catch (error) {
-          const isLocked = error instanceof BackendError && error.code === 'BACKEND_LOCKED';
-          if (!isLocked || !(await wait())) throw error;
-        }
-      }
+    openBackend: (folder, mode) => {
+      const nextDelayMs = delaysFor(folder);
+      return retry(() => openBackend(folder, mode), {
+        pause,
+        delayMs: (error) =>
+          error instanceof BackendError && error.code === 'BACKEND_LOCKED'
+            ? nextDelayMs()
+            : undefined,
+      });
     },
   };
 }
