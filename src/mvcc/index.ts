@@ -28,6 +28,7 @@ export {
   type CompactionObserver,
   type FinishedCompaction,
   STORE_OPTIONS_DEFAULT,
+  type StoreOptions,
 } from './store-ports.ts';
 export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export type { NeededValues } from './txn/needed-values.ts';

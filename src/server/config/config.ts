@@ -78,6 +78,7 @@ export interface Config {
   readonly heartbeatIntervalMs: number;
   /** Heartbeats in an election timeout, rounded down; at least 5. */
   readonly electionTicks: number;
+  /** Whether to skip most of the first election timeout; see `advanceElectionTicks`. */
   readonly initialElectionTickAdvance: boolean;
   readonly preVote: boolean;
   readonly strictReconfigCheck: boolean;
@@ -134,6 +135,7 @@ export interface Config {
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
   readonly fastLeaseKeepAlive: boolean;
+  /** Whether leases are still revoked while the apply backlog makes other requests fail. */
   readonly priorityRequest: boolean;
   /** Whether the time that is left of long leases outlives their leader; undefined: it does not. */
   readonly leaseCheckpoints: CheckpointMode | undefined;

@@ -3,6 +3,7 @@
  * part needs one that is made later, it asks `member` for it, in callbacks alone: they run when the
  * member is complete. Only `member.clock` and `member.meters` are there from the beginning.
  */
+
 import { defined } from '../../base/assert.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -19,15 +20,11 @@ import type { ApplyEvents } from '../apply/applier.ts';
 import type { RequestKind } from '../apply/requests.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { withLastRemovalCommitted } from '../storage/last-voter.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { Member } from './member.ts';
-import {
-  type Beginning,
-  type MemberOptions,
-  type MemberPorts,
-  requestTimeoutOf,
-} from './member-options.ts';
+import { type Beginning, type MemberOptions, type MemberPorts } from './member-options.ts';
 import { ConfChangeProposals } from './node/conf-change-proposals.ts';
 import { MemberNode } from './node/member-node.ts';
 import { MemberRequests } from './node/member-requests.ts';
@@ -79,8 +76,8 @@ export function assembleMember(
   const { meters } = beginning;
   const { clock, scheduler } = ports;
   const times: Times = {
-    requestTimeoutMs: requestTimeoutOf(options),
-    electionTimeoutMs: options.electionTicks * options.heartbeatIntervalMs,
+    requestTimeoutMs: requestTimeoutMs(options),
+    electionTimeoutMs: electionTimeoutMs(options),
   };
   const parts = logParts(member, options, { ...beginning, times }, ports);
   const { raft, transport, state } = parts;

@@ -4,6 +4,7 @@ import { NO_TOKENS } from '../../auth/index.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { runSteps } from '../../base/steps.ts';
 import type { ChangeSink } from '../../mvcc/index.ts';
+import { STORE_OPTIONS_DEFAULT } from '../../mvcc/index.ts';
 import type { ConfState, Entry } from '../../pb/index.ts';
 import { configurationOf, confStateOf, withChange } from '../../raft/index.ts';
 import { Applier, type ApplyEvents } from '../apply/applier.ts';
@@ -60,10 +61,10 @@ export class OfflineState implements ConfChangeTarget {
     const { logger, yieldTurn } = ports;
     const failures: unknown[] = [];
     const options = {
+      ...STORE_OPTIONS_DEFAULT,
       // The leader has checked the number of learners before these entries were committed.
       cluster: { cluster, local, maxLearners: Infinity },
       leaseTtlSMin: LEASE_TTL_S_MIN,
-      compactionBatchLimit: 1000,
       backendBatchLimit: 10_000,
     };
     const state = await restoreMemberState(options, meta, {

@@ -13,15 +13,11 @@ import type { BackupStore } from '../../../src/server/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/server/backup/stored-entries.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
 import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
-import type { Config } from '../../../src/server/config/config.ts';
+import { type Config, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import {
-  type MemberOptions,
-  type PeerEnds,
-  requestTimeoutOf,
-} from '../../../src/server/member/member-options.ts';
+import { type MemberOptions, type PeerEnds } from '../../../src/server/member/member-options.ts';
 import { askVersionsOf } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
@@ -272,7 +268,7 @@ export class SimMachine {
     const opened = await process.open();
     if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
-    const questions = new PeerRpc(network, host, requestTimeoutOf(options));
+    const questions = new PeerRpc(network, host, requestTimeoutMs(options));
     const callPeer = questions.askIn(opened.cluster);
     const provenance = new Provenance(this.disks.files, '/data/member');
     const origin = {
@@ -296,7 +292,7 @@ export class SimMachine {
       ...(repair && { inspect: repair.inspect }),
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
-      askVersions: askVersionsOf(questions, requestTimeoutOf(options)),
+      askVersions: askVersionsOf(questions, requestTimeoutMs(options)),
       remoteHashes: questions,
     });
     this.hasJoined = true;
@@ -408,7 +404,7 @@ export class SimMachine {
 
   #bootstrapPorts() {
     const { network, host, options } = this.#ports;
-    const remote = new PeerRpc(network, host, requestTimeoutOf(options));
+    const remote = new PeerRpc(network, host, requestTimeoutMs(options));
     const discover = (): Promise<never> => Promise.reject(new TypeError('nobody asks for it'));
     return { names: NO_NAMES, remote, discover };
   }

@@ -16,6 +16,7 @@ import {
   type ResponseRoom,
   STORE_OPTIONS_DEFAULT,
   Store,
+  type StoreOptions,
   ValueCache,
   WriteBuffer,
 } from '../../../mvcc/index.ts';
@@ -34,14 +35,18 @@ import { StateSize } from './state-size.ts';
 const LEASE_KEY_BYTES = 8;
 const NO_LEASE = 0n;
 
-export interface MemberStateOptions {
+/** The settings that flags give to the state. They reach its modules under the names of `Config`. */
+export interface StateSettings extends Omit<StoreOptions, 'rangeBytesMax' | 'sliceKeysMax'> {
+  readonly leaseCheckpoints?: CheckpointMode | undefined;
+  readonly backendBatchLimit: number;
+  /** Set only by simulations, which have too few keys to fill the store's slices. */
+  readonly sliceKeysMax?: number;
+}
+
+export interface MemberStateOptions extends StateSettings {
   readonly cluster: ClusterOptions;
   /** Shortest lease TTL in seconds. */
   readonly leaseTtlSMin: number;
-  readonly leaseCheckpoints?: CheckpointMode | undefined;
-  readonly compactionBatchLimit: number;
-  readonly backendBatchLimit: number;
-  readonly sliceKeysMax?: number | undefined;
   /** Offline tools leave it out, and get the default. */
   readonly memory?: MemoryPlan;
 }
@@ -83,7 +88,7 @@ export async function restoreMemberState(
   const { backend, former } = ports;
   const { memory = MEMORY_PLAN_DEFAULT } = options;
   const buffer = new WriteBuffer(meta, backend, {
-    backendBatchLimit: options.backendBatchLimit,
+    ...options,
     batchBytesMax: memory.shares.writeBuffer,
     keptBytesMax: memory.shares.writeBuffer,
   });
@@ -134,11 +139,7 @@ function restoreStore(
   const { shares, indexBytesMax } = options.memory;
   const report = restoreReporter(logger);
   return Store.restore(
-    {
-      sliceKeysMax: options.sliceKeysMax ?? STORE_OPTIONS_DEFAULT.sliceKeysMax,
-      compactionBatchLimit: options.compactionBatchLimit,
-      rangeBytesMax: shares.ranges,
-    },
+    { ...STORE_OPTIONS_DEFAULT, ...options, rangeBytesMax: shares.ranges },
     {
       backend,
       index,

@@ -50,13 +50,9 @@ export function stateRestorer(
   const { scheduler } = ports;
   const tokens = new SimpleTokens({ ttlMs: options.authTokenTtlMs }, ports.clock);
   const stateOptions: MemberStateOptions = {
+    ...options,
     cluster: { cluster, local: member, maxLearners: options.maxLearners },
     leaseTtlSMin: leaseTtlSMin(options),
-    leaseCheckpoints: options.leaseCheckpoints,
-    compactionBatchLimit: options.compactionBatchLimit,
-    backendBatchLimit: options.backendBatchLimit,
-    sliceKeysMax: options.sliceKeysMax,
-    memory: options.memory,
   };
   return ({ backend, meta }, former) =>
     restoreMemberState(stateOptions, meta, {

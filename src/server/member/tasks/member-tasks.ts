@@ -1,11 +1,13 @@
 /** Starts the optional background work of a member, such as auto-compaction and corruption checks. */
+
 import type { Clock } from '../../../base/ports/clock.ts';
+import { requestTimeoutMs } from '../../config/config.ts';
 import { TakeoverCleanup, type TakeoverCleanupPorts } from '../../storage/takeover-cleanup.ts';
 import {
   CorruptionMonitor,
   type CorruptionMonitorPorts,
 } from '../corruption/corruption-monitor.ts';
-import { type MemberOptions, requestTimeoutOf } from '../member-options.ts';
+import type { MemberOptions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
 import { IndexSizeWatch } from './index-size-watch.ts';
@@ -33,10 +35,13 @@ export class MemberTasks {
     this.versions = new MemberVersioning(options, member, ports);
     this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
     this.#cleanup = new TakeoverCleanup(ports);
-    const requestTimeoutMs = requestTimeoutOf(options);
     this.#tasks = [
       this.versions,
-      new CorruptionMonitor({ ...options, requestTimeoutMs }, member, ports),
+      new CorruptionMonitor(
+        { ...options, requestTimeoutMs: requestTimeoutMs(options) },
+        member,
+        ports,
+      ),
       new QuotaWatch(ports),
       new IndexSizeWatch(options.memory, ports),
       this.scrub,
