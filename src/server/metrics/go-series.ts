@@ -44,9 +44,11 @@ class GcPauses {
   }
 }
 
+/** Shared by the members of a process, since an observer is never collected. */
+let pauses: GcPauses | undefined;
+
 /** Collections are watched from the first scrape on: a member that nobody watches has no cost of it. */
 export function goSeries(): SeriesGroup {
-  let pauses: GcPauses | undefined;
   let heap = getHeapStatistics();
   return {
     refresh() {

@@ -66,12 +66,14 @@ function cpuSeconds(): number {
 
 const NANOSECONDS = 1e-9;
 
+/** Shared by the members of a process, since its timer runs until the process exits. */
+let monitor: IntervalHistogram | undefined;
+
 /**
  * `nodejs_*`: event loop and heap, with the names of Node's usual client, prom-client. Each scrape
  * shows the delays since the last one; nothing is measured before the first.
  */
 export function runtimeSeries(): SeriesGroup {
-  let monitor: IntervalHistogram | undefined;
   let delays: LoopDelays | undefined;
   const delay = (name: string, help: string, read: (delays: LoopDelays) => number): Series =>
     gauge(`nodejs_eventloop_lag_${name}_seconds`, help, () => delays && read(delays));

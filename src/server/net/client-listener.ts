@@ -72,6 +72,8 @@ export class ClientListener {
   readonly #options: ClientListenerOptions;
   readonly #servers: Server[] = [];
   readonly #ports: Port[] = [];
+  /** Each has a timer until it is closed; see {@link limitLaterHeaders}. */
+  readonly #httpServers: HttpServer[] = [];
   /** All open connections; one with TLS is there twice, as raw socket and as TLS socket. */
   readonly #sockets = new Set<Socket>();
   /** Connections whose first header is not complete yet, with the timer that ends them. */
@@ -118,6 +120,7 @@ export class ClientListener {
     assert(this.#takers === undefined || this.#isProvisional, 'a listener begins to serve once');
     this.#isProvisional = false;
     this.#takers = servers;
+    this.#httpServers.push(servers.http);
     servers.http.on('request', this.#onRequest);
     limitLaterHeaders(servers.http, this.#options.readHeaderTimeoutMs);
     for (const [socket, port] of this.#early) this.#receive(socket, port);
@@ -144,7 +147,7 @@ export class ClientListener {
       async (server) => new Promise<void>((resolve) => void server.close(() => resolve())),
     );
     for (const socket of this.#sockets) socket.destroy();
-    this.#takers?.http.off('request', this.#onRequest);
+    for (const http of this.#httpServers) http.off('request', this.#onRequest).close();
     await Promise.all(closed);
   }
 

@@ -30,7 +30,9 @@ export class WorkerScript {
   start(options: WorkerOptions): Worker {
     const change = this.findChange();
     if (change !== undefined) throw change;
-    return new Worker(this.#url, options);
+    // The options of a host program, such as `--input-type` or a loader, are not meant for this script.
+    const execArgv = process.execArgv.filter((option) => option === '--enable-source-maps');
+    return new Worker(this.#url, { ...options, execArgv });
   }
 
   /** An error that names a file which is no longer that of the running version, if there is one. */

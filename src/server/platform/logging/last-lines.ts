@@ -18,14 +18,13 @@ export function writeLastLines(): void {
   for (const run of waiting) run();
 }
 
-process.on('exit', writeLastLines);
-
 /** Timers that do not keep the process alive: what is due after its end is done at its end. */
 export const logTimers: { after(delayMs: number, task: Task): Timer } = {
   after(delayMs, task) {
     const cancel = (): void => {
       clearTimeout(timer);
       waiting.delete(atEnd);
+      if (waiting.size === 0) process.off('exit', writeLastLines);
     };
     const run = (isEnd: boolean): void => {
       cancel();
@@ -33,6 +32,7 @@ export const logTimers: { after(delayMs: number, task: Task): Timer } = {
     };
     const atEnd = (): void => run(true);
     const timer = setTimeout(() => run(false), Math.ceil(delayMs)).unref();
+    if (waiting.size === 0) process.on('exit', writeLastLines);
     waiting.add(atEnd);
     return { cancel };
   },
