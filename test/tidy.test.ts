@@ -72,6 +72,7 @@ const SERVER_PACKAGES: readonly string[] = [
   'discovery',
   'proxy',
   'cli',
+  'start',
 ].map((name) => `src/server/${name}`);
 
 /** These packages reach the machine through injected interfaces, so that simulations can run them. */
@@ -166,8 +167,8 @@ function machineImports(files: readonly SourceFile[]): string[] {
     );
 }
 
-/** The files of the server that belong to no package: they wire one process. */
-const WIRING = ['src/server/server.ts', 'src/server/serving.ts'];
+/** The one file of the server that belongs to no package: it runs the phases of a start. */
+const WIRING = ['src/server/server.ts'];
 
 function looseFiles(files: readonly SourceFile[]): string[] {
   return files

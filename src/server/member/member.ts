@@ -115,7 +115,10 @@ export class Member implements MemberView {
     });
     try {
       const state = await restore(storage);
-      await ports.inspect?.(state);
+      await ports.inspect?.(state).catch(async (error: unknown) => {
+        await state.store.close();
+        throw error;
+      });
       await defragmentStarting(options.bootstrapDefragThresholdBytes, { ...ports, ...state });
       hub.attach(state.store);
       started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);

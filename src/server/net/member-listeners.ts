@@ -91,6 +91,7 @@ export class MemberListeners {
   readonly #ports: OpenPorts;
   #grpc: GrpcServer | undefined;
   #threads: ClientThreads | undefined;
+  #closed: Promise<void> | undefined;
 
   private constructor(config: Config, logger: NamedLogger, ports: OpenPorts) {
     this.#config = config;
@@ -212,10 +213,13 @@ export class MemberListeners {
     this.#threads?.stopAccepting();
   }
 
-  /** Lets running calls end, for at most `graceMs`; then cuts every connection. */
-  async close(graceMs: number): Promise<void> {
-    await Promise.all([this.#ports.all.close(graceMs), this.#threads?.close(graceMs)]);
-    this.#grpc?.close();
+  /** Lets running calls end, for at most `graceMs`; then cuts every connection. Only once. */
+  close(graceMs: number): Promise<void> {
+    this.#closed ??= Promise.all([
+      this.#ports.all.close(graceMs),
+      this.#threads?.close(graceMs),
+    ]).then(() => this.#grpc?.close());
+    return this.#closed;
   }
 }
 

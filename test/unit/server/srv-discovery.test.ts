@@ -32,7 +32,7 @@ it('two members of a domain found their cluster', async () => {
         ],
       });
       const logger = makeLogger({ level: 'error', format: 'json' }, () => undefined);
-      return Server.start(config, logger, dnsNames([dns.address]));
+      return Server.start(config, logger, { names: dnsNames([dns.address]) });
     }),
   );
   const asking = grpcClient(`127.0.0.1:${client}`);

@@ -1,0 +1,36 @@
+import { CloseStack } from './close-stack.ts';
+
+/** One start of a member, and its life afterwards: what it has opened, and whether it has failed. */
+export class Attempt {
+  readonly stack = new CloseStack();
+  /** Rejects with the first error that was passed to {@link fail}. */
+  readonly failed: Promise<never>;
+  readonly #failure = new AbortController();
+
+  constructor() {
+    const { signal } = this.#failure;
+    this.failed = new Promise((_resolve, reject) =>
+      signal.addEventListener('abort', () => reject(signal.reason)),
+    );
+    // Nobody may be awaiting it yet, which must not count as an unhandled rejection.
+    this.failed.catch(() => undefined);
+  }
+
+  readonly fail = (error: unknown): void => this.#failure.abort(error);
+
+  get hasFailed(): boolean {
+    return this.#failure.signal.aborted;
+  }
+
+  throwIfFailed(): void {
+    this.#failure.signal.throwIfAborted();
+  }
+
+  /**
+   * Awaits something that may never happen, such as a quorum, or else rejects as {@link failed} does.
+   * `waiting` is then abandoned, so it must not open anything.
+   */
+  unlessFailed<T>(waiting: Promise<T>): Promise<T> {
+    return Promise.race([this.failed, waiting]);
+  }
+}

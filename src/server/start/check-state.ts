@@ -1,0 +1,46 @@
+/** Compares a member's state with its peers' before it joins raft, if the flags ask for that. */
+import { requestTimeoutMs } from '../config/config.ts';
+import { CorruptionError } from '../member/corruption/corruption-error.ts';
+import { initialCheck } from '../member/corruption/initial-check.ts';
+import { askPeersOver } from '../member/corruption/peer-hashes.ts';
+import type { MemberState } from '../member/state/member-state.ts';
+import { DataVolumes } from '../platform/data-volumes.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import type { Provenance } from '../self-healing/provenance.ts';
+import { checkStart } from '../self-healing/start-check.ts';
+import type { PeerClients } from './peer-clients.ts';
+import type { Stored } from './storage.ts';
+
+/** Rejects if the member must not join raft with this state. */
+export async function checkState(
+  { config, storage, others, logger: serverLogger }: Stored,
+  state: MemberState,
+  { remoteHashes, extensionRpc, provenance }: PeerClients & { readonly provenance: Provenance },
+): Promise<void> {
+  const logger = serverLogger.named('member');
+  const askPeers = askPeersOver(remoteHashes, logger);
+  const isDecided =
+    config.selfHealing.autoRejoin &&
+    (await checkStart(
+      { ...state, appliedIndex: storage.meta.consistentIndex, clock: realClock },
+      {
+        askPeers,
+        provenance,
+        others,
+        callPeer: extensionRpc.askText,
+        mountPoints: new DataVolumes(config).mountPoints,
+        comparesHashes: config.selfHealing.autoRepairIntervalMs > 0,
+        scheduler: realScheduler,
+        logger: serverLogger.named('care'),
+      },
+    ));
+  if (storage.isNew || !config.initialCorruptCheck) return;
+  try {
+    await initialCheck(state, requestTimeoutMs(config), { askPeers, logger });
+  } catch (error) {
+    // A majority has decided which member differs, and auto-repair replaces that state.
+    if (isDecided && error instanceof CorruptionError) return;
+    logger.error('checkInitialHashKV failed', { error });
+    throw error;
+  }
+}

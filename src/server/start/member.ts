@@ -1,0 +1,101 @@
+/** Phase 5: reads the state into memory, checks it, and joins raft. */
+import { resolve } from 'node:path';
+import { defined } from '../../base/assert.ts';
+import { writeStateInThread } from '../backend/database-thread.ts';
+import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
+import { type Config, requestTimeoutMs } from '../config/config.ts';
+import { Member } from '../member/member.ts';
+import { memberOptions } from '../member/member-options.ts';
+import { askVersionsOf } from '../member/tasks/version-monitor.ts';
+import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
+import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
+import { growingFiles } from '../platform/growing-file.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
+import { SpoolFiles } from '../platform/spool-files.ts';
+import { Provenance } from '../self-healing/provenance.ts';
+import { DatabaseFile } from '../storage/database-file.ts';
+import { checkState } from './check-state.ts';
+import { openPeerClients, openTransport, type PeerClients } from './peer-clients.ts';
+import type { Stored } from './storage.ts';
+
+export interface Joined extends Stored {
+  readonly member: Member;
+  readonly transport: HttpPeerTransport;
+  readonly peerClients: PeerClients;
+  readonly provenance: Provenance;
+}
+
+/** Resolves in the turn in which raft starts, so the member has not applied any entry yet. */
+export async function startMember(stored: Stored): Promise<Joined> {
+  const { config, storage, attempt, logger } = stored;
+  const provenance = new Provenance(new NodeFileSystem(config), resolve(config.dataDir, 'member'));
+  const peerClients = openPeerClients(stored);
+  attempt.stack.push(() => peerClients.close());
+  let connected: HttpPeerTransport | undefined;
+  const ports = {
+    ...diskPorts(stored),
+    ...peerClients,
+    logger: logger.named('member'),
+    clock: realClock,
+    scheduler: realScheduler,
+    random: realRandom,
+    others: stored.others,
+    askVersions: askVersionsOf(stored.bootstrapPorts.remote, requestTimeoutMs(config)),
+    clientBuffers: stored.listeners.clientBuffers,
+    fatal: attempt.fail,
+  };
+  stored.takeOwnership();
+  const member = await Member.start(memberOptions(config), storage, {
+    ...ports,
+    inspect: async (state) => {
+      await checkState(stored, state, { ...peerClients, provenance });
+      // The WAL, or a resumed compaction, may have failed while the state was read.
+      attempt.throwIfFailed();
+    },
+    connect: (ends) => {
+      connected = openTransport(stored, { ...ends, snapshots: provenance.guard(ends.snapshots) });
+      return connected;
+    },
+  });
+  const transport = defined(connected, 'a member connects to its peers when it starts');
+  attempt.stack.push((sinceMs) => member.stop(remainingStopTime(config, sinceMs)));
+  attempt.stack.push(() => transport.stop());
+  // Again, so that no response from a peer arrives while the member stops.
+  attempt.stack.push(() => peerClients.close());
+  stored.corruptionListeners.push((error) => member.reportCorruption(error));
+  // Raft has its own list of the entries, from which it drops the old ones.
+  storage.entries.length = 0;
+  return { ...stored, member, transport, peerClients, provenance };
+}
+
+function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
+  const logger = serverLogger.named('storage');
+  const { unsafeNoFsync } = config;
+  return {
+    log,
+    former: storage.former,
+    snapshotStorage: { ...storage, checkSpace, createFile: growingFiles({ unsafeNoFsync }) },
+    takeSnapshot: takeSnapshotInThread(logger),
+    databaseFile: new DatabaseFile(storage.snapshotDirectory, {
+      files: new NodeFileSystem({ unsafeNoFsync }),
+      logger,
+      writeState: writeStateInThread(logger, { unsafeNoFsync }),
+    }),
+    spooling: {
+      // Half, because the response is copied on its way to a connection thread.
+      memoryBytesMax: config.memory.shares.ranges / 2,
+      files: new SpoolFiles(resolve(config.dataDir, 'member'), {
+        scheduler: realScheduler,
+        logger,
+        freeBytes: freeBytesAsync,
+      }),
+    },
+  };
+}
+
+/** The timeout counts from the beginning of the stop. What remains is never 0, which disables. */
+function remainingStopTime({ writeDbAtStopTimeoutMs: timeoutMs }: Config, sinceMs: number) {
+  const remainingMs = Math.max(timeoutMs - (realClock.monotonicMs() - sinceMs), 1);
+  return { writeDbAtStopTimeoutMs: timeoutMs === 0 ? 0 : remainingMs };
+}

@@ -1,0 +1,49 @@
+/** The connections from a member to its peers. */
+import { dialTimeoutMs, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
+import { urlTexts } from '../config/member-url.ts';
+import type { PeerEnds } from '../member/member-options.ts';
+import { HttpPeerTransport } from '../peer/http-peer-transport.ts';
+import { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
+import { HttpLeaderRequests } from '../peer/rpc/http-leader-requests.ts';
+import { HttpRemoteHashes } from '../peer/rpc/http-remote-hashes.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import type { Stored } from './storage.ts';
+
+export interface PeerClients {
+  readonly atLeader: HttpLeaderRequests;
+  readonly remoteHashes: HttpRemoteHashes;
+  readonly extensionRpc: ExtensionRpcClient;
+  /** Aborts the requests in flight. May be called again. */
+  readonly close: () => void;
+}
+
+/** For all requests except raft messages. They connect on first use. */
+export function openPeerClients({ config, storage, dialTls }: Stored): PeerClients {
+  const timeouts = { requestMs: requestTimeoutMs(config), dialMs: dialTimeoutMs(config) };
+  const clients = {
+    atLeader: new HttpLeaderRequests(timeouts, dialTls),
+    remoteHashes: new HttpRemoteHashes(timeouts.requestMs, dialTls),
+    extensionRpc: new ExtensionRpcClient(storage.cluster, electionTimeoutMs(config), dialTls),
+  };
+  const close = (): void => {
+    for (const client of Object.values(clients)) client.close();
+  };
+  return { ...clients, close };
+}
+
+/** For raft messages and snapshots. */
+export function openTransport(
+  { config, storage, dialTls, logger }: Stored,
+  ends: PeerEnds,
+): HttpPeerTransport {
+  return new HttpPeerTransport(
+    {
+      memberId: storage.member,
+      clusterId: storage.cluster,
+      peerURLs: urlTexts(config.initialAdvertisePeerUrls),
+      dialTimeoutMs: dialTimeoutMs(config),
+      tls: dialTls,
+    },
+    { clock: realClock, scheduler: realScheduler, logger: logger.named('peers'), ...ends },
+  );
+}

@@ -1,0 +1,38 @@
+/** Phase 1: reads the files that the flags name. It opens nothing that has to be closed. */
+import { checkRecipients } from '../backup/encryption.ts';
+import type { DialTls } from '../client/peer-agents.ts';
+import type { Config } from '../config/config.ts';
+import type { NameResolver } from '../config/name-resolver.ts';
+import { discover } from '../discovery/discover.ts';
+import { PeerTls } from '../net/tls/peer-tls.ts';
+import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
+import { type LiveSettings, openLiveSettings } from '../reload/live-settings.ts';
+import type { BootstrapPorts } from '../storage/bootstrap-plan.ts';
+
+export interface Prepared {
+  readonly config: Config;
+  readonly logger: NamedLogger;
+  readonly settings: LiveSettings;
+  readonly peerTls: PeerTls;
+  readonly dialTls: DialTls;
+  /** How a member without data finds its cluster. */
+  readonly bootstrapPorts: BootstrapPorts;
+}
+
+export async function prepare(
+  config: Config,
+  logger: NamedLogger,
+  names: NameResolver,
+): Promise<Prepared> {
+  await checkRecipients(config.backup?.recipients ?? []);
+  const peerTls = await PeerTls.open(config.peerTls, logger);
+  const settings = await openLiveSettings(config, logger);
+  const dialTls: DialTls = (to) => peerTls.connect(to);
+  const bootstrapPorts: BootstrapPorts = {
+    names,
+    remote: new HttpRemoteCluster(dialTls),
+    discover: (service, own) => discover(service, own, logger.named('discovery')),
+  };
+  return { config, logger, settings, peerTls, dialTls, bootstrapPorts };
+}

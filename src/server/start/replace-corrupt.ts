@@ -1,0 +1,31 @@
+/** The only step of a start that moves a whole data directory aside. */
+import { DataVolumes } from '../platform/data-volumes.ts';
+import type { BootstrapPlan } from '../storage/bootstrap-plan.ts';
+import { isDamagedData } from '../storage/quarantine.ts';
+import { openRejoin } from './open-rejoin.ts';
+import type { Prepared } from './prepare.ts';
+
+/**
+ * Handles the `error` of a start that has been undone. If it reports corrupt data, and auto-rejoin
+ * is on, this has the cluster replace the member, moves the data aside, and resolves to the plan for
+ * a second start. In every other case it rejects with `error`, and the data stays where it is.
+ */
+export async function replaceCorruptMember(
+  prepared: Prepared,
+  error: unknown,
+): Promise<BootstrapPlan> {
+  const { config, logger } = prepared;
+  if (!config.selfHealing.autoRejoin || !isDamagedData(error)) throw error;
+  // Nothing is touched before a majority has agreed to take the member back without its data.
+  const plan = await openRejoin(prepared)
+    .planReplacement()
+    .catch((rejection: unknown) => {
+      logger.error('failed to replace this member', { error: rejection });
+      throw error;
+    });
+  logger.error('data directory is corrupt; moved it aside and rejoining as a new member', {
+    error,
+    paths: new DataVolumes(config).quarantine(),
+  });
+  return plan;
+}

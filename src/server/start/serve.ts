@@ -1,0 +1,63 @@
+/** Phase 6: serves peers and metrics at once, and clients when the member is ready for them. */
+import { askPeersOver } from '../member/corruption/peer-hashes.ts';
+import { DataVolumes } from '../platform/data-volumes.ts';
+import type { Joined } from './member.ts';
+import { Serving } from './serving.ts';
+
+/** How long calls in flight may continue when the member stops. */
+const SHUTDOWN_GRACE_MS = 2000;
+
+export interface Served extends Pick<Joined, 'attempt' | 'listeners' | 'member'> {
+  readonly serving: Serving;
+}
+
+export async function serve(joined: Joined): Promise<Served> {
+  const { config, attempt, listeners, member } = joined;
+  let isStarting = true;
+  const serving = openServing(joined, () => isStarting);
+  attempt.stack.push(() => serving.close());
+  attempt.stack.push(() => listeners.close(SHUTDOWN_GRACE_MS));
+  attempt.stack.push(() => {
+    listeners.stopAccepting();
+    serving.endCalls();
+  });
+  attempt.stack.push(() => member.handOver());
+
+  const { handlers, selfHealing, backups } = serving;
+  // Emptied, since callbacks keep the results of the phases alive.
+  backups?.log.remember(joined.walEntries.splice(0));
+  listeners.servePeers(handlers);
+  listeners.serveMetrics(handlers);
+  // The console starts early, to show why a member has no quorum, unless that would bypass auth.
+  const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
+  if (!awaitsAuth) await serving.openConsole(listeners);
+  await attempt.unlessFailed(member.published);
+  await attempt.unlessFailed(selfHealing.start());
+  backups?.start();
+  if (config.rootPasswordFile !== '') await attempt.unlessFailed(serving.enableAuth());
+  if (awaitsAuth) await serving.openConsole(listeners);
+  await listeners.serveClients(handlers);
+  attempt.throwIfFailed();
+  isStarting = false;
+  return { attempt, listeners, member, serving };
+}
+
+function openServing(joined: Joined, isStarting: () => boolean): Serving {
+  const { config, storage, logger, peerClients } = joined;
+  return new Serving(joined.settings, {
+    isStarting,
+    logger,
+    member: joined.member,
+    transport: joined.transport,
+    disk: joined.disk,
+    profiler: joined.profiler,
+    askPeers: askPeersOver(peerClients.remoteHashes, logger.named('care')),
+    extensionRpc: peerClients.extensionRpc,
+    origin: {
+      provenance: joined.provenance,
+      mountPoints: new DataVolumes(config).mountPoints,
+      hasSnapshot: storage.snapshot.index > 0,
+    },
+    pendingV2Rows: storage.pendingV2Rows,
+  });
+}

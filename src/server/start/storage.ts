@@ -1,0 +1,167 @@
+/** Phase 4: locks and opens the backend and the WAL, and writes a new member's first entries. */
+import { resolve } from 'node:path';
+import { isCorruption } from '../../base/ports/backend.ts';
+import type { Entry } from '../../pb/index.ts';
+import type { LogWriter } from '../../wal/index.ts';
+import { leftoverLogs } from '../backend/leftover-logs.ts';
+import { PackedBackend } from '../backend/rows/packed-backend.ts';
+import { keptStates, type OpenBackend, openStateDir, stageState } from '../backend/state-dir.ts';
+import { entriesBeforeSnapshot } from '../backup/stored-entries.ts';
+import { type ClusterMember, hexId } from '../cluster/member.ts';
+import type { Config } from '../config/config.ts';
+import { urlTexts } from '../config/member-url.ts';
+import { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
+import type { DiskMeters } from '../metrics/disk-series.ts';
+import { linuxFileLocks } from '../platform/linux-file-locks.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { WalLock } from '../platform/wal-lock.ts';
+import { WalThread } from '../platform/wal-thread/wal-thread.ts';
+import { checkDisk } from '../self-healing/disk-check.ts';
+import { bootstrap } from '../storage/bootstrap.ts';
+import { forceNewCluster } from '../storage/force-new-cluster.ts';
+import { type OpenedStorage, openStorage } from '../storage/open-storage.ts';
+import { setV2BackupGuard } from '../storage/v2-backup-guard.ts';
+import type { Planned } from './plan.ts';
+
+export interface Stored extends Planned {
+  readonly storage: OpenedStorage;
+  readonly log: LogWriter;
+  readonly disk: DiskMeters;
+  /** The peers of a new member, which its log may not name yet. */
+  readonly others: readonly ClusterMember[];
+  /** The entries in the WAL at the start, for the backup; empty without one. */
+  readonly walEntries: Entry[];
+  /** Called when the backend finds corrupt data in the background. */
+  readonly corruptionListeners: ((error: unknown) => void)[];
+  /** Takes the backend and the WAL off the close stack. The caller must then close them. */
+  readonly takeOwnership: () => void;
+}
+
+export async function openDataDirectory(planned: Planned): Promise<Stored> {
+  const { config, attempt, logger } = planned;
+  const { stack } = attempt;
+  const disk = { wal: new WalMeters(), backend: new BackendMeters() };
+  const corruptionListeners: Stored['corruptionListeners'] = [];
+
+  const lock = new WalLock(walDirectory(config), logger.named('storage'));
+  // Released last: an etcd that started earlier would open the database that a stop is replacing.
+  stack.push(() => lock.release());
+  lock.acquire();
+  const opened = await openFiles(planned, { disk, corruptionListeners });
+  const disownBackend = stack.push(() => opened.backend.close());
+  // Again, for a new member, whose WAL did not exist before.
+  lock.acquire();
+  guardV2Backups(planned, opened.snapshotDirectory);
+  logOpened(planned, opened);
+  const files = new NodeFileSystem();
+  const older =
+    config.backup && entriesBeforeSnapshot(opened, { files, logger: logger.named('care') });
+
+  const log = new WalThread({
+    position: opened.position,
+    snapshotDirectory: opened.snapshotDirectory,
+    logger: logger.named('wal'),
+    meters: disk.wal,
+    unsafeNoFsync: config.unsafeNoFsync,
+    lock,
+    onFatal: attempt.fail,
+  });
+  const disownLog = stack.push(() => new Promise((closed) => log.close(closed)));
+  const { storage, others } = await beginLog(planned, opened, log);
+  return {
+    ...planned,
+    storage,
+    log,
+    disk,
+    others,
+    walEntries: older === undefined ? [] : [...older, ...storage.entries],
+    corruptionListeners,
+    takeOwnership: () => {
+      disownLog();
+      disownBackend();
+    },
+  };
+}
+
+function walDirectory({ dataDir, walDir }: Config): string {
+  return resolve(walDir || `${dataDir}/member/wal`);
+}
+
+function openFiles(
+  { config, logger: serverLogger, bootstrapPlan }: Planned,
+  { disk, corruptionListeners }: Pick<Stored, 'disk' | 'corruptionListeners'>,
+): Promise<OpenedStorage> {
+  const logger = serverLogger.named('storage');
+  const files = new NodeFileSystem(config);
+  const openBackend: OpenBackend<PackedBackend> = (directory, mode) =>
+    PackedBackend.open(directory, mode, {
+      unsafeNoFsync: config.unsafeNoFsync,
+      meters: disk.backend,
+      keepsReserve: true,
+      onKeyFileError: (error) => {
+        logger.warn('failed to write a key file', { error });
+        if (isCorruption(error)) for (const listener of corruptionListeners) listener(error);
+      },
+    });
+  return openStorage(
+    {
+      ...config,
+      dataDir: resolve(config.dataDir),
+      walDir: config.walDir === '' ? undefined : walDirectory(config),
+      identity: () => bootstrapPlan(),
+    },
+    {
+      files,
+      logger,
+      openBackend: (path) => openStateDir(path, files, openBackend),
+      stageBackend: (path) => stageState(path, files, openBackend),
+      keptStates: (path) => keptStates(path, files, openBackend),
+      leftovers: (path) => leftoverLogs(path, files),
+      locks: linuxFileLocks,
+      yieldTurn: () => new Promise((resume) => realScheduler.defer(resume)),
+    },
+  );
+}
+
+function guardV2Backups({ config, attempt, logger }: Planned, directory: string): void {
+  const ports = { files: new NodeFileSystem(config), logger: logger.named('storage') };
+  if (config.enableV2)
+    ports.logger.warn('etcdctl backup does not copy v2 keys of etcd-ts; use etcdctl snapshot save');
+  // With a database file beside the WAL, `etcdctl backup --with-v3` works and must keep working.
+  setV2BackupGuard(directory, config.enableV2 && config.writeDbIntervalMs === 0, ports);
+  attempt.stack.push(() => setV2BackupGuard(directory, false, ports));
+}
+
+function logOpened({ config, logger: serverLogger }: Planned, storage: OpenedStorage): void {
+  const logger = serverLogger.named('storage');
+  logger.info('opened storage', {
+    'local-member-id': hexId(storage.member),
+    'cluster-id': hexId(storage.cluster),
+    'consistent-index': storage.meta.consistentIndex,
+    'log-entries': storage.entries.length,
+    'snapshot-index': storage.snapshot.index,
+  });
+  const { slowDiskThresholdMs } = config.selfHealing;
+  if (slowDiskThresholdMs === 0) return;
+  const files = new NodeFileSystem(config);
+  checkDisk(walDirectory(config), slowDiskThresholdMs, { files, logger, clock: realClock });
+}
+
+/** The flags about the initial cluster apply only to a member whose log is still empty. */
+async function beginLog(
+  { config, logger, bootstrapPlan }: Planned,
+  opened: OpenedStorage,
+  log: LogWriter,
+): Promise<Pick<Stored, 'storage' | 'others'>> {
+  if (opened.isNew) {
+    const plan = await bootstrapPlan(opened);
+    return { storage: await bootstrap(opened, plan, log), others: plan.others };
+  }
+  if (config.discovery !== undefined)
+    logger.warn('discovery token is ignored since cluster already initialized');
+  if (!config.forceNewCluster) return { storage: opened, others: [] };
+  logger.info('forcing restart member', { 'local-member-id': hexId(opened.member) });
+  const peerURLs = urlTexts(config.initialAdvertisePeerUrls);
+  return { storage: await forceNewCluster(opened, peerURLs, log), others: [] };
+}
