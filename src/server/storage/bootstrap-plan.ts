@@ -20,7 +20,7 @@ import { urlTexts } from '../config/member-url.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import { checkVersions, ownIdIn } from './join.ts';
 import type { StorageIdentity } from './open-storage.ts';
-import { firstAnswer, type RemoteCluster } from './remote-cluster.ts';
+import { type FoundCluster, firstAnswer, type RemoteCluster } from './remote-cluster.ts';
 
 /** Time that each member of a new cluster has to say that this one has been in it before. */
 const FOUNDED_TIMEOUT_MS = 1000;
@@ -64,9 +64,13 @@ async function planFounding(
 ): Promise<BootstrapPlan> {
   const initial = await wholeCluster(config, listed, ports);
   const plan = foundingPlan(config, initial);
-  const found = await firstAnswer(othersUrls(initial), (url) =>
-    ports.remote.cluster(url, FOUNDED_TIMEOUT_MS),
+  // All at once: members that start together accept connections but do not respond yet, and their
+  // timeouts would add up.
+  const responses = othersUrls(initial).map((url) =>
+    ports.remote.cluster(url, FOUNDED_TIMEOUT_MS).catch(() => undefined),
   );
+  let found: FoundCluster | undefined;
+  for (const response of responses) found ??= await response;
   const known = found?.members.find(({ id }) => id === plan.member);
   // Without its data, the member has forgotten its votes and what it acknowledged: it must come
   // back as a new one.

@@ -86,6 +86,16 @@ describe('bootstrap plan: a new cluster', () => {
     assert.deepEqual(remote.asked, [`${B} 1000`, `${C} 1000`]);
   });
 
+  it('members that do not respond -> their timeouts run concurrently', async () => {
+    const remote = new FakeRemote({});
+    const ask = remote.cluster.bind(remote);
+    const askedAtTimeout: number[] = [];
+    remote.cluster = (url, timeoutMs) =>
+      ask(url, timeoutMs).finally(() => askedAtTimeout.push(remote.asked.length));
+    await plan(remote, NEW);
+    assert.deepEqual(askedAtTimeout, [2, 2]);
+  });
+
   it('one member -> nobody is asked', async () => {
     const remote = new FakeRemote({});
     const found = await plan(remote, `--initial-cluster=a=${A}`, '--initial-cluster-token=t');
