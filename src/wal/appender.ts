@@ -1,6 +1,7 @@
 import type { FileHandle } from '../base/ports/file-system.ts';
 import { HardState } from '../pb/index.ts';
 import { visitBatch, type WalBatch } from './batch.ts';
+import { writeZerosAhead } from './first-segment.ts';
 import { RecordType } from './record.ts';
 import { RecordFramer } from './record-framer.ts';
 import type { WalTail } from './wal-tail.ts';
@@ -35,6 +36,7 @@ export class Appender {
     let mustSync = false;
     for (const batch of batches) mustSync = this.#add(file, batch) || mustSync;
     this.#write(file);
+    if (tail.sequence === 0) writeZerosAhead(file, start, tail.offset);
     tail.meanAppendBytes += (tail.offset - start - tail.meanAppendBytes) * APPEND_AVERAGE_WEIGHT;
     if (mustSync) this.sync(file);
   }

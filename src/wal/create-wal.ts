@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { FileSystem } from '../base/ports/file-system.ts';
 import { HardState, WalSnapshot } from '../pb/index.ts';
+import { writeZerosAhead } from './first-segment.ts';
 import { RecordType } from './record.ts';
 import { RecordFramer } from './record-framer.ts';
 import { addSegmentHeader, SEGMENT_BYTES } from './segment-header.ts';
@@ -43,6 +44,7 @@ export function createWal(options: CreateWalOptions): WalPosition {
     try {
       file.write(framer.frames(), 0);
       file.preallocate(options.segmentBytes ?? SEGMENT_BYTES);
+      writeZerosAhead(file, 0, framer.length);
       file.dataSync();
     } finally {
       file.close();

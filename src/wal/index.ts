@@ -2,6 +2,7 @@ export { Appender } from './appender.ts';
 export { encodeBatch, type WalBatch } from './batch.ts';
 export { type CreateWalOptions, createWal } from './create-wal.ts';
 export { entriesBefore } from './entries-before.ts';
+export { isWalBarelyUsed } from './first-segment.ts';
 export type { SnapshotId } from './log-contents.ts';
 export { type LogCommand, LogSession, type LogSessionOptions } from './log-session.ts';
 export {

@@ -35,7 +35,8 @@ export class NextSegment {
   prepare(): void {
     if (this.isReady) return;
     const file = this.#ensureOpen();
-    file.preallocate(Math.min(file.sizeBytes() + STEP_BYTES, this.#segmentBytes));
+    const start = file.sizeBytes();
+    file.writeZeros(start, Math.min(start + STEP_BYTES, this.#segmentBytes));
     file.dataSync();
   }
 

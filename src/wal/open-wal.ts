@@ -27,6 +27,8 @@ export interface ReadWalOptions {
 export interface OpenWalOptions extends ReadWalOptions {
   readonly logger: Logger;
   readonly segmentBytes?: number;
+  /** `createWal` has just returned, so the WAL is synced, and its tail need not be checked for zeros. */
+  readonly isJustCreated?: boolean;
   /**
    * Called before anything is written, with the index of the last entry (`start.index` if there is
    * none). If it throws, the WAL is left unchanged.
@@ -104,7 +106,7 @@ function readAndRepair(options: OpenWalOptions): OpenedWal {
   const { metadata, hardState, entries, lastIndex } = contents;
   options.accept?.(start.index + entries.length);
   if (end.torn !== undefined) repair(options, end.torn);
-  makeDurable(options, last, end);
+  if (options.isJustCreated !== true) makeDurable(options, last, end);
   const position: WalPosition = {
     offset: end.offset,
     crc: end.crc,

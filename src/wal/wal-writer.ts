@@ -5,6 +5,7 @@ import type { Logger } from '../base/ports/logger.ts';
 import { WalSnapshot } from '../pb/index.ts';
 import { Appender } from './appender.ts';
 import type { WalBatch } from './batch.ts';
+import { isWalBarelyUsed } from './first-segment.ts';
 import { NextSegment } from './next-segment.ts';
 import { RecordType } from './record.ts';
 import { RecordFramer } from './record-framer.ts';
@@ -108,7 +109,7 @@ export class WalWriter {
   /** Does one step of preallocating the next segment. Returns false if there is nothing to do. */
   prepareNext(): boolean {
     if (this.#state !== 'open' || !this.#canPreallocate || this.#next.isReady) return false;
-    if (this.#prefersSparse) return false;
+    if (this.#prefersSparse || isWalBarelyUsed(this.#tail, this.#segmentBytes)) return false;
     try {
       this.#checkSpace?.(this.#directory, this.#next.missingBytes);
       this.#next.prepare();

@@ -63,6 +63,15 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     assert.deepEqual([...files.readFile(`${directory}/a`)], [1, 0, 0]);
   });
 
+  check('writeZeros -> exactly that range, also beyond the end', (files, directory) => {
+    writeFile(files, `${directory}/a`, [1, 2, 3, 4]);
+    const file = files.open(`${directory}/a`, 'write');
+    file.writeZeros(1, 2);
+    file.writeZeros(3, 6);
+    file.close();
+    assert.deepEqual([...files.readFile(`${directory}/a`)], [1, 0, 3, 0, 0, 0]);
+  });
+
   check('preallocate -> longer and zero-filled, never shorter', (files, directory) => {
     writeFile(files, `${directory}/a`, [1, 2]);
     const file = files.open(`${directory}/a`, 'write');

@@ -16,6 +16,7 @@ import {
 } from '../../src/wal/index.ts';
 import { DirectLogWriter } from '../sim/direct-log-writer.ts';
 import { RecordingLogger } from '../support/recording-logger.ts';
+import { until } from '../support/until.ts';
 import {
   create,
   entry,
@@ -41,9 +42,16 @@ interface ThreadLog {
   readonly writer: WalThread;
 }
 
+/** Leaves every append to the thread. */
+class NeverQuick extends DiskPace {
+  override isQuick(): boolean {
+    return false;
+  }
+}
+
 function threadLog(
   meters = new WalMeters(),
-  { pace = new DiskPace(), segmentBytes = SEGMENT_BYTES } = {},
+  { pace = new NeverQuick() as DiskPace, segmentBytes = SEGMENT_BYTES } = {},
 ): ThreadLog {
   const files = new NodeFileSystem();
   const data = fs.mkdtempSync(path.join(scratch, 'test-'));
@@ -136,6 +144,24 @@ test('log writer (thread): small batches one at a time -> each is written inline
   });
   assert.equal(read.entries.length, 200);
   await new Promise<void>((resolve) => writer.close(() => resolve()));
+});
+
+test('log writer (thread): only the main thread appends -> the second segment is prepared', async () => {
+  const segmentBytes = 256 * SEGMENT_BYTES;
+  const { files, walDirectory, writer } = threadLog(new WalMeters(), {
+    pace: new AlwaysQuick(),
+    segmentBytes,
+  });
+  await new Promise((resolve) => writer.purge({ maxWals: 0, maxSnapshots: 0 }, resolve));
+  for (let index = 1; index <= 8; index++) {
+    const batch = encodeBatch([entry(index, 1, 'x'.repeat(SEGMENT_BYTES))]);
+    await new Promise((resolve) => writer.append(batch, resolve));
+  }
+  await until(
+    '0.tmp is prepared',
+    () => files.stat(`${walDirectory}/0.tmp`)?.sizeBytes === segmentBytes,
+  );
+  await new Promise((resolve) => writer.close(resolve));
 });
 
 test('log writer (thread): first failure -> onFatal once, after the callbacks', async () => {

@@ -316,6 +316,13 @@ class MemoryFileHandle implements FileHandle {
     if (sizeBytes > this.#file.sizeBytes) this.#file.resize(sizeBytes);
   }
 
+  writeZeros(start: number, end: number): void {
+    const sizeBytes = this.#file.sizeBytes;
+    this.preallocate(end);
+    if (start < sizeBytes)
+      this.#file.write(new Uint8Array(Math.min(end, sizeBytes) - start), start);
+  }
+
   dataSync(): void {
     try {
       this.#files.countCall('sync', this.path);

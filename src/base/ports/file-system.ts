@@ -39,6 +39,11 @@ export interface FileHandle {
   truncate(sizeBytes: number): void;
   /** Makes the file at least `sizeBytes` long, zero-filled, with the disk blocks taken. */
   preallocate(sizeBytes: number): void;
+  /**
+   * Writes zeros from `start` to `end`. Slower than {@link preallocate}, but the sync of a later
+   * write to this range need not update the file's metadata.
+   */
+  writeZeros(start: number, end: number): void;
   /** fdatasync: content and length are on disk when it returns. */
   dataSync(): void;
   /** Syncs what was written before the call, while writes go on. Do not close the file meanwhile. */

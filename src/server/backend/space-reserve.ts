@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { tryFallocate } from '../platform/fallocate.ts';
 import { FILE_MODE } from '../platform/node-file-system.ts';
 
 const RESERVE_BYTES: number = 8 * 1024 * 1024;
@@ -26,6 +27,7 @@ export class SpaceReserve {
     try {
       this.#descriptor = fs.openSync(this.#path, 'w', FILE_MODE);
       fs.unlinkSync(this.#path);
+      if (tryFallocate(this.#descriptor, 0, RESERVE_BYTES)) return;
       // Zeros would take no space on a file system that compresses.
       fs.writeFileSync(this.#descriptor, randomBytes(RESERVE_BYTES));
     } catch {

@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
-import { requirePackage } from './installed-files.ts';
+import { libcFunction } from './libc.ts';
 
 const TRIM_INTERVAL_MS = 5000;
 const CHECK_INTERVAL_MS = 1000;
@@ -23,16 +23,6 @@ const QUIET_CHECKS_MAX = 30;
 const MALLOC_THRESHOLD_BYTES = 2 * 1024 * 1024;
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
-
-/** The part of Koffi's addon that is used here. */
-interface ForeignFunctions {
-  load(library: string): { func(declaration: string): ForeignFunction };
-}
-
-interface ForeignFunction {
-  (...args: number[]): number;
-  async(argument: number, done: () => void): void;
-}
 
 /**
  * Has V8 give back the 15 MiB that a start no longer needs, some seconds from now, as soon as the
@@ -82,16 +72,11 @@ async function collect(): Promise<void> {
 
 /** To be called once in the process. Returns false where glibc or the addon is missing. */
 export function trimMallocPeriodically(): boolean {
-  let trim: ForeignFunction;
-  try {
-    const libc = (requirePackage('koffi') as ForeignFunctions).load('libc.so.6');
-    trim = libc.func('int malloc_trim(size_t)');
-    const setOption = libc.func('int mallopt(int, int)');
-    for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
-      setOption(option, MALLOC_THRESHOLD_BYTES);
-  } catch {
-    return false;
-  }
+  const trim = libcFunction('int malloc_trim(size_t)');
+  const setOption = libcFunction('int mallopt(int, int)');
+  if (trim === undefined || setOption === undefined) return false;
+  for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
+    setOption(option, MALLOC_THRESHOLD_BYTES);
   // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
   const plan = (): void => void setTimeout(() => trim.async(0, plan), TRIM_INTERVAL_MS).unref();
   plan();

@@ -12,6 +12,7 @@ import {
   type OpenMode,
 } from '../../base/ports/file-system.ts';
 import { BlockFreeing } from './block-freeing.ts';
+import { tryFallocate } from './fallocate.ts';
 
 export const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
@@ -167,15 +168,18 @@ class NodeFileHandle implements FileHandle {
     });
   }
 
-  /**
-   * Grows the file by writing zeros, as Node has no fallocate. Unlike with a sparse file, a full
-   * disk shows here and not in the middle of a record, and later syncs find size and blocks
-   * unchanged.
-   */
   preallocate(sizeBytes: number): void {
     attempt('preallocate', this.path, () => {
-      for (let at = this.sizeBytes(); at < sizeBytes; at += ZEROS.length) {
-        this.#writeAll(ZEROS.subarray(0, Math.min(ZEROS.length, sizeBytes - at)), at);
+      const start = this.sizeBytes();
+      if (start >= sizeBytes || tryFallocate(this.#descriptor, start, sizeBytes)) return;
+      this.writeZeros(start, sizeBytes);
+    });
+  }
+
+  writeZeros(start: number, end: number): void {
+    attempt('preallocate', this.path, () => {
+      for (let at = start; at < end; at += ZEROS.length) {
+        this.#writeAll(ZEROS.subarray(0, Math.min(ZEROS.length, end - at)), at);
       }
     });
   }

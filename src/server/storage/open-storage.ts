@@ -143,12 +143,13 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     isEtcdsAlone = former !== undefined && found.consistentIndex === 0;
     const segments =
       options.segmentBytes === undefined ? {} : { segmentBytes: options.segmentBytes };
-    if (!walExists(files, walDirectory)) {
+    const needsWal = !walExists(files, walDirectory);
+    if (needsWal) {
       refuseWithoutLog({ folder: kvDirectory, meta: found }, former, walDirectory);
       const metadata = metadataOf(await options.identity());
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
-    const where = { ...segments, directory: walDirectory };
+    const where = { ...segments, directory: walDirectory, isJustCreated: needsWal };
     const snapshot = newestSnapshot(paths, ports, found.consistentIndex);
     const received = new ReceivedSnapshots(snapshotDirectory, files, ports.keptStates(kvDirectory));
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
@@ -338,7 +339,7 @@ interface ReadLog {
 }
 
 function readLog(
-  where: { directory: string; segmentBytes?: number },
+  where: { directory: string; segmentBytes?: number; isJustCreated: boolean },
   found: Database & { readonly snapshot: Snapshot | undefined; readonly meta: BackendMeta },
   { files, logger }: StoragePorts,
 ): ReadLog {

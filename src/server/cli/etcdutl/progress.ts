@@ -66,6 +66,7 @@ export class ProgressLine {
       },
       truncate: (sizeBytes) => file.truncate(sizeBytes),
       preallocate: (sizeBytes) => file.preallocate(sizeBytes),
+      writeZeros: (start, end) => file.writeZeros(start, end),
       dataSync: () => file.dataSync(),
       dataSyncAsync: () => file.dataSyncAsync(),
       close: () => file.close(),

@@ -8,6 +8,7 @@ import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts'
 import {
   Appender,
   asWalError,
+  isWalBarelyUsed,
   SEGMENT_BYTES,
   segmentPath,
   type WalBatch,
@@ -24,8 +25,6 @@ const FRAMES_BYTES = 512;
 const QUICK_MS = 1;
 /** Weight of the newest sync in that average. */
 const SYNC_SHARE = 1 / 8;
-/** Syncs of the thread that have to be seen before any is done here. */
-const SYNCS_SEEN_MIN = 8;
 /** A sync that has held up the main thread for so long is the last one for a while. */
 const STALL_MS = 10;
 const PAUSE_MS_MIN = 1000;
@@ -33,23 +32,22 @@ const PAUSE_MS_MAX = 60_000;
 /** A stall that comes later than this after the last pause begins with a short pause again. */
 const CALM_MS = 5000;
 
-/** Says whether the disk is quick enough to wait for, going by its last syncs. */
+/**
+ * Says whether the disk is quick enough to wait for, going by its last syncs. At first it is assumed
+ * to be, so that a starting member does not wait for the WAL thread to load.
+ */
 export class DiskPace {
   #averageMs = 0;
-  #seen = 0;
   #pausedUntilMs = -Infinity;
   #pauseMs = PAUSE_MS_MIN;
 
   isQuick(nowMs: number): boolean {
-    return (
-      this.#seen >= SYNCS_SEEN_MIN && this.#averageMs < QUICK_MS && nowMs >= this.#pausedUntilMs
-    );
+    return this.#averageMs < QUICK_MS && nowMs >= this.#pausedUntilMs;
   }
 
   /** Notes that a sync took `ms`, in whichever thread. */
   synced(ms: number): void {
     this.#averageMs += (ms - this.#averageMs) * SYNC_SHARE;
-    this.#seen++;
   }
 
   /** Notes that the main thread has waited for `ms` until `nowMs`. */
@@ -70,6 +68,8 @@ export interface InlineAppendsOptions {
   readonly files: FileSystem;
   readonly meters: WalMeters;
   readonly pace?: DiskPace;
+  /** Called when an append has made it time for the thread to prepare the second segment. */
+  readonly wakeThread: () => void;
 }
 
 export class InlineAppends {
@@ -103,6 +103,7 @@ export class InlineAppends {
 
   /** Appends a batch, which is on disk at return. Throws WalError; then the log is dead. */
   append(batch: WalBatch): void {
+    const wasBarelyUsed = isWalBarelyUsed(this.#tail, this.#segmentBytes);
     const startMs = performance.now();
     try {
       this.#appender.append(this.#opened(), [batch]);
@@ -112,6 +113,8 @@ export class InlineAppends {
     const nowMs = performance.now();
     this.#pace.waited(nowMs - startMs, nowMs);
     this.#secondsSeen = this.#options.meters.syncSeconds.sum;
+    if (wasBarelyUsed && !isWalBarelyUsed(this.#tail, this.#segmentBytes))
+      this.#options.wakeThread();
   }
 
   /** Takes note of what the thread's last syncs have taken. */

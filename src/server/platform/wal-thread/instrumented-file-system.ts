@@ -90,6 +90,7 @@ function delegateTo(file: FileHandle): FileHandle {
     write: (bytes, position) => file.write(bytes, position),
     truncate: (sizeBytes) => file.truncate(sizeBytes),
     preallocate: (sizeBytes) => file.preallocate(sizeBytes),
+    writeZeros: (start, end) => file.writeZeros(start, end),
     dataSync: () => file.dataSync(),
     dataSyncAsync: () => file.dataSyncAsync(),
     close: () => file.close(),

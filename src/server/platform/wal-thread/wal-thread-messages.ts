@@ -9,7 +9,7 @@ export interface WalThreadData {
   readonly segmentBytes?: number;
   /** Leaves out all syncs, see NodeFileSystemOptions. */
   readonly unsafeNoFsync?: boolean;
-  /** One Int32: how many commands were sent, modulo 2^32. The thread sleeps until it changes. */
+  /** One Int32: a counter that grows whenever there is work. The thread sleeps until it changes. */
   readonly sent: SharedArrayBuffer;
   /** The memory of the WalMeters, which the thread writes its measurements to. */
   readonly meters: SharedArrayBuffer;

@@ -46,7 +46,7 @@ export class WalThread implements LogWriter {
   readonly #onFatal: (error: WalError) => void;
   /** The callbacks of commands that are not done yet, in the order of the commands. */
   readonly #pending: LogDone[] = [];
-  /** How many commands were sent; shared with the thread, which sleeps until it changes. */
+  /** Shared with the thread, which sleeps until this counter changes. */
   readonly #sent = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   readonly #inline: InlineAppends;
   readonly #lock: WalLock | undefined;
@@ -77,6 +77,7 @@ export class WalThread implements LogWriter {
       }),
       meters,
       pace,
+      wakeThread: () => this.#wake(),
     });
     this.#logger = logger;
     this.#onFatal = onFatal;
@@ -161,6 +162,10 @@ export class WalThread implements LogWriter {
     }
     this.#pending.push(done);
     this.#worker.postMessage(command, given);
+    this.#wake();
+  }
+
+  #wake(): void {
     Atomics.add(this.#sent, 0, 1);
     Atomics.notify(this.#sent, 0);
   }

@@ -11,9 +11,9 @@ function paceAfter(syncsMs: readonly number[]): DiskPace {
 const QUICK = Array.from({ length: 8 }, () => 0.1);
 
 describe('the pace of a disk', () => {
-  it('nothing known of it -> not quick', () => {
-    assert.equal(paceAfter([]).isQuick(0), false);
-    assert.equal(paceAfter(QUICK.slice(1)).isQuick(0), false);
+  it('nothing known of it -> quick, until the first slow sync', () => {
+    assert.equal(paceAfter([]).isQuick(0), true);
+    assert.equal(paceAfter([8]).isQuick(0), false);
   });
 
   it('short syncs -> quick; long ones on average -> not', () => {

@@ -1,0 +1,29 @@
+/** Functions of the C library that Node lacks, called through Koffi's addon, which is optional. */
+import { requirePackage } from './installed-files.ts';
+
+/** The part of Koffi's addon that is used here. */
+interface Koffi {
+  load(library: string): { func(declaration: string): LibcFunction };
+}
+
+export interface LibcFunction {
+  (...args: number[]): number;
+  /** Calls the function in the thread pool. */
+  async(argument: number, done: () => void): void;
+}
+
+const functions = new Map<string, LibcFunction | undefined>();
+
+/** The function with this C declaration; undefined if it, the library or the addon is missing. */
+export function libcFunction(declaration: string): LibcFunction | undefined {
+  if (!functions.has(declaration)) functions.set(declaration, load(declaration));
+  return functions.get(declaration);
+}
+
+function load(declaration: string): LibcFunction | undefined {
+  try {
+    return (requirePackage('koffi') as Koffi).load('libc.so.6').func(declaration);
+  } catch {
+    return undefined;
+  }
+}
