@@ -3,22 +3,25 @@
 import type { MemberId } from '../base/ids.ts';
 import { ConfChange, ConfChangeType, type Entry, EntryType, HardState } from '../pb/index.ts';
 
-/** A founding member; `context` is what the state machine wants to know of it. */
-export interface Founder {
+/**
+ * An initial member, like etcd's `raft.Peer`. `context` is passed to the state machine in its
+ * ConfChange.
+ */
+export interface BootstrapPeer {
   readonly id: MemberId;
   readonly context: Uint8Array;
 }
 
 /**
- * One AddNode entry per founder, by ascending id, at indexes 1..n of term 1, all committed. All
- * founders write the same log, then start from it as after a restart, with an empty ConfState and
- * nothing applied: the cluster comes into being by applying it.
+ * Returns one AddNode entry per initial member, in ascending ID order, at indexes 1..n of term 1,
+ * all committed. Every initial member writes the same log, then starts from it as after a restart,
+ * with an empty ConfState and nothing applied. Applying these entries builds the configuration.
  */
-export function bootstrapLog(founders: readonly Founder[]): {
+export function bootstrapLog(peers: readonly BootstrapPeer[]): {
   entries: Entry[];
   hardState: HardState;
 } {
-  const ordered = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const ordered = [...peers].sort((a, b) => (a.id < b.id ? -1 : 1));
   const entries = ordered.map(({ id, context }, at): Entry => {
     const type = ConfChangeType.ConfChangeAddNode;
     const data = ConfChange.encode(ConfChange.create({ type, nodeId: id, context }));

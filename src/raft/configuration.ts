@@ -1,10 +1,10 @@
 /**
- * The members that take part: voters elect and commit, learners only receive (Raft §6 and thesis
- * §4.2.1). Immutable.
+ * The cluster configuration (immutable). Voters elect the leader and commit entries; learners only
+ * receive the log (Raft §6, thesis §4.2.1).
  *
- * A change of one member leads straight to the next configuration, for any two majorities overlap;
- * a larger one leads through a joint configuration, in which the voters before and after it both
- * decide. etcd servers make changes of the first kind only.
+ * A single-member change takes effect directly, because any old and new majority overlap. A larger
+ * change goes through a joint configuration, which needs a majority of both the old and the new
+ * voters. etcd servers make only single-member changes.
  */
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { MemberId } from '../base/ids.ts';
@@ -23,18 +23,15 @@ import { RaftError } from './errors.ts';
 export interface Configuration {
   readonly voters: ReadonlySet<MemberId>;
   readonly learners: ReadonlySet<MemberId>;
-  /** The voters before a joint change, which decide too until it is left; else empty. */
+  /** In a joint configuration, the old voters, whose majority is also required. Otherwise empty. */
   readonly votersOutgoing: ReadonlySet<MemberId>;
   /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: ReadonlySet<MemberId>;
-  /** Whether the leader leaves the joint configuration by itself. */
+  /** Whether the leader leaves the joint configuration automatically. */
   readonly autoLeave: boolean;
 }
 
-/**
- * The configuration that `state` describes. Throws RAFT_CONF_UNSUPPORTED when it contradicts
- * itself.
- */
+/** Converts a ConfState. Throws RAFT_CONF_UNSUPPORTED if it is inconsistent. */
 export function configurationOf(state: ConfState): Configuration {
   const configuration = {
     voters: new Set(state.voters),
@@ -77,21 +74,21 @@ export function isVoter({ voters, votersOutgoing }: Configuration, id: MemberId)
   return voters.has(id) || votersOutgoing.has(id);
 }
 
-/** Everyone who gets the log. */
+/** All members that receive the log: voters, outgoing voters and learners. */
 export function membersOf(configuration: Configuration): Set<MemberId> {
   const { voters, votersOutgoing, learners } = configuration;
   return new Set([...voters, ...votersOutgoing, ...learners]);
 }
 
-/** Everyone whose vote is asked for. */
+/** All voters, including the outgoing ones. */
 export function votersOf({ voters, votersOutgoing }: Configuration): ReadonlySet<MemberId> {
   return votersOutgoing.size === 0 ? voters : new Set([...voters, ...votersOutgoing]);
 }
 
 /**
- * The configuration after `change`. Node id 0 changes nothing: a change that was refused after
- * its entry was committed is applied in that form. Throws RAFT_CONF_UNSUPPORTED for a change that
- * is not possible in this configuration, or of a type that is not known.
+ * Returns the configuration after `change`. Node ID 0 is a no-op: a change that was rejected after
+ * its entry was committed is applied in that form. Throws RAFT_CONF_UNSUPPORTED if the change is
+ * invalid in this configuration, or has an unknown type.
  */
 export function withChange(
   configuration: Configuration,
@@ -116,7 +113,7 @@ function withSingleChange(configuration: Configuration, change: ConfChangeSingle
   if (change.nodeId === 0n) return configuration;
   if (isJoint(configuration))
     throw unsupported('cannot change membership while in a joint configuration');
-  return changed(configuration, [change]);
+  return withChanges(configuration, [change]);
 }
 
 function enterJoint(
@@ -128,7 +125,7 @@ function enterJoint(
     throw unsupported('cannot enter a joint configuration without voters');
   const autoLeave = transition !== ConfChangeTransition.ConfChangeTransitionJointExplicit;
   const joint = { ...configuration, votersOutgoing: configuration.voters, autoLeave };
-  return changed(joint, changes);
+  return withChanges(joint, changes);
 }
 
 function leaveJoint(configuration: Configuration): Configuration {
@@ -142,7 +139,7 @@ function leaveJoint(configuration: Configuration): Configuration {
   };
 }
 
-function changed(
+function withChanges(
   configuration: Configuration,
   changes: readonly ConfChangeSingle[],
 ): Configuration {
@@ -159,7 +156,7 @@ function changed(
         break;
       case ConfChangeType.ConfChangeAddLearnerNode:
         voters.delete(id);
-        // As an outgoing voter it still votes, and nobody is voter and learner at once.
+        // An outgoing voter still votes, and a member cannot be both a voter and a learner.
         if (configuration.votersOutgoing.has(id)) learnersNext.add(id);
         else learners.add(id);
         break;
@@ -182,8 +179,8 @@ function unsupported(message: string): RaftError {
 }
 
 /**
- * The change that an entry of one of the two ConfChange types holds; etcd servers write the first.
- * Throws WireError for other bytes, which no leader appends.
+ * Decodes a ConfChange or ConfChangeV2 entry; etcd servers write only the former. Throws WireError
+ * for invalid data, which a leader never appends.
  */
 export function confChangeOf({
   data = EMPTY_BYTES,

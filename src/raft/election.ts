@@ -1,6 +1,6 @@
 /**
- * Terms, votes and changes of role: who leads, and for how long (Raft §5.1, §5.2, §5.4.1;
- * pre-votes: thesis §9.6; CheckQuorum: §6.2).
+ * Leader election: terms, votes and role transitions (Raft §5.1, §5.2, §5.4.1; PreVote: thesis
+ * §9.6; CheckQuorum: thesis §6.2).
  */
 
 import { assert } from '../base/assert.ts';
@@ -17,32 +17,36 @@ import type { RaftState } from './raft-state.ts';
 import { ReadOnlyQueue } from './read-only-queue.ts';
 import { type CandidateRole, type LeaderRole, NO_MEMBER, type PreCandidateRole } from './role.ts';
 
-/** Context of a vote request whose sender was told by the leader to stand. */
+/** Context of a vote request that results from a leadership transfer. */
 const CAMPAIGN_TRANSFER: Uint8Array = utf8Bytes('CampaignTransfer');
 
-/** Follows `leader`, or nobody yet, in `term`; the vote of the current term stays. */
+/**
+ * Becomes a follower in `term`; `leader` may be NO_MEMBER. The vote is kept if the term is
+ * unchanged.
+ */
 export function becomeFollower(state: RaftState, term: Term, leader: MemberId): void {
   assert(term >= state.term, 'terms never go back');
-  const isNews = term > state.term || state.role.name !== 'follower';
+  const isTransition = term > state.term || state.role.name !== 'follower';
   if (term > state.term) {
     state.term = term;
     state.vote = NO_MEMBER;
   }
-  // A follower that only learns of a newer term keeps its clock: a candidate that cannot win would
-  // else hold back, time and again, the one that can (§5.2 resets it for leaders and granted
-  // votes).
-  if (state.role.name !== 'follower' || leader !== NO_MEMBER) state.drawElectionTimeout();
+  // A follower that only sees a higher term keeps its election timer. Otherwise a candidate that
+  // cannot win could repeatedly delay one that can (§5.2 resets the timer only for messages from
+  // the leader and for granted votes).
+  if (state.role.name !== 'follower' || leader !== NO_MEMBER)
+    state.resetRandomizedElectionTimeout();
   state.role = { name: 'follower', leader };
-  if (isNews) tell(state, 'became follower');
+  if (isTransition) logTransition(state, 'became follower');
 }
 
-/** Logs what this member is now, in the words of etcd, which rules search for. */
-function tell(state: RaftState, what: string): void {
+/** Logs a role transition in etcd's exact wording, which log alerting rules match. */
+function logTransition(state: RaftState, what: string): void {
   state.ports.logger?.info(`${state.id.toString(16)} ${what} at term ${state.term}`);
 }
 
 /**
- * One tick of time: a follower that hears of no leader stands for election, a leader sends
+ * Advances the logical clock: a non-leader campaigns after its election timeout, and a leader sends
  * heartbeats.
  */
 export function tick(state: RaftState): void {
@@ -54,13 +58,15 @@ export function tick(state: RaftState): void {
   if (state.electionElapsedTicks >= state.electionTimeoutTicks) campaign(state);
 }
 
-/** Sends heartbeats in time, and makes sure that the leader still leads. */
+/**
+ * Sends heartbeats when they are due, and checks once per election timeout whether to step down.
+ */
 function tickLeader(state: RaftState, leader: LeaderRole): void {
   state.electionElapsedTicks += 1;
   state.heartbeatElapsedTicks += 1;
   if (state.electionElapsedTicks >= state.options.electionTicks) {
     state.electionElapsedTicks = 0;
-    if (!mayLeadOn(state, leader)) {
+    if (!checkLeadership(state, leader)) {
       const why = state.isVoter ? 'quorum is not active' : 'it is no longer a voting member';
       state.ports.logger?.warn(`${state.id.toString(16)} stepped down to follower since ${why}`);
       becomeFollower(state, state.term, NO_MEMBER);
@@ -75,11 +81,12 @@ function tickLeader(state: RaftState, leader: LeaderRole): void {
 }
 
 /**
- * Whether the leader may lead for another election timeout. One that is no voter any more had until
- * now to tell the others so; one that heard of no quorum since the last check may have been
- * replaced (CheckQuorum, thesis §6.2).
+ * Whether the leader may continue for another election timeout. A leader that was removed or
+ * demoted steps down here, having had time to announce that the change is committed. So does a
+ * leader without an active quorum since the last check, since it may have been replaced
+ * (CheckQuorum, thesis §6.2). Resets the followers' `isActive` flags.
  */
-function mayLeadOn(state: RaftState, leader: LeaderRole): boolean {
+function checkLeadership(state: RaftState, leader: LeaderRole): boolean {
   if (!state.isVoter) return false;
   if (!state.options.checkQuorum) return true;
   const active = new Set<MemberId>();
@@ -91,33 +98,33 @@ function mayLeadOn(state: RaftState, leader: LeaderRole): boolean {
 }
 
 /**
- * Starts an election, by a pre-vote if that is what the options say, unless this member leads or
- * may not stand. Returns whether it did.
+ * Starts an election, with a pre-vote first if PreVote is enabled. Returns false, and does nothing,
+ * if this member is not {@link promotable}.
  */
 export function campaign(state: RaftState): boolean {
-  if (!mayStand(state)) return false;
-  tell(state, 'is starting a new election');
+  if (!promotable(state)) return false;
+  logTransition(state, 'is starting a new election');
   if (state.options.preVote) startPreVote(state);
   else startElection(state, undefined);
   return true;
 }
 
 /**
- * Stands at once, as the leader has asked: no pre-vote, for the leader's own word says that this
- * is no disturbance, and others vote although they know of a leader (thesis §3.10).
+ * Handles MsgTimeoutNow: campaigns immediately for a leadership transfer. It skips the pre-vote,
+ * and its vote requests override the voters' leader lease (thesis §3.10).
  */
 export function handleTimeoutNow(state: RaftState): void {
-  if (!mayStand(state)) return;
-  tell(state, 'is starting a new election');
+  if (!promotable(state)) return;
+  logTransition(state, 'is starting a new election');
   startElection(state, CAMPAIGN_TRANSFER);
 }
 
 /**
- * Whether this member may campaign. It must be a voter of its configuration. It must have applied
- * every committed configuration change, or it would count votes against an outdated quorum, and
- * must not be installing a snapshot.
+ * Whether this member may campaign. It must be a voter, not already the leader, and not installing
+ * a snapshot. It must also have applied every committed configuration change, or it would count
+ * votes against an outdated quorum.
  */
-function mayStand(state: RaftState): boolean {
+function promotable(state: RaftState): boolean {
   if (state.role.name === 'leader' || !state.isVoter) return false;
   return !state.log.isInstalling && !state.log.hasUnappliedConfChange;
 }
@@ -129,21 +136,21 @@ function startPreVote(state: RaftState): void {
     return;
   }
   state.role = { name: 'pre-candidate', votes };
-  state.drawElectionTimeout();
-  tell(state, 'became pre-candidate');
-  askForVotes(state, { type: MessageType.MsgPreVote, term: state.term + 1 });
+  state.resetRandomizedElectionTimeout();
+  logTransition(state, 'became pre-candidate');
+  requestVotes(state, { type: MessageType.MsgPreVote, term: state.term + 1 });
 }
 
 function startElection(state: RaftState, context: Uint8Array | undefined): void {
   state.term += 1;
   state.vote = state.id;
   state.role = { name: 'candidate', votes: new Map() };
-  state.drawElectionTimeout();
-  tell(state, 'became candidate');
-  askForVotes(state, { type: MessageType.MsgVote, term: state.term, context });
+  state.resetRandomizedElectionTimeout();
+  logTransition(state, 'became candidate');
+  requestVotes(state, { type: MessageType.MsgVote, term: state.term, context });
 }
 
-function askForVotes(
+function requestVotes(
   state: RaftState,
   request: Pick<Message, 'type' | 'term'> & Partial<Message>,
 ): void {
@@ -153,7 +160,7 @@ function askForVotes(
   }
 }
 
-/** A candidate's own vote counts like any other: once it is on disk. */
+/** Counts a candidate's vote for itself, once that vote is persisted. */
 export function countOwnVote(state: RaftState, candidate: CandidateRole): void {
   if (state.durable.term === state.term) countVote(state, candidate, state.id, true);
 }
@@ -161,9 +168,9 @@ export function countOwnVote(state: RaftState, candidate: CandidateRole): void {
 export function handleVoteResponse(
   state: RaftState,
   candidate: CandidateRole,
-  answer: Message,
+  response: Message,
 ): void {
-  countVote(state, candidate, answer.from, !answer.reject);
+  countVote(state, candidate, response.from, !response.reject);
 }
 
 function countVote(
@@ -186,15 +193,15 @@ function countVote(
 }
 
 /**
- * Counts an answer to a pre-vote. A grant names the term it was asked for, a refusal the one that
- * its sender is in.
+ * Counts a pre-vote response. A grant carries the requested term, a rejection its sender's current
+ * term.
  */
 export function handlePreVoteResponse(
   state: RaftState,
   candidate: PreCandidateRole,
-  answer: Message,
+  response: Message,
 ): void {
-  const { from, reject, term } = answer;
+  const { from, reject, term } = response;
   if (term !== (reject ? state.term : state.term + 1)) return;
   if (!candidate.votes.has(from)) candidate.votes.set(from, !reject);
   switch (voteResult(state.configuration, candidate.votes)) {
@@ -215,14 +222,14 @@ function becomeLeader(state: RaftState): void {
   for (const member of membersOf(configuration)) {
     progress.set(member, new Progress({ match: 0, next: lastIndex + 1 }, state.inflightLimits));
   }
-  progress.get(id)?.accepted(log.persisted);
+  progress.get(id)?.maybeUpdate(log.persisted);
   const leader: LeaderRole = {
     name: 'leader',
     progress,
     termStart: lastIndex + 1,
-    // An earlier leader's change may be anywhere in the log.
+    // Conservatively assume that the log contains an unapplied change of an earlier leader.
     pendingConfChange: lastIndex,
-    waitingChanges: [],
+    queuedConfChanges: [],
     transferee: NO_MEMBER,
     reads: new ReadOnlyQueue(id),
     earlyReads: [],
@@ -230,34 +237,40 @@ function becomeLeader(state: RaftState): void {
   state.role = leader;
   state.electionElapsedTicks = 0;
   state.heartbeatElapsedTicks = 0;
-  tell(state, 'became leader');
-  // An empty entry, so that there is one of this term to commit by counting (§5.4.2, §8).
+  logTransition(state, 'became leader');
+  // Append a no-op entry: only an entry of this term can be committed by counting replicas (§5.4.2,
+  // §8).
   log.push({ type: EntryType.EntryNormal, term, index: lastIndex + 1, data: undefined });
   broadcastAppend(state, leader);
 }
 
 /**
- * Whether a request of a newer term must be ignored, for a leader is alive and has not asked for
- * it: members that were removed, or cut off for a while, cannot depose it (thesis §4.2.3).
+ * Whether the leader lease holds: CheckQuorum is on, and a leader was active within the minimum
+ * election timeout. Vote requests with a higher term are then ignored, so that removed or
+ * partitioned members cannot disrupt the leader (thesis §4.2.3).
  */
-export function isDisturbance(state: RaftState, request: Message): boolean {
-  if (!state.options.checkQuorum || !state.isLeaderAlive) return false;
-  return request.context === undefined || !equalBytes(request.context, CAMPAIGN_TRANSFER);
+export function inLease(state: RaftState): boolean {
+  return state.options.checkQuorum && state.isLeaderAlive;
+}
+
+/** Whether a vote request results from a leadership transfer, which overrides the lease. */
+export function isTransferVote(request: Message): boolean {
+  return request.context !== undefined && equalBytes(request.context, CAMPAIGN_TRANSFER);
 }
 
 /**
- * Answers a request for a vote: one vote per term, first come, first served, for a log that has all
- * this one has (§5.4.1). Pre-votes are not kept: any number of members may hear that they would be
- * elected.
+ * Responds to a vote or pre-vote request. A member grants one vote per term, first come, first
+ * served, and only to a candidate whose log is at least as up-to-date as its own (§5.4.1).
+ * Pre-votes are not recorded, so several candidates may get one.
  */
 export function handleVoteRequest(state: RaftState, request: Message): void {
   const { from: to, index, logTerm, term } = request;
   const isPreVote = request.type === MessageType.MsgPreVote;
-  const isFree =
+  const canVote =
     state.vote === to ||
     (state.vote === NO_MEMBER && state.leader === NO_MEMBER) ||
     (isPreVote && term > state.term);
-  const isGranted = isFree && state.log.isCoveredBy({ index, term: logTerm });
+  const isGranted = canVote && state.log.isUpToDate({ index, term: logTerm });
   if (isGranted && !isPreVote) {
     state.vote = to;
     state.electionElapsedTicks = 0;

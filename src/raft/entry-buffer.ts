@@ -1,23 +1,24 @@
 /**
- * The entries a member keeps in memory: one contiguous run after a base.
+ * The in-memory entries of the raft log: a contiguous range after `base`.
  *
- * The base is the last entry before the run (0, 0 for an empty history): its term is still known,
- * its content is in a snapshot. Entries are shared, never copied and never changed.
+ * `base` is the last compacted entry ({0, 0} if there is none), like the dummy entry of etcd's
+ * MemoryStorage: only its index and term are known. Entries are shared, and are never copied or
+ * modified.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
 import type { Entry } from '../pb/index.ts';
 
-/** Names one entry: no two entries of a cluster share term and index (Raft §5.3, log matching). */
+/** Identifies an entry: index and term are unique in a cluster (Raft §5.3, Log Matching). */
 export interface EntryId {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** Bytes that an entry takes beside its data, in memory and (at most) on the wire. */
+/** Size of an entry excluding its data: an estimate for memory, an upper bound on the wire. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
-/** Size of an entry as all limits in bytes of this module count it. */
+/** Size of an entry, as used by all byte limits of this module. */
 export function entryBytes(entry: Entry): number {
   return ENTRY_OVERHEAD_BYTES + (entry.data?.length ?? 0);
 }
@@ -49,7 +50,7 @@ export class EntryBuffer {
     return this.#entries.at(-1)?.term ?? this.#base.term;
   }
 
-  /** Sum of {@link entryBytes} over the run. */
+  /** Sum of {@link entryBytes} over all entries. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -64,7 +65,7 @@ export class EntryBuffer {
     return this.#entries[index - this.#base.index - 1];
   }
 
-  /** Adds one entry at the end; the buffer owns it from now on. */
+  /** Appends one entry, and takes ownership of it. */
   push(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, 'entries follow one another without a gap');
     assert(entry.term >= this.lastTerm, 'terms never go back along the log');
@@ -72,7 +73,7 @@ export class EntryBuffer {
     this.#bytes += entryBytes(entry);
   }
 
-  /** Drops the entries from `index` on and returns how many bytes they took. */
+  /** Removes the entries from `index` on, and returns their total size. */
   truncateFrom(index: LogIndex): number {
     assert(index > this.#base.index, 'only entries of the run can be cut off');
     const dropped = totalBytes(this.#entries.splice(index - this.#base.index - 1));
@@ -80,7 +81,7 @@ export class EntryBuffer {
     return dropped;
   }
 
-  /** Makes `index` the new base, dropping it and all before it. */
+  /** Makes `index` the new base, and discards the entries up to and including it. */
   compactTo(index: LogIndex): void {
     const term = this.term(index);
     assert(term !== undefined, 'the new base is an entry of the run');
@@ -90,7 +91,7 @@ export class EntryBuffer {
     this.#base = { index, term };
   }
 
-  /** Entries [from, to), all inside the run, in an array that the caller owns. */
+  /** Entries [from, to), which must all be present, in a new array. */
   slice(from: LogIndex, to: LogIndex): Entry[] {
     assert(from > this.#base.index, 'the slice starts inside the run');
     assert(to <= this.lastIndex + 1, 'the slice ends inside the run');
@@ -98,8 +99,8 @@ export class EntryBuffer {
   }
 
   /**
-   * The end (exclusive) of the longest slice from `from` that ends by `to` and takes at most
-   * `bytesMax`; a first entry that alone takes more is let through, or it could never move.
+   * The exclusive end of the longest prefix of [from, to) that fits in `bytesMax`. The first entry
+   * is always included, so that an oversized entry does not block progress.
    */
   sliceEnd(from: LogIndex, to: LogIndex, bytesMax: number): LogIndex {
     let bytes = 0;
@@ -110,8 +111,11 @@ export class EntryBuffer {
     return to;
   }
 
-  /** The first index after which at most `bytesMax` remain: the base, or one of the entries. */
-  tailBase(bytesMax: number): LogIndex {
+  /**
+   * The lowest index to compact to so that at most `bytesMax` remain; `base.index` if all entries
+   * fit.
+   */
+  compactIndexToFit(bytesMax: number): LogIndex {
     if (this.#bytes <= bytesMax) return this.#base.index;
     let index = this.lastIndex;
     for (let bytes = 0; index > this.#base.index; index--) {

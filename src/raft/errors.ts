@@ -1,10 +1,10 @@
 import { CodedError } from '../base/coded-error.ts';
 
 /**
- * - `RAFT_BOOT_INVALID`: the recovered log, HardState and applied index contradict one another.
- * - `RAFT_CONF_UNSUPPORTED`: a ConfState or a committed change is of a kind not known here.
- * - `RAFT_DIVERGED`: a peer disagrees about what is already committed, or leads in our own term.
- * - `RAFT_LOG_LOST`: the leader counts on entries that this member acknowledged and lacks now.
+ * - `RAFT_BOOT_INVALID`: the recovered log, HardState and applied index are inconsistent.
+ * - `RAFT_CONF_UNSUPPORTED`: a ConfState or a committed change is invalid or of an unknown type.
+ * - `RAFT_DIVERGED`: a peer contradicts a committed entry, or a term has two leaders.
+ * - `RAFT_LOG_LOST`: this member no longer has entries that it acknowledged to the leader.
  */
 export type RaftErrorCode =
   | 'RAFT_BOOT_INVALID'
@@ -13,8 +13,8 @@ export type RaftErrorCode =
   | 'RAFT_LOG_LOST';
 
 /**
- * Thrown when disk or peers hold a state that consensus cannot have produced. The member must
- * stop: going on could lose or fork committed entries.
+ * Thrown when the disk or a peer has a state that correct Raft cannot produce. The member must
+ * stop, because continuing could lose or fork committed entries.
  */
 export class RaftError extends CodedError<RaftErrorCode> {
   override readonly name = 'RaftError';

@@ -1,4 +1,4 @@
-/** Heartbeats: the leader's rounds and both sides' answers (Raft §5.2; thesis §6.4 for reads). */
+/** Sending and handling heartbeats (Raft §5.2; thesis §6.4 for reads). */
 import { type Message, MessageType } from '../pb/index.ts';
 import { RaftError } from './errors.ts';
 import type { RaftState } from './raft-state.ts';
@@ -14,13 +14,13 @@ export function broadcastHeartbeat(state: RaftState, leader: LeaderRole): void {
     if (to === state.id) continue;
     const commit = Math.min(progress.match, state.log.commit);
     state.send({ type: MessageType.MsgHeartbeat, to, commit, context });
-    progress.commitSent(commit);
+    progress.sentCommit(commit);
   }
 }
 
 /**
- * Takes over the leader's commit index and answers. Throws RAFT_LOG_LOST when the leader knows
- * entries here that this member lacks.
+ * Advances the commit index and responds. Throws RAFT_LOG_LOST if the leader's commit index for
+ * this member is beyond its log, which means that acknowledged entries were lost.
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (message.commit > state.log.lastIndex) {

@@ -1,4 +1,4 @@
-export { bootstrapLog, type Founder } from './bootstrap.ts';
+export { type BootstrapPeer, bootstrapLog } from './bootstrap.ts';
 export {
   type Configuration,
   confChangeOf,

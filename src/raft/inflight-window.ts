@@ -1,18 +1,18 @@
 /**
- * The appends to one member that are under way. Their number and their bytes are bounded, so that
- * neither a slow member nor a lost connection piles them up.
+ * The in-flight appends to one follower, like etcd's `Inflights`. Their count and total size are
+ * bounded, so that a slow follower or a lost connection cannot make them accumulate.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/ids.ts';
 
 export interface InflightLimits {
-  /** Most appends under way at once. */
+  /** Maximum number of in-flight appends. */
   readonly messagesMax: number;
-  /** Most bytes of their entries; the append that reaches the bound still goes. */
+  /** Maximum total size of their entries. The append that crosses the limit is still sent. */
   readonly bytesMax: number;
 }
 
-/** A ring of the appends in the order they were sent. */
+/** A ring buffer of the appends, in the order they were sent. */
 export class InflightWindow {
   readonly #limits: InflightLimits;
   /** Last index of each append. */
@@ -34,7 +34,7 @@ export class InflightWindow {
     return this.#count >= this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
   }
 
-  /** Notes an append of `bytes` that ends with `lastIndex`. */
+  /** Records an append of `bytes` whose last entry is `lastIndex`. */
   add(lastIndex: LogIndex, bytes: number): void {
     assert(!this.isFull, 'nothing is sent beyond the window');
     if (this.#indexes.length === 0) {
@@ -48,7 +48,7 @@ export class InflightWindow {
     this.#bytes += bytes;
   }
 
-  /** Takes out the appends that end at or before `index`: the member has answered them. */
+  /** Frees the appends that end at or before `index`, which the follower has acknowledged. */
   freeTo(index: LogIndex): void {
     while (this.#count > 0 && (this.#indexes[this.#start] as number) <= index) {
       this.#bytes -= this.#sizes[this.#start] as number;

@@ -1,4 +1,4 @@
-/** Applying a committed change of the configuration (Raft §6). */
+/** Applying a committed configuration change (Raft §6). */
 
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -13,20 +13,20 @@ import { advanceCommit } from './replication.ts';
 import { type LeaderRole, NO_MEMBER } from './role.ts';
 
 /**
- * Puts the configuration after `change` in force. A leader that is no voter any more leads on for a
- * while, without counting itself, so that the others learn that the change is committed ({@link
- * tick} ends that).
+ * Applies `change` to the configuration. A leader that is no longer a voter keeps leading, without
+ * counting itself, so that the others learn that the change is committed. It steps down in {@link
+ * tick}.
  */
 export function applyConfChange(state: RaftState, change: ConfChange | ConfChangeV2): void {
   const configuration = withChange(state.configuration, change);
-  const isEmptied = state.configuration.voters.size > 0 && configuration.voters.size === 0;
-  assert(!isEmptied, 'no change that removes the last voter is ever proposed');
+  const removesLastVoter = state.configuration.voters.size > 0 && configuration.voters.size === 0;
+  assert(!removesLastVoter, 'no change that removes the last voter is ever proposed');
   state.configuration = configuration;
   const { role } = state;
   if (role.name !== 'leader') return;
   trackMembers(state, role);
   if (!isVoter(configuration, role.transferee)) role.transferee = NO_MEMBER;
-  // Fewer voters may make a majority of what was too few before; a newcomer needs the log.
+  // A smaller quorum may commit entries and confirm reads now, and a new member needs the log.
   const hasCommitted = advanceCommit(state, role);
   releaseConfirmedReads(state, role);
   if (hasCommitted) broadcastAppend(state, role);
@@ -37,20 +37,22 @@ export function applyConfChange(state: RaftState, change: ConfChange | ConfChang
 
 function trackMembers(state: RaftState, leader: LeaderRole): void {
   const members = membersOf(state.configuration);
-  // The last entry is sent to a newcomer at once, and shows how far its log goes.
+  // Probe a new member with the last entry at once, to find out where its log ends.
   const next = Math.max(state.log.lastIndex, 1);
   for (const id of members) {
     if (leader.progress.has(id)) continue;
     const progress = new Progress({ match: 0, next }, state.inflightLimits);
-    // It counts as active until the next check: time to be heard from for the first time.
+    // Treat it as active until the next CheckQuorum, so that it has time to respond.
     progress.isActive = true;
     leader.progress.set(id, progress);
   }
   for (const id of leader.progress.keys()) if (!members.has(id)) leader.progress.delete(id);
 }
 
-/** Leaves a joint configuration that asks for it, once the change that led there is applied. */
-export function leaveJointIfDue(state: RaftState, applied: LogIndex): void {
+/**
+ * Proposes leaving an `autoLeave` joint configuration, once the change that entered it is applied.
+ */
+export function maybeLeaveJoint(state: RaftState, applied: LogIndex): void {
   const { log, role, term } = state;
   if (!state.configuration.autoLeave || role.name !== 'leader') return;
   if (applied < role.pendingConfChange) return;

@@ -5,39 +5,48 @@ import type { SnapshotMetadata } from '../pb/index.ts';
 
 export interface RaftOptions {
   readonly id: MemberId;
-  /** A follower that hears of no leader for [n, 2n) ticks, randomized each time, campaigns. */
+  /** A follower campaigns after a random timeout of [n, 2n) ticks without contact from a leader. */
   readonly electionTicks: number;
-  /** A leader sends heartbeats every so many ticks; less than `electionTicks`. */
+  /** Ticks between a leader's heartbeats; less than `electionTicks`. */
   readonly heartbeatTicks: number;
-  /** Whether a member asks if it could win before it disturbs a term (thesis §9.6). */
+  /** PreVote: a member checks that it could win before it increments its term (thesis §9.6). */
   readonly preVote: boolean;
   /**
-   * Whether a leader steps down that has heard of no majority for `electionTicks`, and members
-   * that have heard of a leader in that time refuse to vote (thesis §6.2, §4.2.3).
+   * CheckQuorum: a leader steps down if no quorum was active for `electionTicks`, and members
+   * ignore vote requests for that long after contact from a leader (thesis §6.2, §4.2.3).
    */
   readonly checkQuorum: boolean;
-  /** Bytes of the entries in one append message; a single larger entry still goes, alone. */
+  /**
+   * Maximum size of the entries in one append (etcd's MaxSizePerMsg). A larger entry is sent alone.
+   */
   readonly appendBytesMax: number;
-  /** Unanswered appends to one member; at the bound the next waits for an answer. */
+  /**
+   * Maximum in-flight appends per follower (etcd's MaxInflightMsgs). Further ones wait for a
+   * response.
+   */
   readonly inflightMessagesMax: number;
   /**
-   * Bytes of the entries in the unanswered appends to one member; one append may pass the bound.
+   * Maximum size of the in-flight entries per follower (etcd's MaxInflightBytes). The last append
+   * may exceed it.
    */
   readonly inflightBytesMax: number;
-  /** Bytes of the committed entries in one Ready; the rest waits for the next one. */
+  /** Maximum size of the committed entries in one Ready. The rest comes in the next one. */
   readonly readyBytesMax: number;
   /**
-   * Bytes of entries appended and not yet applied; at the bound proposals are dropped as
+   * Maximum size of the appended but unapplied entries. Further proposals are dropped as
    * `log-full`.
    */
   readonly unappliedBytesMax: number;
   /**
-   * Whether a leader may keep a new commit index to itself until the next append takes it along: half
-   * of the messages of a cluster that gets one write at a time would carry nothing else. Members that
-   * wait for it get it at once; the caller notifies the others ({@link Raft.broadcastCommit}).
+   * Whether a leader may defer a new commit index, and piggyback it on the next append. With one
+   * write at a time, commit-only messages would otherwise be half of all messages. Followers that
+   * are waiting for the commit get it at once; for the others, the caller must eventually call
+   * {@link Raft.broadcastCommit}.
    */
   readonly defersCommit: boolean;
-  /** Linearizable reads waiting on the leader; further ones are dropped as `too-many-reads`. */
+  /**
+   * Maximum pending ReadIndex requests on the leader. Further ones are dropped as `too-many-reads`.
+   */
   readonly pendingReadsMax: number;
 }
 
@@ -59,17 +68,18 @@ export const RAFT_DEFAULTS: Omit<RaftOptions, 'id'> = {
 /** Source of the snapshots for members that lack compacted entries. */
 export interface SnapshotSource {
   /**
-   * Index, term and ConfState of the state that would be sent now, undefined while there is none.
-   * The newer the better: it is applied here, the log must hold every entry after it, and it must
-   * know the member it goes to, or it is of no use. What is sent in the end may be newer still.
+   * Index, term and ConfState of the snapshot that would be sent now; undefined if there is none.
+   * It should be as recent as possible: it is usable only if the log contains every entry after it
+   * and its ConfState includes the receiver. Its index must be applied on this member. The snapshot
+   * that is eventually sent may be newer.
    */
   newest(): SnapshotMetadata | undefined;
 }
 
 export interface RaftPorts {
-  /** Draws election timeouts; a stream of this member's own. */
+  /** Randomizes election timeouts. Each member needs its own stream. */
   readonly random: Random;
-  /** Without one, members that lack compacted entries get heartbeats only. */
+  /** If absent, followers that need compacted entries get only heartbeats. */
   readonly snapshots?: SnapshotSource;
   readonly logger?: Logger;
 }

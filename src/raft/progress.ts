@@ -1,13 +1,11 @@
 /**
- * A leader's knowledge of the log of one member (Raft §5.3: matchIndex and nextIndex), and how much
- * it may send to it.
+ * The leader's view of one follower's log (Raft §5.3: matchIndex and nextIndex), and its flow
+ * control state, like etcd's `tracker.Progress`.
  *
- * - `probe`: the point where the logs meet is not known yet; one append with entries is under way
- *   at a time.
- * - `replicate`: it is known; `next` runs ahead of the answers so that appends are pipelined, as
- *   far as the window goes.
- * - `snapshot`: what the member lacks was compacted away; nothing is sent until the snapshot that
- *   is on its way has arrived or is lost.
+ * - `probe`: the last matching index is unknown. At most one non-empty append is in flight.
+ * - `replicate`: appends are pipelined. `next` advances optimistically, up to the in-flight window.
+ * - `snapshot`: the follower needs compacted entries. No append is sent until the pending snapshot
+ *   has been delivered or has failed.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/ids.ts';
@@ -16,25 +14,30 @@ import { type InflightLimits, InflightWindow } from './inflight-window.ts';
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export class Progress {
-  /** Whether the member was heard from since the leader last asked (CheckQuorum). */
+  /** Whether the follower has responded since the last CheckQuorum (etcd's RecentActive). */
   isActive = false;
   #state: ProgressState = 'probe';
   #match: LogIndex;
   #next: LogIndex;
   /**
-   * In `probe`, entries are under way and neither answered nor known to be lost; in `replicate`,
-   * the window is full and has been since the member last gave a sign of life.
+   * Like etcd's MsgAppFlowPaused. In `probe`: a non-empty append is in flight. In `replicate`: the
+   * window is full. A response from the follower clears it.
    */
-  #isWaiting = false;
+  #isFlowPaused = false;
   readonly #window: InflightWindow;
   /** In `snapshot`: index of the last entry that the snapshot covers. */
   #snapshotIndex: LogIndex = 0;
-  /** The highest commit index that the member was told, as far as the messages arrived. */
-  #commitSent: LogIndex = 0;
-  /** The last entry of this leader's log that came from the member, which waits for its commit. */
+  /** The highest commit index sent to the follower. Lowered when appends may have been lost. */
+  #sentCommit: LogIndex = 0;
+  /**
+   * Index of the last entry that the follower forwarded as a proposal, and so is waiting to see
+   * committed.
+   */
   #proposedIndex: LogIndex = 0;
 
-  /** `next` is a guess at first: a leader assumes that a member's log ends where its own does. */
+  /**
+   * `next` starts as a guess: the leader assumes that the follower's log ends where its own does.
+   */
   constructor({ match, next }: { match: LogIndex; next: LogIndex }, limits: InflightLimits) {
     this.#match = match;
     this.#next = next;
@@ -46,7 +49,7 @@ export class Progress {
     return this.#state;
   }
 
-  /** Highest index known to be on the member's disk and equal to the leader's log there. */
+  /** Highest index known to be persisted on the follower and to match the leader's log. */
   get match(): LogIndex {
     return this.#match;
   }
@@ -56,84 +59,84 @@ export class Progress {
     return this.#next;
   }
 
-  /** While a snapshot is on its way to the member: the index that it ends with; else Infinity. */
-  get awaitedAfter(): LogIndex {
+  /** Index of the in-flight snapshot; Infinity if there is none. */
+  get pendingSnapshotIndex(): LogIndex {
     return this.#state === 'snapshot' ? this.#snapshotIndex : Infinity;
   }
 
   /** Whether no append may be sent now, not even an empty one. */
   get isPaused(): boolean {
-    return this.#state === 'snapshot' || this.#isWaiting;
+    return this.#state === 'snapshot' || this.#isFlowPaused;
   }
 
   /** Whether an append may hold entries. */
-  get hasRoom(): boolean {
+  get canSendEntries(): boolean {
     return this.#state !== 'replicate' || !this.#window.isFull;
   }
 
-  /** Notes an append with `count` entries from `next` on, of `bytes` in all. */
-  sent(count: number, bytes: number): void {
+  /** Records an append of `count` entries starting at `next`, with a total size of `bytes`. */
+  sentEntries(count: number, bytes: number): void {
     assert(!this.isPaused, 'nothing is sent to a paused member');
     if (this.#state === 'probe') {
-      this.#isWaiting = count > 0;
+      this.#isFlowPaused = count > 0;
       return;
     }
     if (count > 0) {
       this.#next += count;
       this.#window.add(this.#next - 1, bytes);
     }
-    this.#isWaiting = this.#window.isFull;
+    this.#isFlowPaused = this.#window.isFull;
   }
 
-  /** Notes that the member is being told of the commit index. */
-  commitSent(commit: LogIndex): void {
-    this.#commitSent = commit;
+  /** Records the commit index that was sent to the follower. */
+  sentCommit(commit: LogIndex): void {
+    this.#sentCommit = commit;
   }
 
-  /** Whether telling the member of `commit` would let it commit more. */
-  lacksCommit(commit: LogIndex): boolean {
-    return commit > this.#commitSent && this.#commitSent < this.#next - 1;
+  /** Whether sending `commit` would let the follower commit more entries. */
+  canBumpCommit(commit: LogIndex): boolean {
+    return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
   }
 
-  /** Notes that the entries up to `index` came from the member itself. */
-  proposed(index: LogIndex): void {
+  /** Records that the follower forwarded the proposals that end at `index`. */
+  forwardedProposal(index: LogIndex): void {
     this.#proposedIndex = index;
   }
 
-  /** Whether the member has proposed entries that it was not told the commit of. */
+  /** Whether the follower forwarded proposals whose commit has not been sent to it yet. */
   get awaitsCommit(): boolean {
-    return this.#proposedIndex > this.#commitSent;
+    return this.#proposedIndex > this.#sentCommit;
   }
 
-  /** Notes that the member has everything up to `index`; returns false if that changes nothing. */
-  accepted(index: LogIndex): boolean {
-    // The probe that found where the logs meet may carry nothing new, yet it ends the probing.
-    const isNews = index > this.#match || (index === this.#match && this.#state === 'probe');
-    if (!isNews) return false;
+  /** Handles an acknowledgement of the log up to `index`. Returns false if it changes nothing. */
+  maybeUpdate(index: LogIndex): boolean {
+    // A successful probe ends the probe state, even if it does not advance `match`.
+    const isUpdate = index > this.#match || (index === this.#match && this.#state === 'probe');
+    if (!isUpdate) return false;
     this.#match = index;
     this.#next = Math.max(this.#next, index + 1);
     if (this.#state === 'probe') {
-      this.#become('replicate', index + 1);
+      this.#resetState('replicate', index + 1);
     } else if (this.#state === 'replicate') {
       this.#window.freeTo(index);
-      this.#isWaiting = false;
+      this.#isFlowPaused = false;
     }
     return true;
   }
 
   /**
-   * Notes that the member refused an append after `rejected`; `hint` is the highest index where the
-   * logs can still agree. Returns false for an answer that later ones have overtaken.
+   * Handles the rejection of an append whose previous index was `rejected`. `hint` is the highest
+   * index at which the logs can still match. Returns false if the rejection is stale.
    */
-  rejected(rejected: LogIndex, hint: LogIndex): boolean {
+  maybeDecrTo(rejected: LogIndex, hint: LogIndex): boolean {
     switch (this.#state) {
       case 'replicate':
         if (rejected <= this.#match) return false;
-        this.#become('probe', this.#match + 1);
+        this.#resetState('probe', this.#match + 1);
         return true;
       case 'probe':
         if (rejected !== this.#next - 1) return false;
-        this.#become('probe', Math.max(Math.min(rejected, hint + 1), this.#match + 1));
+        this.#resetState('probe', Math.max(Math.min(rejected, hint + 1), this.#match + 1));
         return true;
       case 'snapshot':
         return false;
@@ -141,51 +144,55 @@ export class Progress {
   }
 
   /**
-   * Notes a sign of life. What the member has not answered may be lost, so it may be sent more.
+   * Unpauses the follower after a heartbeat response, since its in-flight appends may have been
+   * lost.
    */
-  heartbeatAnswered(): void {
-    this.#isWaiting = false;
+  resume(): void {
+    this.#isFlowPaused = false;
   }
 
-  /** Notes that a message to the member is lost, and likely others with it. */
-  unreachable(): void {
-    if (this.#state === 'replicate') this.#become('probe', this.#match + 1);
+  /**
+   * Falls back to probing after a failed send, since other in-flight appends were probably lost
+   * too.
+   */
+  reportUnreachable(): void {
+    if (this.#state === 'replicate') this.#resetState('probe', this.#match + 1);
   }
 
-  /** Notes that a snapshot up to `index` is on its way. */
-  snapshotSent(index: LogIndex): void {
+  /** Records that a snapshot at `index` is in flight. */
+  becomeSnapshot(index: LogIndex): void {
     assert(!this.isPaused, 'nothing is sent to a paused member');
     assert(index > this.#match, 'no member is sent a snapshot of what it has');
-    this.#become('snapshot', index + 1);
+    this.#resetState('snapshot', index + 1);
     this.#snapshotIndex = index;
-    this.#commitSent = index;
+    this.#sentCommit = index;
   }
 
   /**
-   * Notes that the snapshot has arrived, or was lost. Either way the next append waits for a sign
-   * of life: the member may be busy taking the snapshot in, or be out of reach.
+   * Records that the snapshot was delivered or has failed. Either way, appends stay paused until
+   * the follower responds: it may be busy installing the snapshot, or be unreachable.
    */
-  snapshotDone(hasArrived: boolean): void {
+  reportSnapshot(isDelivered: boolean): void {
     if (this.#state !== 'snapshot') return;
-    const reached = hasArrived ? Math.max(this.#match, this.#snapshotIndex) : this.#match;
-    this.#become('probe', reached + 1);
-    this.#isWaiting = true;
+    const reached = isDelivered ? Math.max(this.#match, this.#snapshotIndex) : this.#match;
+    this.#resetState('probe', reached + 1);
+    this.#isFlowPaused = true;
   }
 
   /**
-   * Notes that the member has so much of the log, from elsewhere, that it needs no snapshot any
-   * more.
+   * Resumes replication if the follower has caught up far enough that it no longer needs the
+   * pending snapshot.
    */
-  snapshotNotNeeded(): void {
-    if (this.#state === 'snapshot') this.#become('replicate', this.#match + 1);
+  abortSnapshot(): void {
+    if (this.#state === 'snapshot') this.#resetState('replicate', this.#match + 1);
   }
 
-  #become(state: ProgressState, next: LogIndex): void {
+  #resetState(state: ProgressState, next: LogIndex): void {
     this.#state = state;
     this.#next = next;
-    this.#isWaiting = false;
+    this.#isFlowPaused = false;
     this.#window.clear();
-    this.#commitSent = Math.min(this.#commitSent, next - 1);
+    this.#sentCommit = Math.min(this.#sentCommit, next - 1);
     this.checkInvariants();
   }
 

@@ -1,4 +1,6 @@
-/** Entries of clients on their way into the leader's log (Raft §5.3, §6, §8). */
+/**
+ * Proposals: appending them on the leader, and forwarding them from followers (Raft §5.3, §6, §8).
+ */
 
 import { assert } from '../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../base/ids.ts';
@@ -15,15 +17,19 @@ import { broadcastAppend } from './appends.ts';
 import { confChangeOf, isJoint, isLeaveJoint, withChange } from './configuration.ts';
 import { RaftError } from './errors.ts';
 import type { RaftState } from './raft-state.ts';
-import { CHANGES_WAITING_MAX, type ConfChangeEntry, type LeaderRole, NO_MEMBER } from './role.ts';
+import {
+  type ConfChangeEntry,
+  type LeaderRole,
+  NO_MEMBER,
+  QUEUED_CONF_CHANGES_MAX,
+} from './role.ts';
 
 /**
- * - `no-leader`: none is known, or this one has removed itself; try again later.
- * - `leader-transfer`: leadership is being handed over; try again later.
- * - `log-full`: too many bytes wait to be applied (`unappliedBytesMax`).
- * - `conf-change-pending`: an earlier change is not applied yet, or has left the configuration
- *   joint.
- * - `last-voter`: the change would leave nobody to vote.
+ * - `no-leader`: no leader is known, or this leader is no longer a voter; retry later.
+ * - `leader-transfer`: a leadership transfer is in progress; retry later.
+ * - `log-full`: the unapplied entries have reached `unappliedBytesMax`.
+ * - `conf-change-pending`: an earlier change is not applied yet, or the configuration is joint.
+ * - `last-voter`: the change would remove the last voter.
  */
 export type DropReason =
   | 'no-leader'
@@ -33,16 +39,16 @@ export type DropReason =
   | 'last-voter';
 
 /**
- * - `appended`: the first entry of the batch is at `index`, the others follow; they are committed
- *   when an entry of `term` is applied at their index.
- * - `forwarded`: sent to the leader, which may drop it without a word.
+ * - `appended`: the entries are consecutive from `index`. Each was committed if the entry that is
+ *   applied at its index has `term`.
+ * - `forwarded`: sent to the leader, which may drop it silently.
  */
 export type ProposeOutcome =
   | { readonly kind: 'appended'; readonly index: LogIndex; readonly term: Term }
   | { readonly kind: 'forwarded'; readonly to: MemberId }
   | { readonly kind: 'dropped'; readonly reason: DropReason };
 
-/** Proposes one normal entry per payload; all are taken, in order, or none. */
+/** Proposes one normal entry per payload. Either all are accepted, in order, or none. */
 export function propose(state: RaftState, payloads: readonly Uint8Array[]): ProposeOutcome {
   assert(payloads.length > 0, 'a proposal holds something');
   const { role } = state;
@@ -52,31 +58,31 @@ export function propose(state: RaftState, payloads: readonly Uint8Array[]): Prop
       payloads.map((data) => Entry.create({ data })),
     );
   }
-  const refusal = refusalOf(state, role);
-  if (refusal !== undefined) return dropped(refusal);
+  const reason = dropReason(state, role);
+  if (reason !== undefined) return dropped(reason);
   const index = state.log.lastIndex + 1;
   for (const data of payloads) append(state, EntryType.EntryNormal, data);
   broadcastAppend(state, role);
   return { kind: 'appended', index, term: state.term };
 }
 
-/** Proposes a change of the configuration; one at a time. */
+/** Proposes a configuration change. Only one may be pending at a time. */
 export function proposeConfChange(state: RaftState, change: ConfChange): ProposeOutcome {
   const { role } = state;
   const type = EntryType.EntryConfChange;
   const data = ConfChange.encode(change);
   if (role.name !== 'leader') return forwardToLeader(state, [Entry.create({ type, data })]);
-  const refusal = refusalOf(state, role) ?? confChangeRefusal(state, role, change);
-  if (refusal !== undefined) return dropped(refusal);
+  const reason = dropReason(state, role) ?? confChangeDropReason(state, role, change);
+  if (reason !== undefined) return dropped(reason);
   appendConfChange(state, role, { type, data });
   broadcastAppend(state, role);
   return { kind: 'appended', index: state.log.lastIndex, term: state.term };
 }
 
 /**
- * Takes in, or passes on, entries that another member forwarded. Nobody is told of what is dropped,
- * and the member that forwarded a change of the configuration cannot know when to come again: so
- * such a change waits for the one before it.
+ * Handles MsgProp: appends the forwarded entries, or forwards them again. The sender is not
+ * notified of dropped entries, and so cannot know when to retry a configuration change. The leader
+ * therefore queues such a change until the previous one is applied.
  */
 export function handleProposal(state: RaftState, message: Message): void {
   const { role } = state;
@@ -84,62 +90,70 @@ export function handleProposal(state: RaftState, message: Message): void {
     forwardToLeader(state, message.entries, message.from);
     return;
   }
-  if (refusalOf(state, role) !== undefined) return;
+  if (dropReason(state, role) !== undefined) return;
   for (const { type, data } of message.entries) {
     if (type === EntryType.EntryNormal) append(state, type, data);
-    else takeForwardedChange(state, role, { type, data });
+    else handleForwardedConfChange(state, role, { type, data });
   }
-  role.progress.get(message.from)?.proposed(state.log.lastIndex);
+  role.progress.get(message.from)?.forwardedProposal(state.log.lastIndex);
   broadcastAppend(state, role);
 }
 
-/** Appends the waiting changes that nothing blocks any more. */
-export function offerWaitingChanges(state: RaftState): void {
+/** Appends the queued configuration changes that are no longer blocked. */
+export function appendQueuedConfChanges(state: RaftState): void {
   const { role } = state;
-  if (role.name !== 'leader' || role.waitingChanges.length === 0) return;
-  if (refusalOf(state, role) !== undefined) return;
+  if (role.name !== 'leader' || role.queuedConfChanges.length === 0) return;
+  if (dropReason(state, role) !== undefined) return;
   const { lastIndex } = state.log;
-  for (let entry = role.waitingChanges[0]; entry !== undefined; entry = role.waitingChanges[0]) {
-    if (offerConfChange(state, role, entry) === 'conf-change-pending') break;
-    role.waitingChanges.shift();
+  for (
+    let entry = role.queuedConfChanges[0];
+    entry !== undefined;
+    entry = role.queuedConfChanges[0]
+  ) {
+    if (tryAppendConfChange(state, role, entry) === 'conf-change-pending') break;
+    role.queuedConfChanges.shift();
   }
   if (state.log.lastIndex > lastIndex) broadcastAppend(state, role);
 }
 
-function takeForwardedChange(state: RaftState, leader: LeaderRole, entry: ConfChangeEntry): void {
-  const { waitingChanges } = leader;
-  // Changes of the other type lead into joint configurations and out of them, and cannot wait.
-  const mayWait = entry.type === EntryType.EntryConfChange;
-  const isBehind = mayWait && waitingChanges.length > 0;
-  const refusal = isBehind ? 'conf-change-pending' : offerConfChange(state, leader, entry);
-  if (!mayWait || refusal !== 'conf-change-pending') return;
-  if (waitingChanges.length < CHANGES_WAITING_MAX) waitingChanges.push(entry);
+function handleForwardedConfChange(
+  state: RaftState,
+  leader: LeaderRole,
+  entry: ConfChangeEntry,
+): void {
+  const { queuedConfChanges } = leader;
+  // A ConfChangeV2 may enter or leave a joint configuration, and is never queued.
+  const canQueue = entry.type === EntryType.EntryConfChange;
+  const mustQueue = canQueue && queuedConfChanges.length > 0;
+  const reason = mustQueue ? 'conf-change-pending' : tryAppendConfChange(state, leader, entry);
+  if (!canQueue || reason !== 'conf-change-pending') return;
+  if (queuedConfChanges.length < QUEUED_CONF_CHANGES_MAX) queuedConfChanges.push(entry);
 }
 
 /**
- * Appends a change of the configuration, or returns why not: `unusable` is one that nobody could
- * apply.
+ * Appends a configuration change, or returns why it was not appended. `unusable` means that no
+ * member could apply it.
  */
-function offerConfChange(
+function tryAppendConfChange(
   state: RaftState,
   leader: LeaderRole,
   entry: ConfChangeEntry,
 ): DropReason | 'unusable' | undefined {
   const { EntryConfChange, EntryConfChangeV2 } = EntryType;
   if (entry.type !== EntryConfChange && entry.type !== EntryConfChangeV2) return 'unusable';
-  let refusal: DropReason | undefined;
+  let reason: DropReason | undefined;
   try {
-    refusal = confChangeRefusal(state, leader, confChangeOf(entry));
+    reason = confChangeDropReason(state, leader, confChangeOf(entry));
   } catch (error) {
-    // What a peer sends and nobody could apply must not get into the log.
+    // A malformed change from a peer must not enter the log, because no member could apply it.
     if (error instanceof WireError || error instanceof RaftError) return 'unusable';
     throw error;
   }
-  if (refusal === undefined) appendConfChange(state, leader, entry);
-  return refusal;
+  if (reason === undefined) appendConfChange(state, leader, entry);
+  return reason;
 }
 
-function confChangeRefusal(
+function confChangeDropReason(
   state: RaftState,
   leader: LeaderRole,
   change: ConfChange | ConfChangeV2,
@@ -147,7 +161,7 @@ function confChangeRefusal(
   const { configuration, log } = state;
   if (leader.pendingConfChange > log.applied) return 'conf-change-pending';
   if (isJoint(configuration) !== isLeaveJoint(change)) return 'conf-change-pending';
-  // Nothing is pending, so the change will meet the configuration as it is now.
+  // No change is pending, so this one will be applied to the current configuration.
   return withChange(configuration, change).voters.size === 0 ? 'last-voter' : undefined;
 }
 
@@ -166,10 +180,10 @@ function append(state: RaftState, type: EntryType, data: Uint8Array | undefined)
 }
 
 /**
- * Why this leader takes no entry at all now; undefined if it does. Room is checked before a batch
- * and not for each entry: the bound is passed by one batch at most.
+ * Why this leader currently drops all proposals; undefined if it accepts them. The size limit is
+ * checked per batch, not per entry, so it can be exceeded by one batch.
  */
-function refusalOf(state: RaftState, leader: LeaderRole): DropReason | undefined {
+function dropReason(state: RaftState, leader: LeaderRole): DropReason | undefined {
   if (!state.isVoter) return 'no-leader';
   if (leader.transferee !== NO_MEMBER) return 'leader-transfer';
   return state.log.unappliedBytes >= state.options.unappliedBytesMax ? 'log-full' : undefined;

@@ -1,6 +1,6 @@
 /**
- * Majority quorums: pure functions of the voters and what is known of each (Raft §5.2-5.3).
- * While the configuration is joint, both its sets of voters must agree (§6).
+ * Majority quorums, as pure functions (Raft §5.2, §5.3). A joint configuration needs a majority of
+ * both its voter sets (§6).
  */
 import type { LogIndex, MemberId } from '../base/ids.ts';
 import type { Configuration } from './configuration.ts';
@@ -14,7 +14,7 @@ export function majorityOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** Outcome of an election; `votes` holds true for granted, false for refused. */
+/** Outcome of an election; `votes` holds true for granted, false for rejected. */
 export function voteResult(
   { voters, votersOutgoing }: Voters,
   votes: ReadonlyMap<MemberId, boolean>,
@@ -30,18 +30,18 @@ function majorityVote(
   votes: ReadonlyMap<MemberId, boolean>,
 ): VoteResult {
   let granted = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const voter of voters) {
     const vote = votes.get(voter);
     if (vote === true) granted++;
-    if (vote === false) refused++;
+    if (vote === false) rejected++;
   }
   const majority = majorityOf(voters.size);
   if (granted >= majority) return 'won';
-  return voters.size - refused < majority ? 'lost' : 'pending';
+  return voters.size - rejected < majority ? 'lost' : 'pending';
 }
 
-/** Whether `members` decide for all voters; members that are no voters do not count. */
+/** Whether `members` form a quorum. Non-voters are ignored. */
 export function isQuorum(
   { voters, votersOutgoing }: Voters,
   members: ReadonlySet<MemberId>,
@@ -57,8 +57,8 @@ function isMajority(voters: ReadonlySet<MemberId>, members: ReadonlySet<MemberId
 }
 
 /**
- * Highest index that a quorum has on disk; a voter that is missing from `progress` counts as
- * having nothing. Without voters nothing is ever agreed on: 0.
+ * Highest index that a quorum has persisted; 0 if there are no voters. A voter that is missing from
+ * `progress` counts as index 0.
  */
 export function quorumIndex(
   { voters, votersOutgoing }: Voters,

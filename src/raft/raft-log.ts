@@ -1,14 +1,15 @@
 /**
- * The log of one member with its cursors.
+ * The raft log of one member, and its cursors.
  *
  *     base <= applied <= applying <= min(commit, persisted)
  *     persisted <= handedOut <= last,   commit <= last
  *
- * After `restore`, `applied < base` until the snapshot that the log now starts from is installed:
- * nothing else is applied meanwhile.
+ * - `handedOut`: the last entry that a Ready has returned for writing to the WAL.
+ * - `persisted`: the last entry that the WAL has synced.
+ * - `applying`: the last entry that a Ready has returned for applying.
+ * - `applied`: the last entry that the state machine has applied.
  *
- * `handedOut` is the end of what was given to the WAL, `persisted` the end of what it has synced,
- * `applying` the end of what was given to the state machine, `applied` of what it has done.
+ * After `restore`, `applied < base` until the snapshot is installed. No entry is applied meanwhile.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
@@ -16,15 +17,15 @@ import { type Entry, EntryType } from '../pb/index.ts';
 import { EntryBuffer, type EntryId, entryBytes, totalBytes } from './entry-buffer.ts';
 import { RaftError } from './errors.ts';
 
-/** A write under way: once it is on disk, the log is durable up to `index`. */
-interface Handout {
+/** An in-flight write of Ready `number`. Once it is synced, the log is durable up to `index`. */
+interface InflightWrite {
   readonly number: number;
   index: LogIndex;
 }
 
 export class RaftLog {
   #buffer: EntryBuffer;
-  readonly #handouts: Handout[] = [];
+  readonly #inflightWrites: InflightWrite[] = [];
   #handedOut: LogIndex;
   #persisted: LogIndex;
   #commit: LogIndex;
@@ -32,7 +33,7 @@ export class RaftLog {
   #applied: LogIndex;
   #unappliedBytes: number;
 
-  /** `entries` follow `base` and are on disk; base <= applied <= commit <= last. */
+  /** `entries` follow `base` and are persisted; base <= applied <= commit <= last. */
   constructor(
     base: EntryId,
     entries: readonly Entry[],
@@ -73,14 +74,14 @@ export class RaftLog {
     return this.#persisted;
   }
 
-  /** Bytes of memory that the entries take. */
+  /** Memory used by the entries, in bytes. */
   get bytes(): number {
     return this.#buffer.bytes;
   }
 
-  /** The first index after which entries of at most `bytesMax` remain. */
-  tailBase(bytesMax: number): LogIndex {
-    return this.#buffer.tailBase(bytesMax);
+  /** The lowest index to compact to so that at most `bytesMax` remain. */
+  compactIndexToFit(bytesMax: number): LogIndex {
+    return this.#buffer.compactIndexToFit(bytesMax);
   }
 
   /** Bytes of the entries after `applied`. */
@@ -105,7 +106,7 @@ export class RaftLog {
     return Math.min(this.#commit, this.#persisted);
   }
 
-  /** Term of the entry at `index`, undefined when it was compacted away or is not there yet. */
+  /** Term of the entry at `index`; undefined if it is compacted or beyond the end of the log. */
   term(index: LogIndex): Term | undefined {
     return this.#buffer.term(index);
   }
@@ -115,7 +116,7 @@ export class RaftLog {
   }
 
   /** Whether a log that ends with `last` is at least as up-to-date as this one (Raft §5.4.1). */
-  isCoveredBy(last: EntryId): boolean {
+  isUpToDate(last: EntryId): boolean {
     const own = this.last;
     return last.term > own.term || (last.term === own.term && last.index >= own.index);
   }
@@ -127,11 +128,11 @@ export class RaftLog {
   }
 
   /**
-   * Takes over a leader's entries, which follow `previous`, replacing what conflicts with them
-   * (Raft §5.3). Returns the index up to which the logs now agree, or undefined when this log
-   * does not hold `previous`. Throws RAFT_DIVERGED when a committed entry would be replaced.
+   * Appends a leader's entries, which follow `previous`, overwriting any that conflict (Raft §5.3).
+   * Returns the index of the last entry known to match, or undefined if this log does not contain
+   * `previous`. Throws RAFT_DIVERGED if a committed entry would be overwritten.
    */
-  merge(previous: EntryId, entries: readonly Entry[]): LogIndex | undefined {
+  maybeAppend(previous: EntryId, entries: readonly Entry[]): LogIndex | undefined {
     if (!this.matches(previous)) return undefined;
     const firstNew = entries.findIndex((entry) => !this.matches(entry));
     if (firstNew >= 0) {
@@ -152,13 +153,13 @@ export class RaftLog {
     this.#unappliedBytes -= this.#buffer.truncateFrom(index);
     this.#handedOut = Math.min(this.#handedOut, index - 1);
     this.#persisted = Math.min(this.#persisted, index - 1);
-    // A write under way with the cut-off entries vouches only for what is before them.
-    for (const handout of this.#handouts) handout.index = Math.min(handout.index, index - 1);
+    // An in-flight write of the truncated entries makes only the entries before them durable.
+    for (const write of this.#inflightWrites) write.index = Math.min(write.index, index - 1);
   }
 
   /**
-   * Restarts the log after `base`, which a snapshot ends with; all entries are dropped. What is on disk
-   * is still the old log, of which only the committed part is sure to be part of the snapshot.
+   * Resets the log to start after a snapshot at `base`, discarding all entries. The disk still has
+   * the old log, of which only the committed prefix is known to match the snapshot.
    */
   restore(base: EntryId): void {
     assert(base.index > this.#commit, 'no snapshot takes back what is committed');
@@ -168,15 +169,16 @@ export class RaftLog {
     this.#applying = this.#applied;
     this.#handedOut = Math.min(this.#handedOut, this.#commit);
     this.#persisted = Math.min(this.#persisted, this.#commit);
-    for (const handout of this.#handouts) handout.index = Math.min(handout.index, this.#commit);
+    for (const write of this.#inflightWrites) write.index = Math.min(write.index, this.#commit);
     this.#commit = base.index;
   }
 
   /**
-   * Highest entry at or before `index` whose term is not above `term`: where a log that has
-   * `term` at `index` can still agree with this one. Term 0 stands for "compacted away".
+   * The last entry at or before `index` whose term is at most `term`: the highest point at which
+   * this log can match one that has `term` at `index`. The result has term 0 if that entry is
+   * compacted.
    */
-  conflictPoint(index: LogIndex, term: Term): EntryId {
+  findConflictByTerm(index: LogIndex, term: Term): EntryId {
     const base = this.#buffer.base.index;
     for (let at = Math.min(index, this.lastIndex); at >= base; at--) {
       const own = this.term(at) as Term;
@@ -191,7 +193,7 @@ export class RaftLog {
     return this.#buffer.slice(from, this.#buffer.sliceEnd(from, end, bytesMax));
   }
 
-  /** Raises the commit index to `index`; a lower one is old news. */
+  /** Raises the commit index to `index`; a lower index is ignored. */
   commitTo(index: LogIndex): void {
     if (index <= this.#commit) return;
     assert(index <= this.lastIndex, 'commit <= last');
@@ -199,23 +201,26 @@ export class RaftLog {
   }
 
   /**
-   * Takes the entries that were not handed out yet, for the write `number`, which also holds the
-   * snapshot that the log was reset to, if that was not handed out either.
+   * Returns the entries that no Ready has included yet, and records them as the write of Ready
+   * `number`. After `restore`, that write also includes the snapshot.
    */
   takeUnsaved(number: number): Entry[] {
     if (!this.hasUnsaved) return [];
     const from = Math.max(this.#handedOut, this.#buffer.base.index) + 1;
     const entries = this.#buffer.slice(from, this.lastIndex + 1);
     this.#handedOut = this.lastIndex;
-    this.#handouts.push({ number, index: this.lastIndex });
+    this.#inflightWrites.push({ number, index: this.lastIndex });
     return entries;
   }
 
-  /** Notes that the writes up to `number` are on disk. */
+  /** Records that the writes of all Readys up to `number` are durable. */
   persistedTo(number: number): void {
-    const pending = this.#handouts.findIndex((handout) => handout.number > number);
-    const done = this.#handouts.splice(0, pending < 0 ? this.#handouts.length : pending);
-    for (const handout of done) this.#persisted = Math.max(this.#persisted, handout.index);
+    const pending = this.#inflightWrites.findIndex((write) => write.number > number);
+    const done = this.#inflightWrites.splice(
+      0,
+      pending < 0 ? this.#inflightWrites.length : pending,
+    );
+    for (const write of done) this.#persisted = Math.max(this.#persisted, write.index);
   }
 
   /** Takes committed and persisted entries to apply, at most `bytesMax` but at least one. */
@@ -227,10 +232,10 @@ export class RaftLog {
     return this.#buffer.slice(from, end);
   }
 
-  /** Notes that the state machine has done everything up to `index`. */
+  /** Records that the state machine has applied everything up to `index`. */
   appliedTo(index: LogIndex): void {
     if (this.isInstalling) {
-      this.#installed(index);
+      this.#snapshotInstalled(index);
       return;
     }
     assert(index >= this.#applied, 'applied never goes back');
@@ -240,7 +245,7 @@ export class RaftLog {
     }
   }
 
-  #installed(index: LogIndex): void {
+  #snapshotInstalled(index: LogIndex): void {
     assert(index === this.#buffer.base.index, 'the snapshot is installed before all else');
     assert(index <= this.#persisted, 'a snapshot is on disk before it is installed');
     this.#applying = index;
@@ -255,7 +260,7 @@ export class RaftLog {
     return false;
   }
 
-  /** Forgets the entries up to and including `index`, which are applied and in a snapshot. */
+  /** Discards the entries up to and including `index`, which must be applied. */
   compactTo(index: LogIndex): void {
     if (index <= this.#buffer.base.index) return;
     assert(index <= this.#applied, 'only applied entries are compacted');
@@ -274,10 +279,10 @@ export class RaftLog {
     const unapplied = this.#buffer.slice(applied + 1, this.lastIndex + 1);
     assert(this.#unappliedBytes === totalBytes(unapplied), 'unappliedBytes is the sum over them');
     let number = 0;
-    for (const handout of this.#handouts) {
-      assert(handout.number > number, 'writes under way are in the order they were handed out');
-      assert(handout.index <= this.#handedOut, 'a write vouches for handed-out entries only');
-      number = handout.number;
+    for (const write of this.#inflightWrites) {
+      assert(write.number > number, 'writes under way are in the order they were handed out');
+      assert(write.index <= this.#handedOut, 'a write vouches for handed-out entries only');
+      number = write.number;
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Everything one member knows, as plain data with its invariants. The files beside this one
- * (step, election, replication, following, ...) are functions over it.
+ * The raft state of one member, as plain data with its invariants. The other files of this module
+ * (step, election, replication, follower, ...) are functions that operate on it.
  */
 import { assert } from '../base/assert.ts';
 import type { MemberId, Term } from '../base/ids.ts';
@@ -10,10 +10,10 @@ import type { InflightLimits } from './inflight-window.ts';
 import type { RaftOptions, RaftPorts } from './options.ts';
 import type { RaftLog } from './raft-log.ts';
 import type { ReadState } from './read-only-queue.ts';
-import { CHANGES_WAITING_MAX, type LeaderRole, NO_MEMBER, type Role } from './role.ts';
+import { type LeaderRole, NO_MEMBER, QUEUED_CONF_CHANGES_MAX, type Role } from './role.ts';
 
-/** A term and the vote cast in it. Both must be on disk before anyone hears of them. */
-export interface Ballot {
+/** A term and the vote cast in it. Both must be persisted before they are revealed to a peer. */
+export interface TermAndVote {
   readonly term: Term;
   readonly vote: MemberId;
 }
@@ -26,14 +26,14 @@ export class RaftState {
   readonly inflightLimits: InflightLimits;
   configuration: Configuration;
   term: Term;
-  /** Whom this member voted for in `term`. */
+  /** The member that this one voted for in `term`. */
   vote: MemberId;
-  /** The newest ballot known to be on disk. */
-  durable: Ballot;
+  /** The latest term and vote known to be persisted. */
+  durable: TermAndVote;
   role: Role = { name: 'follower', leader: NO_MEMBER };
   /**
-   * Ticks since the leader was heard from, a vote was granted or a campaign began; of a leader,
-   * since it last made sure of its majority.
+   * Ticks since the last message from the leader, granted vote or campaign. On a leader: ticks
+   * since the last quorum check.
    */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
@@ -42,7 +42,7 @@ export class RaftState {
   messagesAfterPersist: Message[] = [];
   readStates: ReadState[] = [];
   /**
-   * The snapshot that the log was reset to, until a Ready hands it out; see {@link
+   * The snapshot that the log was reset to, until a Ready returns it. See {@link
    * RaftLog.isInstalling}.
    */
   snapshot: Snapshot | undefined;
@@ -50,7 +50,7 @@ export class RaftState {
   constructor(
     options: RaftOptions,
     ports: RaftPorts,
-    recovered: { log: RaftLog; configuration: Configuration; term: Term; durable: Ballot },
+    recovered: { log: RaftLog; configuration: Configuration; term: Term; durable: TermAndVote },
   ) {
     assert(options.id !== NO_MEMBER, 'a member has an id');
     assert(options.heartbeatTicks >= 1, 'heartbeatTicks >= 1');
@@ -66,7 +66,7 @@ export class RaftState {
     this.durable = recovered.durable;
     this.vote = recovered.term === recovered.durable.term ? recovered.durable.vote : NO_MEMBER;
     this.electionTimeoutTicks = options.electionTicks;
-    this.drawElectionTimeout();
+    this.resetRandomizedElectionTimeout();
   }
 
   /** The leader of this term as far as this member knows, or {@link NO_MEMBER}. */
@@ -86,25 +86,26 @@ export class RaftState {
     return isVoter(this.configuration, this.id);
   }
 
-  /** Whether a leader was heard from so lately that it can be taken to lead still. */
+  /** Whether a leader is known, and was active within the minimum election timeout. */
   get isLeaderAlive(): boolean {
     return this.leader !== NO_MEMBER && this.electionElapsedTicks < this.options.electionTicks;
   }
 
-  /** Restarts the election clock with a fresh random timeout (§5.2: against split votes). */
-  drawElectionTimeout(): void {
+  /** Restarts the election timer with a new random timeout, which makes split votes rare (§5.2). */
+  resetRandomizedElectionTimeout(): void {
     const { electionTicks } = this.options;
     this.electionElapsedTicks = 0;
     this.electionTimeoutTicks = electionTicks + this.ports.random.below(electionTicks);
   }
 
   /**
-   * Queues a message of this member, in this term unless it names another one (pre-votes do).
+   * Queues a message from this member, in the current term unless it specifies one (as pre-votes
+   * do).
    *
-   * Votes, asked for or given, and append answers speak of what must survive a crash, so they
-   * wait for the disk. A candidate's request is among them: it describes a log and a term that a
-   * crash could still take back, while the votes it earned would stay valid. A pre-candidate's is
-   * not, for it earns nothing that lasts.
+   * Responses to votes, pre-votes and appends report state that must survive a crash, so they are
+   * sent only after persisting. MsgVote also waits: a crash could lose the term and log that it
+   * describes, while the votes that it won would stay valid. MsgPreVote is sent at once, because
+   * pre-votes have no lasting effect.
    */
   send(message: Partial<Message> & { type: MessageType; to: MemberId }): void {
     assert(message.to !== this.id, 'no member sends to itself');
@@ -124,8 +125,7 @@ export class RaftState {
   }
 
   /**
-   * Queues a request of `message.from` for the leader. Requests of clients (proposals, reads) have
-   * no term.
+   * Queues a request to the leader on behalf of `message.from`. Proposals and reads carry no term.
    */
   forward(message: Partial<Message> & { type: MessageType; to: MemberId; from: MemberId }): void {
     assert(message.to !== this.id, 'no member sends to itself');
@@ -156,7 +156,7 @@ export class RaftState {
     assert(role.termStart <= log.lastIndex, 'termStart <= last');
     assert(role.earlyReads.length === 0 || log.commit < role.termStart, 'early reads wait only');
     role.reads.checkInvariants();
-    assert(role.waitingChanges.length <= CHANGES_WAITING_MAX, 'waiting changes are bounded');
+    assert(role.queuedConfChanges.length <= QUEUED_CONF_CHANGES_MAX, 'waiting changes are bounded');
     const members = membersOf(configuration);
     assert(role.progress.size === members.size, 'progress is kept of each member, and no other');
     for (const [id, progress] of role.progress) {

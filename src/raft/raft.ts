@@ -1,8 +1,9 @@
 /**
- * Consensus of one member: synchronous, deterministic, without I/O.
+ * The raft state machine of one member, like etcd's RawNode: synchronous, deterministic, and
+ * without I/O.
  *
- * Inputs are method calls (ticks, messages, proposals, acknowledgements); all effects come out as
- * data, in a {@link Ready}. After an input, take and carry out Readys while `hasReady()`.
+ * Inputs are method calls (ticks, messages, proposals, acknowledgements). All effects are returned
+ * as data, in a {@link Ready}. After each input, process Readys while `hasReady()` is true.
  */
 
 import { assert, defined } from '../base/assert.ts';
@@ -16,16 +17,16 @@ import {
   type HardState,
   type Message,
 } from '../pb/index.ts';
-import { broadcastCommit, hasUnsentCommit } from './appends.ts';
+import { hasUnsentCommit, maybeSendCommit } from './appends.ts';
 import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
 import { RaftError } from './errors.ts';
-import { applyConfChange, leaveJointIfDue } from './membership.ts';
+import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { RaftOptions, RaftPorts } from './options.ts';
 import type { ProgressState } from './progress.ts';
 import {
-  offerWaitingChanges,
+  appendQueuedConfChanges,
   type ProposeOutcome,
   propose,
   proposeConfChange,
@@ -33,42 +34,46 @@ import {
 import { RaftLog } from './raft-log.ts';
 import { RaftState } from './raft-state.ts';
 import { type ReadOutcome, requestRead } from './reads.ts';
-import { type Ready, ReadyMaker } from './ready.ts';
-import { countOwnLog } from './replication.ts';
+import { type Ready, ReadyBuilder } from './ready.ts';
+import { acknowledgeOwnLog } from './replication.ts';
 import { NO_MEMBER, type RoleName } from './role.ts';
 import { step } from './step.ts';
 import { type TransferOutcome, transferLeadership } from './transfer.ts';
 
 /**
- * State that a member recovers at start. All of it must be on disk: sync a log that was found
- * un-synced.
+ * The state that a member recovers at startup. All of it must be durable, so sync the WAL after
+ * reading it.
  */
 export interface RaftBoot {
   readonly hardState: HardState;
   /** The configuration as of `applied`. */
   readonly confState: ConfState;
-  /** The last entry that is in a snapshot; 0, 0 without one. */
+  /** The last entry included in the snapshot; {0, 0} if there is none. */
   readonly snapshot: EntryId;
   /** All entries after `snapshot`. */
   readonly entries: readonly Entry[];
-  /** The last entry whose effects the state machine holds; entries behind it come out again. */
+  /**
+   * The last entry that the state machine has applied. Later committed entries are returned again.
+   */
   readonly applied: LogIndex;
 }
 
-/** A leader's knowledge of one member, itself included. */
+/** The leader's view of one member's progress, including its own. */
 export interface MemberProgress {
-  /** Highest index known to be on its disk and equal to the leader's log there. */
+  /** Highest index known to be persisted on the member and to match the leader's log. */
   readonly match: LogIndex;
   readonly next: LogIndex;
   readonly state: ProgressState;
-  /** Whether it was heard from since CheckQuorum last looked. */
+  /** Whether the member has responded since the last CheckQuorum. */
   readonly isActive: boolean;
 }
 
 export class Raft {
   readonly #state: RaftState;
-  readonly #ready: ReadyMaker;
-  /** Indexes of configuration changes that were handed out and not applied yet. */
+  readonly #ready: ReadyBuilder;
+  /**
+   * Indexes of the configuration changes that a Ready has returned and that are not applied yet.
+   */
   readonly #confChanges: LogIndex[] = [];
 
   /** Throws RAFT_BOOT_INVALID or RAFT_CONF_UNSUPPORTED. */
@@ -83,36 +88,34 @@ export class Raft {
     const configuration = configurationOf(boot.confState);
     const durable = { term: hardState.term, vote: hardState.vote };
     this.#state = new RaftState(options, ports, { log, configuration, term, durable });
-    this.#ready = new ReadyMaker(this.#state, hardState);
+    this.#ready = new ReadyBuilder(this.#state, hardState);
   }
 
-  /**
-   * To be called once a tick: lets a follower stand for election and a leader send its heartbeats.
-   */
+  /** Advances the logical clock by one tick, which drives elections and heartbeats. */
   tick(): void {
     tick(this.#state);
     // A leadership transfer may have been aborted, and an idle leader applies no further entry.
-    offerWaitingChanges(this.#state);
+    appendQueuedConfChanges(this.#state);
   }
 
   /**
-   * Stands for election now, without waiting for the timeout. Returns false if this member leads
-   * already, is no voter, or has a committed configuration change or a snapshot to apply first. A
-   * single voter leads as soon as its ballot is persisted.
+   * Campaigns now, without waiting for the election timeout. Returns false if this member is
+   * already the leader, is not a voter, or must first apply a committed configuration change or a
+   * snapshot. A single voter becomes leader as soon as its term and vote are persisted.
    */
   campaign(): boolean {
     return campaign(this.#state);
   }
 
   /**
-   * Takes in a message of another member and owns it, with its bytes, from now on. Messages that
-   * make no sense are ignored. Throws RAFT_DIVERGED or RAFT_LOG_LOST: the member must stop.
+   * Processes a message from a peer, and takes ownership of it and its bytes. Invalid messages are
+   * ignored. Throws RAFT_DIVERGED or RAFT_LOG_LOST, after which the member must stop.
    */
   step(message: Message): void {
     step(this.#state, message);
   }
 
-  /** Proposes one entry per payload, in order, all or none. Owns the payloads from now on. */
+  /** Proposes one entry per payload, in order, all or none. Takes ownership of the payloads. */
   propose(payloads: readonly Uint8Array[]): ProposeOutcome {
     return propose(this.#state, payloads);
   }
@@ -121,24 +124,27 @@ export class Raft {
     return proposeConfChange(this.#state, change);
   }
 
-  /** Hands leadership over to a voter, or asks the leader to. */
+  /** Starts a leadership transfer to a voter, or forwards the request to the leader. */
   transferLeadership(to: MemberId): TransferOutcome {
     return transferLeadership(this.#state, to);
   }
 
-  /** To be called when a message to `id` was lost; what follows it likely is, too. */
+  /**
+   * Reports that a message to `id` could not be sent. The leader goes back to probing that
+   * follower.
+   */
   reportUnreachable(id: MemberId): void {
     const { role } = this.#state;
-    if (role.name === 'leader') role.progress.get(id)?.unreachable();
+    if (role.name === 'leader') role.progress.get(id)?.reportUnreachable();
   }
 
   /**
-   * Reports whether `id` has all of the snapshot that a MsgSnap told it of. To be called once for
-   * each such message, dropped ones too: until then `id` gets no entries.
+   * Reports whether a MsgSnap was delivered to `id` in full. Call this once for every MsgSnap, even
+   * a dropped one: until then, `id` gets no entries.
    */
-  reportSnapshot(id: MemberId, hasArrived: boolean): void {
+  reportSnapshot(id: MemberId, isDelivered: boolean): void {
     const { role } = this.#state;
-    if (role.name === 'leader') role.progress.get(id)?.snapshotDone(hasArrived);
+    if (role.name === 'leader') role.progress.get(id)?.reportSnapshot(isDelivered);
   }
 
   /**
@@ -150,27 +156,27 @@ export class Raft {
     return requestRead(this.#state, { context, from: this.#state.id });
   }
 
-  /** Whether this leader has kept a commit index to itself; see {@link RaftOptions.defersCommit}. */
+  /** Whether this leader has deferred a commit index; see {@link RaftOptions.defersCommit}. */
   get hasUnsentCommit(): boolean {
     const { role } = this.#state;
     return role.name === 'leader' && hasUnsentCommit(this.#state, role);
   }
 
-  /** Tells all members what is committed that were not told yet. */
+  /** Sends the commit index to all followers that have not been sent it yet. */
   broadcastCommit(): void {
     const { role } = this.#state;
     if (role.name !== 'leader') return;
-    for (const [id, progress] of role.progress) broadcastCommit(this.#state, id, progress);
+    for (const [id, progress] of role.progress) maybeSendCommit(this.#state, id, progress);
   }
 
   hasReady(): boolean {
     return this.#ready.hasReady;
   }
 
-  /** Takes what there is to do; see {@link Ready} for the order. */
+  /** Returns the outstanding work. See {@link Ready} for the order in which to do it. */
   ready(): Ready {
     const ready = this.#ready.take();
-    // What was to be applied before a snapshot is void.
+    // A snapshot supersedes the committed entries that were returned but not applied.
     if (ready.snapshot !== undefined) this.#confChanges.length = 0;
     for (const { index, type } of ready.committedEntries) {
       if (type !== EntryType.EntryNormal) this.#confChanges.push(index);
@@ -178,30 +184,31 @@ export class Raft {
     return ready;
   }
 
-  /** To be called when the Readys up to `number` are on disk. */
+  /** Reports that all Readys up to `number` are persisted. */
   persisted(number: number): void {
     const state = this.#state;
     this.#ready.persisted(number);
-    // One after the other: a candidate whose own vote wins the election goes on as leader.
+    // Not `else if`: a candidate whose own vote wins the election is the leader by the second
+    // check.
     if (state.role.name === 'candidate') countOwnVote(state, state.role);
-    if (state.role.name === 'leader') countOwnLog(state, state.role);
+    if (state.role.name === 'leader') acknowledgeOwnLog(state, state.role);
   }
 
   /**
-   * To be called when the entries up to `index`, or the snapshot there, are applied, with the
-   * configuration changes among them.
+   * Reports that the entries up to `index`, or the snapshot at `index`, are applied.
+   * `applyConfChange` must already have been called for each configuration change among them.
    */
   applied(index: LogIndex): void {
     const pending = this.#confChanges[0] ?? Infinity;
     assert(index < pending, 'a configuration change is applied before its entry is');
     this.#state.log.appliedTo(index);
-    leaveJointIfDue(this.#state, index);
-    offerWaitingChanges(this.#state);
+    maybeLeaveJoint(this.#state, index);
+    appendQueuedConfChanges(this.#state);
   }
 
   /**
-   * Applies the next configuration change that was handed out; `change` is what its entry holds,
-   * or has node id 0 if it was refused meanwhile. Returns the configuration that is in force now.
+   * Applies the next committed configuration change. `change` is the content of its entry, with
+   * node ID 0 if the state machine rejected it. Returns the new configuration.
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     assert(!this.isInstalling, 'nothing is applied before the snapshot');
@@ -211,8 +218,8 @@ export class Raft {
   }
 
   /**
-   * Forgets the entries up to and including `index`, which are applied: a follower that lacks one of them
-   * needs the state itself.
+   * Discards the entries up to and including `index`, which must be applied. A follower that still
+   * needs one of them gets a snapshot.
    */
   compact(index: LogIndex): void {
     this.#state.log.compactTo(index);
@@ -226,7 +233,7 @@ export class Raft {
     return this.#state.term;
   }
 
-  /** Whom this member voted for in the current term, 0 for nobody. */
+  /** The member that this one voted for in the current term; 0 if it has not voted. */
   get vote(): MemberId {
     return this.#state.vote;
   }
@@ -240,13 +247,13 @@ export class Raft {
     return this.#state.leader;
   }
 
-  /** To whom leadership is being handed over by this member, 0 if to nobody. */
+  /** The target of this leader's leadership transfer; 0 if none is in progress. */
   get transferee(): MemberId {
     const { role } = this.#state;
     return role.name === 'leader' ? role.transferee : NO_MEMBER;
   }
 
-  /** How far the leader is with `id`; undefined on other members, or if `id` is no member. */
+  /** The progress of `id`; undefined if this member is not the leader, or `id` is not a member. */
   progressOf(id: MemberId): MemberProgress | undefined {
     const { role } = this.#state;
     const progress = role.name === 'leader' ? role.progress.get(id) : undefined;
@@ -256,7 +263,7 @@ export class Raft {
   }
 
   /**
-   * True from when a snapshot came until its state is in place: nothing else may be applied, and
+   * True from receiving a snapshot until it is installed. Meanwhile no entry may be applied, and
    * {@link confState} is already the snapshot's.
    */
   get isInstalling(): boolean {
@@ -293,20 +300,21 @@ export class Raft {
     return this.#state.log.lastIndex;
   }
 
-  /** Bytes of memory that the log takes; {@link compact} is there to bound them. */
+  /** Memory used by the log, in bytes. Call {@link compact} to bound it. */
   get logBytes(): number {
     return this.#state.log.bytes;
   }
 
   /**
-   * Where the oldest snapshot that is on its way to a member ends: that member will need all
-   * entries behind it. Infinity while none is under way.
+   * The lowest index of any in-flight snapshot, whose receiver will need all entries after it.
+   * Infinity if there is none.
    */
-  get awaitedAfter(): LogIndex {
+  get pendingSnapshotIndex(): LogIndex {
     const { role } = this.#state;
     let lowest = Infinity;
     if (role.name !== 'leader') return lowest;
-    for (const { awaitedAfter } of role.progress.values()) lowest = Math.min(lowest, awaitedAfter);
+    for (const { pendingSnapshotIndex } of role.progress.values())
+      lowest = Math.min(lowest, pendingSnapshotIndex);
     return lowest;
   }
 
@@ -325,13 +333,14 @@ export class Raft {
   }
 
   /**
-   * Index to {@link compact} to, once it is applied, so that the rest takes at most `bytesMax`.
+   * The lowest index to {@link compact} to so that at most `bytesMax` remain. It may not be applied
+   * yet.
    */
-  tailBase(bytesMax: number): LogIndex {
-    return this.#state.log.tailBase(bytesMax);
+  compactIndexToFit(bytesMax: number): LogIndex {
+    return this.#state.log.compactIndexToFit(bytesMax);
   }
 
-  /** Term of the entry at `index`, undefined when it is compacted away or not there yet. */
+  /** Term of the entry at `index`; undefined if it is compacted or beyond the end of the log. */
   termOf(index: LogIndex): Term | undefined {
     return this.#state.log.term(index);
   }

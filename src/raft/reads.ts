@@ -1,12 +1,13 @@
 /**
  * Linearizable reads without log entries: ReadIndex (Raft thesis §6.4, etcd's ReadOnlySafe).
  *
- * A read's index is the commit index when the leader hears of it, once that covers an entry of
- * the leader's own term: before, entries committed by earlier leaders may be unknown to it.
+ * The read index is the leader's commit index when the request arrives. A new leader first waits
+ * until it has committed an entry of its own term, because until then its commit index may lag
+ * behind that of earlier leaders.
  */
 
 import { Entry, type Message, MessageType } from '../pb/index.ts';
-import { broadcastCommit } from './appends.ts';
+import { maybeSendCommit } from './appends.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
 import type { RaftState } from './raft-state.ts';
 import type { PendingRead, ReadRequest } from './read-only-queue.ts';
@@ -15,7 +16,9 @@ import { type LeaderRole, NO_MEMBER } from './role.ts';
 /** `pending`: a ReadState with the context comes later, or never if the leader changes. */
 export type ReadOutcome = 'pending' | 'no-leader' | 'too-many-reads';
 
-/** Asks for a read index, of this member if it leads, else of the leader. */
+/**
+ * Requests a read index: locally on the leader, otherwise by forwarding the request to the leader.
+ */
 export function requestRead(state: RaftState, request: ReadRequest): ReadOutcome {
   const { role } = state;
   if (role.name === 'leader') return acceptRead(state, role, request);
@@ -31,8 +34,8 @@ export function requestRead(state: RaftState, request: ReadRequest): ReadOutcome
 }
 
 /**
- * Takes in a read of another member, or passes it on to the leader. Its member asks again when it
- * is dropped.
+ * Handles MsgReadIndex from a peer, or forwards it to the leader. If it is dropped, the requester
+ * retries.
  */
 export function handleReadIndex(state: RaftState, message: Message): void {
   const context = message.entries[0]?.data;
@@ -49,12 +52,14 @@ function acceptRead(state: RaftState, leader: LeaderRole, request: ReadRequest):
   return 'pending';
 }
 
-/** Called when the commit index moves: the first time in a term it lets early reads in. */
+/**
+ * Called when the commit index advances. Starts the reads that waited for the term's first commit.
+ */
 export function releaseEarlyReads(state: RaftState, leader: LeaderRole): void {
   startReads(state, leader, leader.earlyReads.splice(0));
 }
 
-/** Reads that start together share the round of the last one. */
+/** Reads that start together share one round of heartbeats. */
 function startReads(state: RaftState, leader: LeaderRole, requests: readonly ReadRequest[]): void {
   if (requests.length === 0) return;
   for (const request of requests) leader.reads.add(request, state.log.commit);
@@ -78,15 +83,16 @@ function respondToRead(state: RaftState, leader: LeaderRole, read: PendingRead):
     state.readStates.push({ index, context });
     return;
   }
-  // The read runs when the member has applied that index, so it must hear that it is committed.
+  // The follower serves the read after applying `index`, so it must learn that `index` is
+  // committed.
   const progress = leader.progress.get(from);
-  if (progress !== undefined) broadcastCommit(state, from, progress);
+  if (progress !== undefined) maybeSendCommit(state, from, progress);
   const entries = [Entry.create({ data: context })];
   state.send({ type: MessageType.MsgReadIndexResp, to: from, index, entries });
 }
 
-/** Takes in the leader's answer to a read that this member passed on. */
-export function handleReadIndexResponse(state: RaftState, answer: Message): void {
-  const context = answer.entries[0]?.data;
-  if (context !== undefined) state.readStates.push({ index: answer.index, context });
+/** Handles the leader's response to a ReadIndex request that this member forwarded. */
+export function handleReadIndexResponse(state: RaftState, response: Message): void {
+  const context = response.entries[0]?.data;
+  if (context !== undefined) state.readStates.push({ index: response.index, context });
 }

@@ -13,53 +13,53 @@ export interface SoftState {
 }
 
 /**
- * The work that raft has for its caller, as data. The order: persist -> send -> apply -> advance.
+ * The work that the caller must do, in this order: persist -> send -> apply -> advance.
  *
- * 1. **Persist** `snapshot`, then `entries`, then `hardState`; an entry replaces what the disk has
- *    at its index and drops all behind it. With `mustSync`, the write is done when it is synced.
- * 2. **Send** `messages` at once, before or during the write, and `messagesAfterPersist` when this
- *    Ready *and all before it* are on disk, even if this one has nothing to write.
- * 3. **Apply** `committedEntries` in order, whenever convenient: they are on disk already. Call
- *    `applyConfChange` for each that is not a normal entry.
- * 4. **Advance**: `persisted(number)` after the sync, `applied(index)` after applying.
+ * 1. **Persist** `snapshot`, then `entries`, then `hardState`. An entry overwrites the stored entry
+ *    at its index and discards all later ones. With `mustSync`, the write must be synced.
+ * 2. **Send** `messages` at once, before or during the write. Send `messagesAfterPersist` when this
+ *    Ready *and all earlier ones* are persisted, even if this one has nothing to write.
+ * 3. **Apply** `committedEntries` in order, at any time: they are already persisted. Call
+ *    `applyConfChange` for each one that is not a normal entry.
+ * 4. **Advance**: call `persisted(number)` after the sync, and `applied(index)` after applying.
  *
- * A **snapshot** replaces the log and the state. It is on disk when a start from there would come
- * to its state, so its data as well as its place in the log. What was to be applied and is not yet
- * is void: drop it, and apply nothing until the snapshot's state is in place; say so by
- * `applied(snapshot.metadata.index)`, after `persisted`. It may take its time: messages are sent
- * and Readys taken meanwhile, while their writes wait for that of the snapshot.
+ * A **snapshot** replaces the log and the state machine. It is persisted once a restart would
+ * recover from it, which needs both its data and its WAL record. Drop all committed entries that
+ * are not applied yet, and apply nothing until the snapshot is installed. Then, after `persisted`,
+ * call `applied(snapshot.metadata.index)`. Installing may take long: keep taking Readys and sending
+ * their `messages`, but queue their writes after the snapshot's.
  *
  * Readys may overlap: the next one may be taken while this one is being written, and nothing is
- * handed out twice. Writes must reach the disk in the order of `number`. Arrays belong to the
- * caller; entries, messages and their bytes are shared with the log and must not be changed.
+ * returned twice. Writes must reach the disk in the order of `number`. The caller owns the arrays.
+ * Entries, messages and their bytes are shared with the log, and must not be modified.
  */
 export interface Ready {
-  /** 1, 2, 3, ... within the life of one Raft. */
+  /** Sequence number, starting at 1 for each Raft instance. */
   readonly number: number;
-  /** Present when it differs from what was handed out before. */
+  /** Present if it changed since the previous Ready. */
   readonly hardState: HardState | undefined;
-  /** False when only the commit index moved: it may be lost, it will be learned again. */
+  /** False if only the commit index changed, which can be relearned after a crash. */
   readonly mustSync: boolean;
-  /** A leader's state, which replaces this member's. Its data is what came with the message. */
+  /** A snapshot from the leader, to be installed. Its data is that of the MsgSnap. */
   readonly snapshot: Snapshot | undefined;
   readonly entries: readonly Entry[];
   readonly messages: readonly Message[];
   readonly messagesAfterPersist: readonly Message[];
-  /** Never beyond what is persisted here, however far the cluster has committed. */
+  /** Only entries that are persisted locally, even if the commit index is higher. */
   readonly committedEntries: readonly Entry[];
   readonly readStates: readonly ReadState[];
-  /** Present when it differs from what was handed out before. */
+  /** Present if it changed since the previous Ready. */
   readonly softState: SoftState | undefined;
 }
 
-/** Makes Readys out of a state, and learns from the caller what became of them. */
-export class ReadyMaker {
+/** Builds Readys from a RaftState, and tracks which of them are persisted. */
+export class ReadyBuilder {
   readonly #state: RaftState;
   #number = 0;
   #hardState: HardState;
   #softState: SoftState;
-  /** The write that carries the newest ballot handed out. */
-  #ballotNumber = 0;
+  /** Number of the Ready that contains the latest change of term or vote. */
+  #termOrVoteReadyNumber = 0;
 
   /** `onDisk` is the HardState as recovered. */
   constructor(state: RaftState, onDisk: HardState) {
@@ -76,15 +76,15 @@ export class ReadyMaker {
       state.messages.length > 0 ||
       state.messagesAfterPersist.length > 0 ||
       state.readStates.length > 0 ||
-      this.#isHardStateNews ||
-      this.#isSoftStateNews
+      this.#hardStateChanged ||
+      this.#softStateChanged
     );
   }
 
   take(): Ready {
     const state = this.#state;
     const number = ++this.#number;
-    const isBallotNews = this.#isBallotNews;
+    const termOrVoteChanged = this.#termOrVoteChanged;
     const hardState = this.#takeHardState(number);
     const entries = state.log.takeUnsaved(number);
     const { messages, messagesAfterPersist, readStates, snapshot } = state;
@@ -95,7 +95,7 @@ export class ReadyMaker {
     return {
       number,
       hardState,
-      mustSync: isBallotNews || entries.length > 0 || snapshot !== undefined,
+      mustSync: termOrVoteChanged || entries.length > 0 || snapshot !== undefined,
       snapshot,
       entries,
       messages,
@@ -106,40 +106,40 @@ export class ReadyMaker {
     };
   }
 
-  /** All writes up to `number` are on disk. */
+  /** Records that all Readys up to `number` are persisted. */
   persisted(number: number): void {
     assert(number <= this.#number, 'only what was handed out can have been persisted');
     const state = this.#state;
     state.log.persistedTo(number);
-    if (number >= this.#ballotNumber) {
+    if (number >= this.#termOrVoteReadyNumber) {
       state.durable = { term: this.#hardState.term, vote: this.#hardState.vote };
     }
   }
 
-  get #isBallotNews(): boolean {
+  get #termOrVoteChanged(): boolean {
     const { term, vote } = this.#state;
     return term !== this.#hardState.term || vote !== this.#hardState.vote;
   }
 
-  get #isHardStateNews(): boolean {
-    return this.#isBallotNews || this.#state.log.commit !== this.#hardState.commit;
+  get #hardStateChanged(): boolean {
+    return this.#termOrVoteChanged || this.#state.log.commit !== this.#hardState.commit;
   }
 
-  get #isSoftStateNews(): boolean {
+  get #softStateChanged(): boolean {
     const { role, leader } = this.#state;
     return role.name !== this.#softState.role || leader !== this.#softState.leader;
   }
 
   #takeHardState(number: number): HardState | undefined {
-    if (!this.#isHardStateNews) return undefined;
-    if (this.#isBallotNews) this.#ballotNumber = number;
+    if (!this.#hardStateChanged) return undefined;
+    if (this.#termOrVoteChanged) this.#termOrVoteReadyNumber = number;
     const { term, vote, log } = this.#state;
     this.#hardState = HardState.create({ term, vote, commit: log.commit });
     return this.#hardState;
   }
 
   #takeSoftState(): SoftState | undefined {
-    if (!this.#isSoftStateNews) return undefined;
+    if (!this.#softStateChanged) return undefined;
     this.#softState = { role: this.#state.role.name, leader: this.#state.leader };
     return this.#softState;
   }

@@ -4,8 +4,8 @@ import type { LogIndex } from '../base/ids.ts';
 import type { Message } from '../pb/index.ts';
 import {
   announceCommit,
-  broadcastCommit,
-  mayHearLater,
+  canDeferCommit,
+  maybeSendCommit,
   sendAppend,
   sendBacklog,
 } from './appends.ts';
@@ -15,18 +15,18 @@ import { releaseConfirmedReads, releaseEarlyReads } from './reads.ts';
 import type { LeaderRole } from './role.ts';
 
 /**
- * Counts the leader itself for the entries that its WAL has synced, and for no others: a crash
- * could take back the rest after it was committed.
+ * Advances the leader's own match index, but only over entries that its WAL has synced. Otherwise a
+ * crash could lose an entry that was committed with the leader's acknowledgement.
  */
-export function countOwnLog(state: RaftState, leader: LeaderRole): void {
-  leader.progress.get(state.id)?.accepted(state.log.persisted);
+export function acknowledgeOwnLog(state: RaftState, leader: LeaderRole): void {
+  leader.progress.get(state.id)?.maybeUpdate(state.log.persisted);
   if (advanceCommit(state, leader)) announceCommit(state, leader);
 }
 
 /**
- * Commits what a majority has, if that is an entry of this term: older ones only follow it, for
- * a later leader may still replace an old entry that is on a majority (§5.4.2). Returns whether
- * the commit index moved.
+ * Commits the highest index that a quorum has persisted, if that entry is from the current term.
+ * Older entries are committed only indirectly, because a later leader may still overwrite one that
+ * is on a majority (§5.4.2). Returns whether the commit index advanced.
  */
 export function advanceCommit(state: RaftState, leader: LeaderRole): boolean {
   const index = quorumIndex(state.configuration, leader.progress);
@@ -37,55 +37,58 @@ export function advanceCommit(state: RaftState, leader: LeaderRole): boolean {
 }
 
 /**
- * Takes in a member's answer to an append. Returns whether the member turned out to have more of
- * the log than was known.
+ * Handles MsgAppResp. Returns whether it was an acknowledgement that updated the follower's
+ * progress.
  */
 export function handleAppendResponse(
   state: RaftState,
   leader: LeaderRole,
-  answer: Message,
+  response: Message,
 ): boolean {
-  const progress = leader.progress.get(answer.from);
-  if (progress === undefined || answer.index > state.log.lastIndex) return false;
+  const progress = leader.progress.get(response.from);
+  if (progress === undefined || response.index > state.log.lastIndex) return false;
   progress.isActive = true;
-  if (answer.reject) {
-    if (progress.rejected(answer.index, meetingPoint(state, answer))) {
-      sendAppend(state, answer.from, progress);
+  if (response.reject) {
+    if (progress.maybeDecrTo(response.index, nextProbeIndex(state, response))) {
+      sendAppend(state, response.from, progress);
     }
     return false;
   }
-  if (!progress.accepted(answer.index)) return false;
-  if (progress.match + 1 >= state.log.firstIndex) progress.snapshotNotNeeded();
+  if (!progress.maybeUpdate(response.index)) return false;
+  if (progress.match + 1 >= state.log.firstIndex) progress.abortSnapshot();
   if (advanceCommit(state, leader)) announceCommit(state, leader);
-  else if (!mayHearLater(state, progress)) broadcastCommit(state, answer.from, progress);
-  sendBacklog(state, answer.from, progress);
+  else if (!canDeferCommit(state, progress)) maybeSendCommit(state, response.from, progress);
+  sendBacklog(state, response.from, progress);
   return true;
 }
 
-/** Highest index where the logs can agree, going by a refusal; skips whole terms (§5.3, end). */
-function meetingPoint(state: RaftState, refusal: Message): LogIndex {
-  if (refusal.logTerm === 0) return refusal.rejectHint;
-  return state.log.conflictPoint(refusal.rejectHint, refusal.logTerm).index;
+/**
+ * The highest index at which the logs can match, given a rejection's hint. Skips whole terms (end
+ * of §5.3).
+ */
+function nextProbeIndex(state: RaftState, rejection: Message): LogIndex {
+  if (rejection.logTerm === 0) return rejection.rejectHint;
+  return state.log.findConflictByTerm(rejection.rejectHint, rejection.logTerm).index;
 }
 
 /**
- * Takes in a sign of life: what the member lacks is sent again, and its answer counts for pending
- * reads.
+ * Handles MsgHeartbeatResp: resumes appends to a lagging follower, and counts the response towards
+ * pending reads.
  */
 export function handleHeartbeatResponse(
   state: RaftState,
   leader: LeaderRole,
-  answer: Message,
+  response: Message,
 ): void {
-  const progress = leader.progress.get(answer.from);
+  const progress = leader.progress.get(response.from);
   if (progress === undefined) return;
   progress.isActive = true;
-  progress.heartbeatAnswered();
-  // A probe goes out even with nothing to send, to find out that the logs do meet.
+  progress.resume();
+  // Probe even if there are no entries to send, so that the follower can return to `replicate`.
   if (progress.match < state.log.lastIndex || progress.state === 'probe') {
-    sendAppend(state, answer.from, progress);
+    sendAppend(state, response.from, progress);
   }
-  const { context, from } = answer;
+  const { context, from } = response;
   if (context === undefined) return;
   leader.reads.acknowledge(from, context);
   releaseConfirmedReads(state, leader);

@@ -7,49 +7,55 @@ import type { Entry } from '../pb/index.ts';
 import type { Progress } from './progress.ts';
 import type { ReadOnlyQueue, ReadRequest } from './read-only-queue.ts';
 
-/** The member id that stands for "nobody". */
+/** The member ID that means "none", like etcd's `raft.None`. */
 export const NO_MEMBER: MemberId = 0n;
 
 export type RoleName = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export interface FollowerRole {
   readonly name: 'follower';
-  /** The leader of this term, once heard from. */
+  /** The leader of this term; NO_MEMBER until it is known. */
   leader: MemberId;
 }
 
-/** Asks whether it would be elected in the next term; its own term and vote stay (thesis §9.6). */
+/** Checks whether it could win the next term, without changing its term or vote (thesis §9.6). */
 export interface PreCandidateRole {
   readonly name: 'pre-candidate';
-  /** Answers by member, true for granted. Our own is there from the start: it binds nobody. */
+  /**
+   * Responses by member, true if granted. Includes its own from the start, since pre-votes are not
+   * persisted.
+   */
   readonly votes: Map<MemberId, boolean>;
 }
 
 export interface CandidateRole {
   readonly name: 'candidate';
-  /** Answers by member, true for granted. Our own vote enters when it is on disk. */
+  /** Responses by member, true if granted. Its own vote is added once it is persisted. */
   readonly votes: Map<MemberId, boolean>;
 }
 
-/** Most forwarded changes that wait for the one before them; further ones are dropped. */
-export const CHANGES_WAITING_MAX = 64;
+/** Maximum number of queued forwarded configuration changes. Further ones are dropped. */
+export const QUEUED_CONF_CHANGES_MAX = 64;
 
 export type ConfChangeEntry = Pick<Entry, 'data' | 'type'>;
 
 export interface LeaderRole {
   readonly name: 'leader';
-  /** Progress of each voter and learner, our own included while we are one of them. */
+  /** Progress of each voter and learner, including the leader while it is a member. */
   readonly progress: Map<MemberId, Progress>;
-  /** Index of the first entry of this term: once committed, so is all before it (§5.4.2). */
+  /** Index of the first entry of this term. Committing it commits all earlier entries (§5.4.2). */
   readonly termStart: LogIndex;
-  /** No configuration change is taken before this index is applied (one at a time, §6). */
+  /** No configuration change is accepted until this index is applied (one at a time, §6). */
   pendingConfChange: LogIndex;
-  /** Forwarded changes that came while one was pending, oldest first. */
-  readonly waitingChanges: ConfChangeEntry[];
-  /** To whom leadership is being handed over; no proposal is taken meanwhile (thesis §3.10). */
+  /** Forwarded configuration changes that arrived while another was pending, oldest first. */
+  readonly queuedConfChanges: ConfChangeEntry[];
+  /**
+   * Target of the leadership transfer, or NO_MEMBER. Proposals are dropped during a transfer
+   * (thesis §3.10).
+   */
   transferee: MemberId;
   readonly reads: ReadOnlyQueue;
-  /** Reads that came before an entry of this term was committed. */
+  /** Reads that arrived before the first commit of this term (etcd's pendingReadIndexMessages). */
   readonly earlyReads: ReadRequest[];
 }
 

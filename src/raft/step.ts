@@ -1,4 +1,4 @@
-/** Messages of other members: what is taken in at all, and what it does to this member's term. */
+/** Incoming messages: validation, term handling, and dispatch by type and role. */
 import { type Message, MessageType } from '../pb/index.ts';
 import {
   becomeFollower,
@@ -6,10 +6,11 @@ import {
   handleTimeoutNow,
   handleVoteRequest,
   handleVoteResponse,
-  isDisturbance,
+  inLease,
+  isTransferVote,
 } from './election.ts';
 import { RaftError } from './errors.ts';
-import { handleAppend, handleSnapshot } from './following.ts';
+import { handleAppend, handleSnapshot } from './follower.ts';
 import { handleHeartbeat } from './heartbeat.ts';
 import { handleProposal } from './proposals.ts';
 import type { RaftState } from './raft-state.ts';
@@ -19,10 +20,10 @@ import { type LeaderRole, NO_MEMBER } from './role.ts';
 import { completeTransfer, handleTransferLeader } from './transfer.ts';
 
 /**
- * Types of messages that are acceptable if only they name a term. Those that {@link isAcceptable}
- * does not know are never on the wire.
+ * Message types for which {@link isAcceptable} requires only a nonzero term. Types that it does not
+ * list are local, and never valid on the wire.
  */
-const OTHERS: ReadonlySet<MessageType> = new Set([
+const TERM_ONLY_TYPES: ReadonlySet<MessageType> = new Set([
   MessageType.MsgAppResp,
   MessageType.MsgVote,
   MessageType.MsgVoteResp,
@@ -35,23 +36,23 @@ const OTHERS: ReadonlySet<MessageType> = new Set([
   MessageType.MsgReadIndexResp,
 ]);
 
-/** Takes a message in; what no member of this cluster can have sent is ignored. */
+/** Processes a message. A message that no correct member can have sent is ignored. */
 export function step(state: RaftState, message: Message): void {
   if (!isAcceptable(state, message)) {
     ignore(state, message);
     return;
   }
-  if (isRequestOfClient(message.type)) {
+  if (isClientRequest(message.type)) {
     if (message.type === MessageType.MsgProp) handleProposal(state, message);
     else handleReadIndex(state, message);
     return;
   }
   if (message.term < state.term) {
-    answerOutdated(state, message);
+    handleStaleTerm(state, message);
     return;
   }
   if (message.term > state.term) {
-    if (isRequestForVote(message.type) && isDisturbance(state, message)) {
+    if (isVoteRequest(message.type) && inLease(state) && !isTransferVote(message)) {
       ignore(state, message);
       return;
     }
@@ -65,12 +66,12 @@ function ignore(state: RaftState, { from, term, type }: Message): void {
   state.ports.logger?.debug('ignored a raft message', { from, term, type });
 }
 
-/** Checks a message at the door: what passes here is trusted further on. */
+/** Validates a message. The handlers trust whatever passes this check. */
 function isAcceptable(state: RaftState, message: Message): boolean {
   const { entries, from, snapshot, term, to, type } = message;
   if (to !== state.id || from === NO_MEMBER) return false;
-  // Our own requests can come back, passed on by one that led before us.
-  if (from === state.id && !isRequestOfClient(type)) return false;
+  // This member's own proposals and reads can come back, forwarded by a previous leader.
+  if (from === state.id && !isClientRequest(type)) return false;
   switch (type) {
     case MessageType.MsgProp:
     case MessageType.MsgReadIndex:
@@ -80,11 +81,14 @@ function isAcceptable(state: RaftState, message: Message): boolean {
     case MessageType.MsgSnap:
       return snapshot !== undefined && snapshot.metadata.term > 0 && snapshot.metadata.term <= term;
     default:
-      return OTHERS.has(type) && term > 0;
+      return TERM_ONLY_TYPES.has(type) && term > 0;
   }
 }
 
-/** Whether the entries of an append follow its index, in terms that never fall nor pass its own. */
+/**
+ * Whether an append's entries are contiguous after its index, with non-decreasing terms that do not
+ * exceed the message's term.
+ */
 function isConsecutive(append: Message): boolean {
   let { index, logTerm: term } = append;
   for (const entry of append.entries) {
@@ -95,11 +99,11 @@ function isConsecutive(append: Message): boolean {
   return term <= append.term;
 }
 
-function isRequestOfClient(type: MessageType): boolean {
+function isClientRequest(type: MessageType): boolean {
   return type === MessageType.MsgProp || type === MessageType.MsgReadIndex;
 }
 
-function isRequestForVote(type: MessageType): boolean {
+function isVoteRequest(type: MessageType): boolean {
   return type === MessageType.MsgVote || type === MessageType.MsgPreVote;
 }
 
@@ -109,17 +113,20 @@ function isFromLeader(type: MessageType): boolean {
   );
 }
 
-/** Whether the message names a term that nobody is in yet: pre-votes ask for the next one. */
+/**
+ * Whether the message carries a future term, as pre-vote requests and grants do. Such a term is not
+ * adopted.
+ */
 function isPreVote({ reject, type }: Message): boolean {
   return type === MessageType.MsgPreVote || (type === MessageType.MsgPreVoteResp && !reject);
 }
 
 /**
- * Tells a leader of a past term, or a candidate, about this one (§5.1); other old
- * news is dropped. Without the answer to an old leader, a member that campaigned while it was cut
- * off could not come back: others ignore its votes, and it ignores its leader's appends.
+ * Sends the current term to a stale leader or pre-candidate (§5.1), and drops other stale messages.
+ * Without the response to the leader, a member that campaigned during a partition could never
+ * rejoin: the others ignore its vote requests, and it ignores the leader's appends.
  */
-function answerOutdated(state: RaftState, message: Message): void {
+function handleStaleTerm(state: RaftState, message: Message): void {
   const { from: to, type } = message;
   if (type === MessageType.MsgApp || type === MessageType.MsgHeartbeat) {
     state.send({ type: MessageType.MsgAppResp, to });
@@ -129,8 +136,8 @@ function answerOutdated(state: RaftState, message: Message): void {
 }
 
 /**
- * Follows the sender, which leads this term. A term has one leader (§5.2): a second one means lost
- * votes.
+ * Accepts the sender as the leader of this term. A term has at most one leader (§5.2), so a second
+ * one means that persisted votes were lost.
  */
 function follow(state: RaftState, message: Message): void {
   const { from } = message;
@@ -144,10 +151,7 @@ function follow(state: RaftState, message: Message): void {
   else becomeFollower(state, state.term, from);
 }
 
-/**
- * Handles a message of the current term. Answers to a role that is no longer held are late and
- * dropped.
- */
+/** Handles a message of the current term. Responses meant for a previous role are dropped. */
 function handle(state: RaftState, message: Message): void {
   switch (message.type) {
     case MessageType.MsgApp:
@@ -191,8 +195,8 @@ function handleByRole(state: RaftState, message: Message): void {
 
 function handleAsLeader(state: RaftState, leader: LeaderRole, message: Message): void {
   if (message.type === MessageType.MsgAppResp) {
-    const isNews = handleAppendResponse(state, leader, message);
-    if (isNews) completeTransfer(state, leader, message.from);
+    const isUpdated = handleAppendResponse(state, leader, message);
+    if (isUpdated) completeTransfer(state, leader, message.from);
   } else if (message.type === MessageType.MsgHeartbeatResp) {
     handleHeartbeatResponse(state, leader, message);
   }

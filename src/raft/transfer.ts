@@ -1,4 +1,4 @@
-/** Handing leadership over to a member that is up to date (thesis §3.10). */
+/** Leadership transfer (thesis §3.10). */
 
 import type { MemberId } from '../base/ids.ts';
 import { type Message, MessageType } from '../pb/index.ts';
@@ -7,9 +7,9 @@ import type { RaftState } from './raft-state.ts';
 import { type LeaderRole, NO_MEMBER } from './role.ts';
 
 /**
- * - `started`: proposals are refused until the member leads, or an election timeout has passed.
- * - `forwarded`: the leader was asked.
- * - `no-leader`, `leads-already`, `not-a-voter`: nothing was done.
+ * - `started`: proposals are dropped until the transferee leads, or an election timeout has passed.
+ * - `forwarded`: the request was forwarded to the leader.
+ * - `no-leader`, `leads-already`, `not-a-voter`: no transfer was started.
  */
 export type TransferOutcome =
   | 'started'
@@ -32,7 +32,7 @@ export function transferLeadership(state: RaftState, to: MemberId): TransferOutc
   return 'forwarded';
 }
 
-/** Takes in a request of another member, made in the name of the one that is to lead. */
+/** Handles MsgTransferLeader, whose `from` field is the transferee. */
 export function handleTransferLeader(state: RaftState, message: Message): void {
   transferLeadership(state, message.from);
 }
@@ -43,17 +43,19 @@ function startTransfer(state: RaftState, leader: LeaderRole, to: MemberId): Tran
   if (to === leader.transferee) return 'started';
   leader.transferee = NO_MEMBER;
   if (to === state.id) return 'leads-already';
-  const [from, heir] = [state.id, to].map((id) => id.toString(16));
-  state.ports.logger?.info(`${from} [term ${state.term}] starts to transfer leadership to ${heir}`);
+  const [from, target] = [state.id, to].map((id) => id.toString(16));
+  state.ports.logger?.info(
+    `${from} [term ${state.term}] starts to transfer leadership to ${target}`,
+  );
   leader.transferee = to;
-  // The time it may take counts from now.
+  // The transfer is aborted one election timeout from now.
   state.electionElapsedTicks = 0;
   if (progress.match === state.log.lastIndex) completeTransfer(state, leader, to);
   else sendAppend(state, to, progress);
   return 'started';
 }
 
-/** Tells the member to stand for election once it has the whole log. */
+/** Sends MsgTimeoutNow if `id` is the transferee and has the whole log. */
 export function completeTransfer(state: RaftState, leader: LeaderRole, id: MemberId): void {
   if (id !== leader.transferee) return;
   if (leader.progress.get(id)?.match !== state.log.lastIndex) return;

@@ -19,8 +19,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'votes-for-old-log',
     file: 'src/raft/election.ts',
-    text: 'const isGranted = isFree && state.log.isCoveredBy({ index, term: logTerm });',
-    replacement: 'const isGranted = isFree;',
+    text: 'const isGranted = canVote && state.log.isUpToDate({ index, term: logTerm });',
+    replacement: 'const isGranted = canVote;',
     breaks: 'elects members that lack what is committed',
   },
   {
@@ -40,8 +40,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'counts-own-log-early',
     file: 'src/raft/replication.ts',
-    text: 'leader.progress.get(state.id)?.accepted(state.log.persisted);',
-    replacement: 'leader.progress.get(state.id)?.accepted(state.log.lastIndex);',
+    text: 'leader.progress.get(state.id)?.maybeUpdate(state.log.persisted);',
+    replacement: 'leader.progress.get(state.id)?.maybeUpdate(state.log.lastIndex);',
     breaks: 'a leader counts its own log before it is on disk',
   },
   {

@@ -2,15 +2,15 @@ import type { Random } from '../../src/base/ports/random.ts';
 import { Entry, HardState, type WalSnapshot } from '../../src/pb/index.ts';
 import { entry, NODE_ID, walSnapshot } from './wal-fixture.ts';
 
-/** What raft asks the log to do in one step. */
+/** One write that raft requests of the WAL. */
 export type Step =
   | { readonly kind: 'append'; readonly entries: readonly Entry[]; readonly hardState?: HardState }
   | { readonly kind: 'snapshot'; readonly snapshot: WalSnapshot };
 
-/** One record, as the dumb model of a log sees it. */
+/** One WAL record in the reference model. */
 export type Item = Entry | HardState | WalSnapshot;
 
-/** The log as raft knows it, which makes random steps that real raft could make. */
+/** Generates a random sequence of WAL writes that raft could really produce. */
 export class RaftHistory {
   readonly #random: Random;
   readonly #terms: number[] = [];
@@ -77,7 +77,9 @@ export function itemsOf(step: Step): Item[] {
   return step.hardState === undefined ? [...step.entries] : [...step.entries, step.hardState];
 }
 
-/** The dumb model: what a log of these records must read as, from the snapshot at `start` on. */
+/**
+ * The reference model: what a WAL with these records must read as, from the snapshot at `start`.
+ */
 export function replay(
   items: readonly Item[],
   start: number,

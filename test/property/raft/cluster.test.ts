@@ -12,7 +12,7 @@ const RUNS = Number(process.env['RUNS'] ?? 60);
 
 type Weights = Partial<Record<EventKind, number>>;
 
-/** Mostly at work: long logs. */
+/** Mostly normal operation, which produces long logs. */
 const STEADY: Weights = {
   deliver: 6,
   flow: 10,
@@ -35,7 +35,7 @@ const STEADY: Weights = {
   transfer: 1,
 };
 
-/** Mostly elections and crashes at bad moments: many terms. */
+/** Mostly elections and badly timed crashes, which produce many terms. */
 const STORM: Weights = {
   ...STEADY,
   flow: 8,
@@ -70,7 +70,7 @@ const modes = fc.oneof(
 type Mode = Pick<ClusterOptions, 'checkQuorum' | 'preVote'>;
 
 function check(
-  sizes: Pick<ClusterOptions, 'voters' | 'learners' | 'strangers'>,
+  sizes: Pick<ClusterOptions, 'voters' | 'learners' | 'nonMembers'>,
   events: fc.Arbitrary<Event[]>,
   finish: (cluster: FaultyCluster, mode: Mode) => void,
 ): void {
@@ -82,31 +82,31 @@ function check(
   fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: process.env['SHRINK'] === '0' });
 }
 
-/** Without both, members that were removed can disturb the others for ever (§6). */
-function healIfUndisturbed(cluster: FaultyCluster, { checkQuorum, preVote }: Mode): void {
+/** Without both CheckQuorum and PreVote, removed members can disrupt the cluster forever (§6). */
+function healIfNoDisruption(cluster: FaultyCluster, { checkQuorum, preVote }: Mode): void {
   if (checkQuorum && preVote) cluster.heal();
 }
 
-/** What every run is checked for is in SafetyChecker: RAFT-I1, I2, I3, I5 to I8, and I11. */
+/** SafetyChecker checks every run for RAFT-I1, I2, I3, I5 to I8, and I11. */
 describe(`cluster under faults (SEED=${SEED} replays)`, () => {
-  for (const [weather, weights] of Object.entries({ steady: STEADY, storm: STORM })) {
+  for (const [profile, weights] of Object.entries({ steady: STEADY, storm: STORM })) {
     for (const voters of [1, 2, 3, 4, 5]) {
-      it(`${voters} voters, ${weather} -> safe, RAFT-I9 durable, live once faults end`, () => {
+      it(`${voters} voters, ${profile} -> safe, RAFT-I9 durable, live once faults end`, () => {
         check({ voters }, eventsOf(weights), (cluster) => cluster.heal());
       });
     }
 
-    it(`3 voters, a learner, ${weather} -> safe, durable without it, live`, () => {
+    it(`3 voters, a learner, ${profile} -> safe, durable without it, live`, () => {
       check({ voters: 3, learners: 1 }, eventsOf(weights), (cluster) => cluster.heal());
     });
 
-    it(`members come and go, ${weather} -> safe, live`, () => {
-      check({ voters: 3, strangers: 2 }, eventsOf({ ...weights, change: 3 }), healIfUndisturbed);
+    it(`membership changes, ${profile} -> safe, live`, () => {
+      check({ voters: 3, nonMembers: 2 }, eventsOf({ ...weights, change: 3 }), healIfNoDisruption);
     });
 
-    it(`members come and go by twos, ${weather} -> safe, live`, () => {
+    it(`joint membership changes, ${profile} -> safe, live`, () => {
       const events = eventsOf({ ...weights, change: 2, joint: 3 });
-      check({ voters: 3, strangers: 2 }, events, healIfUndisturbed);
+      check({ voters: 3, nonMembers: 2 }, events, healIfNoDisruption);
     });
   }
 });

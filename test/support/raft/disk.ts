@@ -58,7 +58,7 @@ export class Disk {
     return this.snapshot.index + this.entries.length;
   }
 
-  /** Drops the entries up to and including `index` and starts from there next time. */
+  /** Discards the entries up to and including `index`, so that a restart begins there. */
   compactTo(index: number): void {
     const term = this.at(index)?.term;
     if (term === undefined) return;
@@ -74,7 +74,7 @@ export function digestAfter(digest: number, { index, term, data }: Entry): numbe
   return (mixed ^ (mixed >>> 15)) >>> 0;
 }
 
-/** A state machine as the data of a snapshot. */
+/** Encodes a state machine's digest as snapshot data. */
 export function digestBytes(digest: number): Uint8Array {
   return Uint8Array.of(digest >>> 24, digest >>> 16, digest >>> 8, digest);
 }

@@ -1,4 +1,4 @@
-/** Log entries as tests write them down. */
+/** Helpers to build and print log entries in tests. */
 import { type Entry, EntryType } from '../../../src/pb/index.ts';
 
 /** Entries of the given terms, from `first` on, with one distinct byte pair of data each. */

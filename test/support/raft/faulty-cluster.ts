@@ -1,6 +1,6 @@
 /**
- * A cluster at the mercy of a list of events: messages are delivered in any order, twice, late or
- * never; writes and applies lag; members crash and lose what was not synced.
+ * A cluster driven by a list of events: messages are reordered, duplicated, delayed or dropped;
+ * writes and applies lag; members crash and lose what was not synced.
  */
 import assert from 'node:assert/strict';
 import {
@@ -45,7 +45,7 @@ export interface Event {
   readonly kind: EventKind;
   /** Picks the member, modulo their number. */
   readonly member: number;
-  /** Picks the message, how far, how many, ... by kind. */
+  /** A random argument whose meaning depends on `kind`: a message, a count, a target, ... */
   readonly pick: number;
 }
 
@@ -53,7 +53,7 @@ export interface ClusterOptions extends Pick<RaftOptions, 'checkQuorum' | 'preVo
   readonly voters: number;
   readonly learners?: number;
   /** Members that start outside of the configuration. */
-  readonly strangers?: number;
+  readonly nonMembers?: number;
   readonly seed: number;
 }
 
@@ -65,13 +65,15 @@ export class FaultyCluster {
   #isolated: bigint | undefined;
   /** Links, from-to, whose messages are lost; the other direction may work. */
   readonly #cut = new Set<string>();
-  /** Whose disks hold what is committed; nobody known while members come and go. */
+  /**
+   * The voters whose disks are checked for committed entries; empty if the membership can change.
+   */
   readonly #voters: readonly Member[];
   #proposals = 0;
   #reads = 0;
 
-  constructor({ voters, learners = 0, strangers = 0, seed, ...options }: ClusterOptions) {
-    const size = voters + learners + strangers;
+  constructor({ voters, learners = 0, nonMembers = 0, seed, ...options }: ClusterOptions) {
+    const size = voters + learners + nonMembers;
     const ids = Array.from({ length: size }, (_, at) => BigInt(at + 1));
     this.members = ids.map(
       (id) =>
@@ -88,12 +90,12 @@ export class FaultyCluster {
           ...options,
         }),
     );
-    this.#voters = strangers === 0 ? this.members.slice(0, voters) : [];
+    this.#voters = nonMembers === 0 ? this.members.slice(0, voters) : [];
   }
 
   run(events: readonly Event[]): void {
     for (const event of events) {
-      this.#happen(event);
+      this.#runEvent(event);
       this.checker.check(this.members);
       if (this.#voters.length > 0) this.checker.checkDurability(this.#voters, 10);
     }
@@ -101,7 +103,7 @@ export class FaultyCluster {
     if (this.#voters.length > 0) this.checker.checkDurability(this.#voters);
   }
 
-  readonly #happenings: Record<EventKind, (member: Member, pick: number) => void> = {
+  readonly #handlers: Record<EventKind, (member: Member, pick: number) => void> = {
     tick: ({ raft }) => raft.tick(),
     timeout: ({ raft }, pick) => {
       for (let tick = 0; tick <= pick % 12; tick++) raft.tick();
@@ -137,9 +139,9 @@ export class FaultyCluster {
     joint: (member, pick) => this.#jointChange(member, pick),
   };
 
-  #happen({ kind, member: at, pick }: Event): void {
+  #runEvent({ kind, member: at, pick }: Event): void {
     const member = this.members[at % this.members.length] as Member;
-    this.#happenings[kind](member, pick);
+    this.#handlers[kind](member, pick);
     member.raft.checkInvariants();
     this.#network.push(...member.outbox.splice(0));
   }
@@ -157,7 +159,7 @@ export class FaultyCluster {
     this.#cut.clear();
   }
 
-  /** Old messages are likelier to be picked, or a long queue would never move on. */
+  /** Picks among the oldest messages, so that a long queue still drains. */
   #deliver(pick: number, remove: boolean): void {
     if (this.#network.length === 0) return;
     const at = pick % Math.min(this.#network.length, 6);
@@ -175,7 +177,9 @@ export class FaultyCluster {
     if (type === MessageType.MsgSnap) this.#memberOf(from)?.raft.reportSnapshot(to, true);
   }
 
-  /** The sender always hears what became of a snapshot, and now and then of other messages. */
+  /**
+   * Reports a lost message to its sender: always for a snapshot, and sometimes for other messages.
+   */
   #lose({ from, to, type }: Message, pick: number): void {
     const sender = this.#memberOf(from);
     if (pick % 2 === 0) sender?.raft.reportUnreachable(to);
@@ -183,7 +187,10 @@ export class FaultyCluster {
     sender?.raft.checkInvariants();
   }
 
-  /** Some messages in a row arrive in order and are acted on: without such luck little happens. */
+  /**
+   * Delivers and processes several messages in order. Without this, a random run makes little
+   * progress.
+   */
   #flow(count: number): void {
     for (let delivered = 0; delivered < count && this.#network.length > 0; delivered++) {
       const to = this.#network[0]?.to;
@@ -194,7 +201,7 @@ export class FaultyCluster {
 
   #read(member: Member): void {
     const context = Uint8Array.of(Number(member.id), ++this.#reads);
-    if (member.raft.readIndex(context) === 'pending') this.checker.readAsked(context);
+    if (member.raft.readIndex(context) === 'pending') this.checker.recordRead(context);
   }
 
   #change(member: Member, pick: number): void {
@@ -202,7 +209,7 @@ export class FaultyCluster {
     member.raft.proposeConfChange(ConfChange.create({ type, nodeId: this.#idAt(pick) }));
   }
 
-  /** Proposes several changes at once, or to leave the joint configuration they have led to. */
+  /** Proposes a ConfChangeV2 that enters or leaves a joint configuration. */
   #jointChange(member: Member, pick: number): void {
     const change = ConfChangeV2.create({});
     if (pick % 4 > 0) {
@@ -220,8 +227,8 @@ export class FaultyCluster {
   }
 
   /**
-   * Ends all faults; asserts that a leader emerges, commits, and that all catch up with it who are
-   * members then.
+   * Ends all faults, and asserts that a leader is elected and commits, and that all current members
+   * catch up.
    */
   heal(): void {
     this.#join();
@@ -241,7 +248,7 @@ export class FaultyCluster {
     this.checker.check(this.members);
   }
 
-  /** Of those that take themselves for leaders, the one of the newest term. */
+  /** Among the members in the leader role, the one with the highest term. */
   #leader(): Member {
     const leaders = this.members.filter(({ raft }) => raft.role === 'leader');
     leaders.sort((a, b) => b.raft.term - a.raft.term);
@@ -249,7 +256,7 @@ export class FaultyCluster {
     return leaders[0];
   }
 
-  /** One tick everywhere, and all that follows from it. */
+  /** Ticks every member once, and processes all resulting messages. */
   #faultlessRound(): void {
     for (const member of this.members) {
       member.checkpoint();

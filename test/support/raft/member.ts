@@ -1,7 +1,7 @@
 /**
- * A Raft with the node loop around it, one duty at a time: `take` hands out a Ready and sends
- * what may go at once, `sync` completes the oldest write, `apply` the oldest committed batch or
- * the snapshot that replaces them all.
+ * A Raft with a Ready loop that tests drive step by step: `take` takes a Ready and sends its
+ * immediate messages, `sync` completes the oldest write, and `apply` applies the oldest committed
+ * batch or the pending snapshot.
  */
 import assert from 'node:assert/strict';
 import type { Random } from '../../../src/base/ports/random.ts';
@@ -24,7 +24,7 @@ import {
 } from '../../../src/raft/index.ts';
 import { Disk, digestAfter, digestBytes } from './disk.ts';
 
-/** Without pre-votes and CheckQuorum unless they are asked for: as in the paper. */
+/** PreVote and CheckQuorum are off by default, as in the paper. */
 export interface MemberOptions extends Partial<RaftOptions> {
   readonly id: bigint;
   readonly disk?: Disk;
@@ -34,7 +34,7 @@ export interface MemberOptions extends Partial<RaftOptions> {
   readonly random?: Random;
 }
 
-/** Draws 0: every election timeout is the shortest one. */
+/** Always returns 0, so every election timeout is the minimum. */
 const shortest: Random = { below: () => 0 };
 
 export class Member {
@@ -43,7 +43,7 @@ export class Member {
   raft: Raft;
   /** Sent and not collected by the test yet. */
   outbox: Message[] = [];
-  /** Handed out and not on disk yet, in order. */
+  /** Readys that are taken but not persisted yet, in order. */
   writes: Ready[] = [];
   /** Committed and not applied yet, in order. */
   batches: (readonly Entry[])[] = [];
@@ -51,7 +51,7 @@ export class Member {
   snapshot: Snapshot | undefined;
   /** State of the state machine. */
   digest = 0;
-  /** What this incarnation's state machine saw. */
+  /** The entries applied since the last restart. */
   appliedEntries: Entry[] = [];
   readStates: ReadState[] = [];
   readonly #options: RaftOptions;
@@ -96,7 +96,7 @@ export class Member {
     return ready;
   }
 
-  /** Puts the state itself into a snapshot message: the newest there is by now. */
+  /** Sends a message. A MsgSnap is filled with the newest checkpoint. */
   #send(message: Message): void {
     const metadata = this.#newestSnapshot();
     if (message.type !== MessageType.MsgSnap || metadata === undefined) {
@@ -122,7 +122,7 @@ export class Member {
     this.raft.checkInvariants();
   }
 
-  /** Not before a Ready has handed it out and it is on disk. */
+  /** Installs the snapshot, once a Ready has returned it and it is persisted. */
   #install(): void {
     const index = this.snapshot?.metadata.index;
     if (index === undefined || this.raft.persistedIndex < index) return;
@@ -150,13 +150,13 @@ export class Member {
     this.disk.checkpoint = { index, term, confState, digest: this.digest };
   }
 
-  /** Gives up the log that the last checkpoint covers. */
+  /** Compacts the log up to the last checkpoint. */
   compact(): void {
     this.raft.compact(Math.min(this.disk.checkpoint.index, this.raft.appliedIndex));
     this.disk.compactTo(this.disk.checkpoint.index);
   }
 
-  /** Carries out everything there is to do. */
+  /** Persists, sends and applies until no work is left. */
   settle(): void {
     for (let round = 0; this.raft.hasReady() || this.#hasTasks; round++) {
       assert.ok(round < 100_000, 'a member without input comes to rest');
@@ -170,7 +170,9 @@ export class Member {
     return this.writes.length > 0 || this.batches.length > 0 || this.snapshot !== undefined;
   }
 
-  /** Loses what was not synced, but for the first `records` of the write under way; restarts. */
+  /**
+   * Crashes and restarts. Unsynced writes are lost, except the first `records` of the oldest one.
+   */
   crash(records = 0): void {
     const torn = this.writes[0];
     if (torn !== undefined) this.disk.write(torn, records);

@@ -1,4 +1,7 @@
-/** Members in one process whose messages arrive, all and in order, when the test says so. */
+/**
+ * Members in one process, with a reliable, ordered network that delivers when the test calls
+ * `settle`.
+ */
 import assert from 'node:assert/strict';
 import { Member, type MemberOptions } from './member.ts';
 
@@ -18,7 +21,7 @@ export class Network {
     return member;
   }
 
-  /** Lets everyone work and deliver until nobody has anything left to do. */
+  /** Processes Readys and delivers messages until the cluster is idle. */
   settle(): void {
     for (let round = 0; ; round++) {
       assert.ok(round < 10_000, 'a network without input comes to rest');
@@ -31,7 +34,7 @@ export class Network {
     }
   }
 
-  /** Makes `id` stand for election and lets the outcome settle. */
+  /** Makes `id` campaign, and settles the network. */
   elect(id: bigint): Member {
     assert.ok(this.member(id).raft.campaign(), `member ${id} may stand`);
     this.settle();

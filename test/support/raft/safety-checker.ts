@@ -1,6 +1,6 @@
 /**
- * The safety properties of Raft (figure 3 of the paper), observed from outside: it keeps a record
- * of what was ever committed, led or read, and compares every member with it.
+ * Checks the safety properties of Raft (figure 3 of the paper) from outside: records all commits,
+ * leaders and reads, and compares every member with that history.
  */
 import assert from 'node:assert/strict';
 import type { Entry } from '../../../src/pb/index.ts';
@@ -8,19 +8,19 @@ import type { EntryId } from '../../../src/raft/index.ts';
 import type { Member } from './member.ts';
 
 interface CommittedEntry extends EntryId {
-  /** Term of the member that was first seen to commit it, which may be later than its own. */
+  /** Term in which the entry was first seen committed, which may be later than the entry's own. */
   readonly committedIn: number;
 }
 
 export class SafetyChecker {
   /** Entry i is at index i + 1. */
   readonly #committed: CommittedEntry[] = [];
-  /** What the first member to apply an index applied there. */
+  /** The entry that was first applied at each index, by any member. */
   readonly #applied = new Map<number, Entry>();
   /** Digest of the first member's state after applying an index. */
   readonly #digests = new Map<number, number>();
   readonly #leaders = new Map<number, bigint>();
-  /** Commit index of the whole cluster when a read was asked for, by its context. */
+  /** The cluster's commit index when each read was requested, by context. */
   readonly #reads = new Map<string, number>();
 
   /** The highest index known to be committed by any member so far. */
@@ -28,7 +28,7 @@ export class SafetyChecker {
     return this.#committed.length;
   }
 
-  readAsked(context: Uint8Array): void {
+  recordRead(context: Uint8Array): void {
     this.#reads.set(context.join(), this.commitIndex);
   }
 
@@ -83,7 +83,7 @@ export class SafetyChecker {
     this.#digests.set(raft.appliedIndex, digest);
   }
 
-  /** RAFT-I8: a read sees everything that was committed before it was asked for. */
+  /** RAFT-I8: a read sees everything that was committed before it was requested. */
   #linearizableReads(member: Member): void {
     for (const { context, index } of member.readStates.splice(0)) {
       assert.ok(index >= (this.#reads.get(context.join()) ?? Infinity), 'a read is not stale');
@@ -97,7 +97,7 @@ export class SafetyChecker {
     }
   }
 
-  /** RAFT-I9: what was committed, lately, is on the disks of a majority of the given voters. */
+  /** RAFT-I9: the `newest` committed entries are on the disks of a majority of `voters`. */
   checkDurability(voters: readonly Member[], newest: number = Infinity): void {
     for (const { index, term } of this.#committed.slice(-newest)) {
       const holders = voters.filter(

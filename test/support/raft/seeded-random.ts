@@ -1,6 +1,6 @@
 import type { Random } from '../../../src/base/ports/random.ts';
 
-/** A Random that draws the same numbers for the same seed (mulberry32). */
+/** A deterministic, seeded Random (mulberry32). */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   return {

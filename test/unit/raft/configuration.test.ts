@@ -23,7 +23,7 @@ describe('configuration', () => {
     ['make a voter a learner', ConfChangeAddLearnerNode, 3n, [1n], [3n, 5n]],
     ['remove a voter', ConfChangeRemoveNode, 1n, [3n], [5n]],
     ['remove a learner', ConfChangeRemoveNode, 5n, [1n, 3n], []],
-    ['remove a stranger', ConfChangeRemoveNode, 9n, [1n, 3n], [5n]],
+    ['remove a non-member', ConfChangeRemoveNode, 9n, [1n, 3n], [5n]],
     ['update', ConfChangeUpdateNode, 1n, [1n, 3n], [5n]],
     ['node id 0', ConfChangeRemoveNode, 0n, [1n, 3n], [5n]],
   ];
@@ -41,7 +41,7 @@ describe('configuration', () => {
   });
 });
 
-describe('configuration: changes of the second form', () => {
+describe('configuration: ConfChangeV2', () => {
   const { ConfChangeTransitionAuto, ConfChangeTransitionJointExplicit } = ConfChangeTransition;
   const { ConfChangeTransitionJointImplicit } = ConfChangeTransition;
   const single = (type: number, nodeId: bigint): ConfChangeSingle => ({ type, nodeId });
@@ -49,12 +49,12 @@ describe('configuration: changes of the second form', () => {
     confStateOf(withChange(configurationOf(from), ConfChangeV2.create({ changes, transition })));
   const start = ConfState.create({ voters: [1n, 2n, 3n], learners: [5n] });
 
-  it('one change, no transition asked for -> as in the first form', () => {
+  it('one change with the Auto transition -> a simple change, like a ConfChange', () => {
     const next = after(start, [single(ConfChangeAddNode, 5n)], ConfChangeTransitionAuto);
     assert.deepEqual(next, ConfState.create({ voters: [1n, 2n, 3n, 5n] }));
   });
 
-  it('several changes -> joint; left by an empty one', () => {
+  it('several changes -> enters a joint configuration; an empty change leaves it', () => {
     const changes = [
       single(ConfChangeAddNode, 4n),
       single(ConfChangeRemoveNode, 1n),
@@ -78,7 +78,7 @@ describe('configuration: changes of the second form', () => {
     );
   });
 
-  it('one change, joint asked for -> joint; left by itself unless explicit', () => {
+  it('one change with a joint transition -> joint; autoLeave unless the transition is explicit', () => {
     for (const [transition, autoLeave] of [
       [ConfChangeTransitionJointImplicit, true],
       [ConfChangeTransitionJointExplicit, false],
@@ -88,7 +88,7 @@ describe('configuration: changes of the second form', () => {
     }
   });
 
-  it('a voter that was to become a learner -> may become a voter or go after all', () => {
+  it('a voter in learnersNext -> can still be made a voter again, or be removed', () => {
     const changes = [single(ConfChangeAddLearnerNode, 2n), single(ConfChangeAddLearnerNode, 3n)];
     const back = [single(ConfChangeAddNode, 2n), single(ConfChangeRemoveNode, 3n)];
     const joint = after(start, [...changes, ...back]);
@@ -96,29 +96,29 @@ describe('configuration: changes of the second form', () => {
   });
 
   const joint = after(start, [single(ConfChangeAddNode, 4n)], ConfChangeTransitionJointExplicit);
-  const refused: [string, ConfState, ConfChangeSingle[], number][] = [
+  const rejected: [string, ConfState, ConfChangeSingle[], number][] = [
     ['a change while joint', joint, [single(ConfChangeAddNode, 9n)], ConfChangeTransitionAuto],
     [
-      'joint while joint',
+      'entering joint while joint',
       joint,
       [single(ConfChangeAddNode, 9n)],
       ConfChangeTransitionJointExplicit,
     ],
     ['leaving while not joint', start, [], ConfChangeTransitionAuto],
     [
-      'joint from nobody',
+      'entering joint without voters',
       ConfState.create({}),
       [single(ConfChangeAddNode, 9n)],
       ConfChangeTransitionJointExplicit,
     ],
   ];
-  for (const [what, from, changes, transition] of refused) {
+  for (const [what, from, changes, transition] of rejected) {
     it(`${what} -> RAFT_CONF_UNSUPPORTED`, () => {
       assert.throws(() => after(from, changes, transition), { code: 'RAFT_CONF_UNSUPPORTED' });
     });
   }
 
-  it('a state that contradicts itself -> RAFT_CONF_UNSUPPORTED', () => {
+  it('an inconsistent ConfState -> RAFT_CONF_UNSUPPORTED', () => {
     for (const state of [
       { voters: [1n], learners: [1n] },
       { voters: [1n], votersOutgoing: [2n], learners: [2n] },

@@ -1,4 +1,4 @@
-/** When a leader tells the others what is committed, if it may keep that back for a while. */
+/** When a leader sends a new commit index to its followers, with and without `defersCommit`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Entry, type Message, MessageType } from '../../../src/pb/index.ts';
@@ -16,25 +16,25 @@ function leaderOf(defersCommit: boolean): Member {
   return leader;
 }
 
-/** To whom appends without entries went since the last call, and up to where they commit. */
-function told(messages: readonly Message[]): string[] {
+/** `to: commit` of each empty append in `messages`. */
+function commitUpdates(messages: readonly Message[]): string[] {
   return messages
     .filter(({ type, entries }) => type === MsgApp && entries.length === 0)
     .map(({ to, commit }) => `${to}: ${commit}`);
 }
 
-describe('a leader that may keep the commit index back', () => {
-  it('an entry is committed -> nobody is told by a message of its own', () => {
+describe('a leader with defersCommit', () => {
+  it('an entry is committed -> no commit-only append is sent', () => {
     const leader = leaderOf(true);
     leader.raft.propose([payload('a')]);
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
     assert.equal(leader.raft.commitIndex, 2);
-    assert.deepEqual(told(leader.sent()), []);
+    assert.deepEqual(commitUpdates(leader.sent()), []);
     assert.equal(leader.raft.hasUnsentCommit, true);
   });
 
-  it('the next append takes it along -> nothing is owed for it', () => {
+  it('the next append carries the commit index -> no unsent commit remains', () => {
     const leader = leaderOf(true);
     leader.raft.propose([payload('a')]);
     leader.sent();
@@ -51,27 +51,27 @@ describe('a leader that may keep the commit index back', () => {
     assert.equal(leader.raft.hasUnsentCommit, false);
   });
 
-  it('broadcastCommit -> all that lack it are told, once', () => {
+  it('broadcastCommit -> sent once to each follower that lacks it', () => {
     const leader = leaderOf(true);
     leader.raft.propose([payload('a')]);
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
     leader.raft.broadcastCommit();
     leader.raft.broadcastCommit();
-    assert.deepEqual(told(leader.sent()), ['2: 2', '3: 2']);
+    assert.deepEqual(commitUpdates(leader.sent()), ['2: 2', '3: 2']);
     assert.equal(leader.raft.hasUnsentCommit, false);
   });
 
-  it('an entry that a member has proposed -> that one is told at once', () => {
+  it('an entry that a follower forwarded -> that follower gets the commit index at once', () => {
     const leader = leaderOf(true);
     const entries = [Entry.create({ data: payload('a') })];
     leader.receive({ type: MsgProp, from: 3n, entries });
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
-    assert.deepEqual(told(leader.sent()), ['3: 2']);
+    assert.deepEqual(commitUpdates(leader.sent()), ['3: 2']);
   });
 
-  it('a read of a member -> it hears of the commit index before the answer', () => {
+  it('ReadIndex from a follower -> it gets the commit index before the response', () => {
     const leader = leaderOf(true);
     leader.raft.propose([payload('a')]);
     leader.sent();
@@ -88,11 +88,11 @@ describe('a leader that may keep the commit index back', () => {
     assert.equal(messages[0]?.commit, 2);
   });
 
-  it('one that may not -> tells everybody at once, as etcd does', () => {
+  it('defersCommit off -> the commit index is broadcast at once, as in etcd', () => {
     const leader = leaderOf(false);
     leader.raft.propose([payload('a')]);
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 2n, index: 2 });
-    assert.deepEqual(told(leader.sent()), ['2: 2', '3: 2']);
+    assert.deepEqual(commitUpdates(leader.sent()), ['2: 2', '3: 2']);
   });
 });

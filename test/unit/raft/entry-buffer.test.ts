@@ -11,32 +11,32 @@ function buffer(): EntryBuffer {
 }
 
 describe('entry buffer', () => {
-  it('term: known for the base and the run only', () => {
+  it('term: known only for the base and the stored entries', () => {
     const terms = [2, 3, 4, 5, 6, 7].map((index) => buffer().term(index));
     assert.deepEqual(terms, [undefined, 1, 1, 2, 2, undefined]);
   });
 
-  it('last: of an empty run is the base', () => {
+  it('last: the base, if the buffer is empty', () => {
     const empty = new EntryBuffer({ index: 3, term: 1 });
     assert.deepEqual([empty.lastIndex, empty.lastTerm, empty.bytes], [3, 1, 0]);
   });
 
-  it('push: a gap or a falling term -> assertion', () => {
+  it('push: a gap or a decreasing term -> assertion', () => {
     assert.throws(() => buffer().push(entry(8, 2)), { name: 'InvariantError' });
     assert.throws(() => buffer().push(entry(7, 1)), { name: 'InvariantError' });
   });
 
-  it('tailBase: the first index after which not too many bytes remain', () => {
+  it('compactIndexToFit: the lowest index after which at most bytesMax remain', () => {
     const all = buffer().bytes;
     const each = all / 3;
     const bounds = [all, all - 1, each * 2, each, each - 1, 0];
     assert.deepEqual(
-      bounds.map((bytes) => buffer().tailBase(bytes)),
+      bounds.map((bytes) => buffer().compactIndexToFit(bytes)),
       [3, 4, 4, 5, 6, 6],
     );
   });
 
-  it('truncateFrom: cuts the end off and says how many bytes went', () => {
+  it('truncateFrom: removes the tail and returns its size', () => {
     const cut = buffer();
     const before = cut.bytes;
     const dropped = cut.truncateFrom(5);
@@ -47,7 +47,7 @@ describe('entry buffer', () => {
     cut.checkInvariants();
   });
 
-  it('compactTo: the base moves, its term stays known, the rest stays', () => {
+  it('compactTo: moves the base, and keeps its term and the later entries', () => {
     const compacted = buffer();
     compacted.compactTo(5);
     compacted.checkInvariants();
@@ -67,7 +67,7 @@ describe('entry buffer', () => {
     assert.throws(() => whole.slice(4, 8), { name: 'InvariantError' });
   });
 
-  it('sliceEnd: as many as fit, one even if it does not, none of nothing', () => {
+  it('sliceEnd: as many entries as fit, but at least one unless the range is empty', () => {
     const size = entryBytes(entry(4, 1));
     const ends = [1, size, 2 * size - 1, 2 * size, 99 * size];
     assert.deepEqual(

@@ -1,4 +1,4 @@
-/** How much a leader sends to a member and when, as etcd members expect it of each other. */
+/** Flow control: how much a leader sends to a follower and when, compatible with etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType } from '../../../src/pb/index.ts';
@@ -17,7 +17,7 @@ function clusterOf(options: ConstructorParameters<typeof Network>[1] = {}): {
   return { network, leader: network.elect(1n) };
 }
 
-/** `after: entries` of each append to member 3 since the last call. */
+/** The appends to member 3 since the last call, each as `previous index: entries`. */
 function appends(leader: Member): string[] {
   return leader
     .sent()
@@ -26,14 +26,14 @@ function appends(leader: Member): string[] {
 }
 
 describe('flow control', () => {
-  it('proposals -> appends follow one another without waiting for answers', () => {
+  it('proposals -> appends are pipelined without waiting for responses', () => {
     const { leader } = clusterOf();
     leader.raft.propose([payload('a')]);
     leader.raft.propose([payload('b'), payload('c')]);
     assert.deepEqual(appends(leader), ['1: 2/1', '2: 3/1 4/1']);
   });
 
-  it('inflightMessagesMax -> no more until an answer makes room; then all that is due', () => {
+  it('inflightMessagesMax -> paused until a response frees the window; then the backlog is sent', () => {
     const { leader } = clusterOf({ inflightMessagesMax: 2 });
     for (const text of ['a', 'b', 'c', 'd']) leader.raft.propose([payload(text)]);
     assert.deepEqual(appends(leader), ['1: 2/1', '2: 3/1']);
@@ -41,13 +41,13 @@ describe('flow control', () => {
     assert.deepEqual(appends(leader).at(-1), '3: 4/1 5/1');
   });
 
-  it('inflightBytesMax -> the same, by bytes', () => {
+  it('inflightBytesMax -> paused once the in-flight entries reach it', () => {
     const { leader } = clusterOf({ inflightBytesMax: 60 });
     for (const text of ['a', 'b', 'c']) leader.raft.propose([payload(text)]);
     assert.deepEqual(appends(leader), ['1: 2/1', '2: 3/1']);
   });
 
-  it('a full window and a sign of life -> an empty append; its refusal starts all over', () => {
+  it('full window and a heartbeat response -> an empty append; its rejection restarts from match', () => {
     const { leader } = clusterOf({ inflightMessagesMax: 2 });
     for (const text of ['a', 'b', 'c']) leader.raft.propose([payload(text)]);
     leader.sent();
@@ -64,7 +64,7 @@ describe('flow control', () => {
     assert.deepEqual(appends(leader), ['1: 2/1 3/1 4/1']);
   });
 
-  it('a member out of reach -> one append at a time, from what it is known to have', () => {
+  it('unreachable follower -> probed with one append at a time, starting after match', () => {
     const { leader } = clusterOf();
     leader.raft.propose([payload('a')]);
     leader.raft.propose([payload('b')]);
@@ -77,7 +77,7 @@ describe('flow control', () => {
     assert.deepEqual(appends(leader), ['4: 5/1']);
   });
 
-  it('a member that has all, out of reach for a moment -> asked by an empty append', () => {
+  it('up-to-date follower briefly unreachable -> probed with an empty append', () => {
     const { leader } = clusterOf();
     leader.raft.reportUnreachable(3n);
     leader.receive({ type: MsgHeartbeatResp, from: 3n });
@@ -86,7 +86,7 @@ describe('flow control', () => {
     assert.equal(leader.raft.progressOf(3n)?.state, 'replicate');
   });
 
-  it('reports of members that are not there, or on a follower -> nothing', () => {
+  it('reports about a non-member, or made on a follower -> ignored', () => {
     const { leader, network } = clusterOf();
     for (const member of [leader, network.member(2n)]) {
       member.raft.reportUnreachable(9n);
@@ -95,7 +95,7 @@ describe('flow control', () => {
     }
   });
 
-  it('an answer that comes after the commit -> the member is told of the commit at once', () => {
+  it('a response that arrives after the commit -> the follower gets the commit index at once', () => {
     const { leader, network } = clusterOf();
     network.isolated.add(3n);
     leader.raft.propose([payload('a')]);
@@ -117,7 +117,7 @@ describe('flow control', () => {
     assert.deepEqual(leader.sent(), []);
   });
 
-  it('several appends between two syncs -> one answer, for the last', () => {
+  it('several appends between two syncs -> one response, for the last', () => {
     const { leader, network } = clusterOf();
     leader.raft.propose([payload('a')]);
     leader.raft.propose([payload('b')]);
@@ -130,8 +130,11 @@ describe('flow control', () => {
   });
 });
 
-describe('flow control: where logs that differ meet', () => {
-  /** Indexes that a new leader with the log `own` asks at, until a follower with `other` agrees. */
+describe('flow control: probing a divergent log', () => {
+  /**
+   * The indexes that a new leader with the log `own` probes, until a follower with the log `other`
+   * accepts.
+   */
   function probes(own: readonly number[], other: readonly number[]): number[] {
     const network = new Network(3);
     for (const [id, terms] of [
@@ -149,28 +152,28 @@ describe('flow control: where logs that differ meet', () => {
     leader.raft.campaign();
     leader.sent();
     leader.receive({ type: MessageType.MsgVoteResp, from: 3n });
-    const asked: number[] = [];
+    const probed: number[] = [];
     for (;;) {
       const append = leader.sent().find(({ to, type }) => to === 2n && type === MsgApp);
       assert.ok(append !== undefined);
-      asked.push(append.index);
+      probed.push(append.index);
       follower.raft.step(append);
-      const [answer] = follower.sent();
-      assert.ok(answer !== undefined);
-      if (!answer.reject) return asked;
-      leader.raft.step(answer);
+      const [response] = follower.sent();
+      assert.ok(response !== undefined);
+      if (!response.reject) return probed;
+      leader.raft.step(response);
     }
   }
 
-  it('the follower has a tail of lower terms -> the leader skips its own higher ones', () => {
+  it('the follower has a tail of lower terms -> the leader skips its own higher terms', () => {
     assert.deepEqual(probes([1, 3, 3, 3, 5, 5, 5, 5, 5], [1, 1, 1, 1, 2, 2]), [9, 1]);
   });
 
-  it('the follower has a tail of higher terms -> it skips those itself', () => {
+  it('the follower has a tail of higher terms -> its hint skips them', () => {
     assert.deepEqual(probes([1, 3, 3, 3, 3, 3, 3, 3, 7], [1, 3, 3, 4, 4, 5, 5, 5, 6]), [9, 8, 3]);
   });
 
-  it('the follower’s log is shorter -> the second append hits its end', () => {
+  it('the follower’s log is shorter -> the second probe is at its last index', () => {
     assert.deepEqual(probes([1, 1, 2, 2, 2, 2], [1, 1, 2]), [6, 3]);
     assert.deepEqual(probes([1, 1, 2], []), [3, 0]);
   });

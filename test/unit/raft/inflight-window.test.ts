@@ -23,7 +23,7 @@ describe('in-flight window', () => {
     assert.equal(windowOf(3, 4, 21).isFull, true);
   });
 
-  it('freeTo -> forgets all appends up to there, and no partly answered one', () => {
+  it('freeTo -> frees all appends up to the index, but not a partly acknowledged one', () => {
     const window = new InflightWindow({ messagesMax: 3, bytesMax: 100 });
     for (const last of [4, 8, 9]) window.add(last, 10);
     window.freeTo(3);
@@ -33,7 +33,7 @@ describe('in-flight window', () => {
     window.checkInvariants();
   });
 
-  it('round and round -> as a list of what was added and not freed', () => {
+  it('ring buffer wraps around -> matches a list of the appends added and not freed', () => {
     const window = windowOf(0, 5, 45);
     const model: number[] = [];
     let last = 0;

@@ -13,7 +13,7 @@ import {
   MessageType,
 } from '../../../src/pb/index.ts';
 import { bootstrapLog, confChangeOf } from '../../../src/raft/index.ts';
-import { CHANGES_WAITING_MAX } from '../../../src/raft/role.ts';
+import { QUEUED_CONF_CHANGES_MAX } from '../../../src/raft/role.ts';
 import { Disk } from '../../support/raft/disk.ts';
 import { names, payload } from '../../support/raft/entries.ts';
 import { Member } from '../../support/raft/member.ts';
@@ -26,8 +26,8 @@ function change(type: ConfChangeType, nodeId: bigint): ConfChange {
 }
 
 /**
- * A leader of the founders 1 to 3, whose log holds their three entries and one of its term;
- * member 4 is up, with an empty log, and knows nobody.
+ * A leader of the initial members 1 to 3, whose log has their three ConfChange entries and its
+ * no-op entry. Member 4 is running, with an empty log and an empty configuration.
  */
 function cluster(): { network: Network; leader: Member; fourth: Member } {
   const network = new Network(4);
@@ -40,7 +40,7 @@ function cluster(): { network: Network; leader: Member; fourth: Member } {
   return { network, leader: network.elect(1n), fourth: network.member(4n) };
 }
 
-/** Enough ticks for lost appends to be found out. */
+/** Enough heartbeats for the leader to detect lost appends. */
 function heartbeats(network: Network, leader: Member): void {
   for (let round = 0; round < 3; round++) {
     leader.raft.tick();
@@ -49,7 +49,7 @@ function heartbeats(network: Network, leader: Member): void {
 }
 
 describe('membership', () => {
-  it('a new voter -> gets the log, and counts from when the change is applied', () => {
+  it('a new voter -> gets the log, and counts towards the quorum once the change is applied', () => {
     const { network, leader, fourth } = cluster();
     leader.raft.proposeConfChange(change(ConfChangeAddNode, 4n));
     network.settle();
@@ -62,7 +62,7 @@ describe('membership', () => {
     assert.deepEqual([fourth.raft.lastIndex, leader.raft.commitIndex], [6, 5]);
   });
 
-  it('a learner -> gets the log and counts for nothing', () => {
+  it('a learner -> gets the log, but does not count towards the quorum', () => {
     const { network, leader, fourth } = cluster();
     leader.raft.proposeConfChange(change(ConfChangeAddLearnerNode, 4n));
     network.settle();
@@ -74,7 +74,7 @@ describe('membership', () => {
     assert.deepEqual([fourth.raft.lastIndex, leader.raft.commitIndex], [6, 5]);
   });
 
-  it('a voter less -> what is on a majority of the rest is committed', () => {
+  it('a voter is removed -> entries on a majority of the remaining voters are committed', () => {
     const network = new Network(2);
     const leader = network.elect(1n);
     leader.raft.proposeConfChange(change(ConfChangeRemoveNode, 2n));
@@ -88,7 +88,7 @@ describe('membership', () => {
     assert.deepEqual([after.kind, leader.raft.appliedIndex], ['appended', 4]);
   });
 
-  it('a leader that removes itself -> tells the others, takes nothing more, then steps down', () => {
+  it('a leader that removes itself -> announces the commit, drops proposals, then steps down', () => {
     const { network, leader } = cluster();
     leader.raft.proposeConfChange(change(ConfChangeRemoveNode, 1n));
     network.isolated.add(2n).add(3n);
@@ -107,7 +107,7 @@ describe('membership', () => {
     assert.equal(leader.raft.campaign(), false);
   });
 
-  it('a leader that removes itself -> the others elect one of themselves', () => {
+  it('a leader that removes itself -> the others elect a new leader', () => {
     const { network, leader } = cluster();
     leader.raft.proposeConfChange(change(ConfChangeRemoveNode, 1n));
     network.settle();
@@ -157,7 +157,7 @@ describe('membership', () => {
     }
   });
 
-  it('a refused change, node id 0 -> applied without effect', () => {
+  it('a rejected change, with node ID 0 -> applied without effect', () => {
     const { network, leader } = cluster();
     leader.raft.proposeConfChange(change(ConfChangeRemoveNode, 0n));
     network.settle();
@@ -165,7 +165,7 @@ describe('membership', () => {
     assert.equal(leader.raft.appliedIndex, 5);
   });
 
-  it('forwarded entries -> taken in order, without a change that may not be or is garbage', () => {
+  it('forwarded entries -> appended in order, except invalid or malformed changes', () => {
     const { network, leader } = cluster();
     const add = ConfChange.encode(change(ConfChangeAddNode, 4n));
     const type = EntryType.EntryConfChange;
@@ -184,12 +184,12 @@ describe('membership', () => {
       ],
     });
     network.settle();
-    // The second of the two good changes has waited for the first.
+    // The second of the two valid changes was queued until the first was applied.
     assert.deepEqual(names(leader.appliedEntries.slice(4)), ['5/2', '6/2', '7/2', '8/2']);
     assert.deepEqual(leader.raft.confState.voters, [1n, 2n, 3n, 4n]);
   });
 
-  it('RAFT-I10: forwarded while one is pending -> waits for it; all are made, in order', () => {
+  it('RAFT-I10: changes forwarded while one is pending -> queued, and all applied in order', () => {
     const { network, leader } = cluster();
     for (const id of [4n, 5n]) leader.raft.proposeConfChange(change(ConfChangeAddLearnerNode, id));
     const { raft } = network.member(2n);
@@ -205,7 +205,7 @@ describe('membership', () => {
     assert.deepEqual(leader.raft.confState.learners, [4n, 7n]);
   });
 
-  it('a change waits during a leadership transfer that is aborted -> made without a new entry', () => {
+  it('a change is queued during a leadership transfer that aborts -> appended without a further proposal', () => {
     const { network, leader } = cluster();
     network.isolated.add(3n);
     leader.raft.proposeConfChange(change(ConfChangeAddLearnerNode, 4n));
@@ -222,7 +222,7 @@ describe('membership', () => {
     assert.deepEqual(leader.raft.confState.learners, [4n, 5n]);
   });
 
-  it('changesWaitingMax wait -> further ones are dropped; with the leader all are', () => {
+  it('QUEUED_CONF_CHANGES_MAX queued -> further changes are dropped; stepping down drops the queue', () => {
     const { network, leader } = cluster();
     network.isolated.add(2n).add(3n);
     const forward = (nodeId: bigint): void => {
@@ -231,10 +231,10 @@ describe('membership', () => {
       leader.raft.step(Message.create({ type: MessageType.MsgProp, from: 2n, to: 1n, entries }));
       leader.raft.checkInvariants();
     };
-    for (let id = 0; id < CHANGES_WAITING_MAX + 10; id++) forward(BigInt(id + 10));
+    for (let id = 0; id < QUEUED_CONF_CHANGES_MAX + 10; id++) forward(BigInt(id + 10));
     network.isolated.clear();
     heartbeats(network, leader);
-    assert.equal(leader.raft.confState.learners.length, CHANGES_WAITING_MAX + 1);
+    assert.equal(leader.raft.confState.learners.length, QUEUED_CONF_CHANGES_MAX + 1);
     forward(900n);
     forward(901n);
     leader.receive({ type: MessageType.MsgHeartbeat, from: 2n, term: leader.raft.term + 1 });
@@ -252,7 +252,7 @@ describe('membership', () => {
     assert.deepEqual(leader.raft.confState.voters, [1n, 2n, 3n, 4n]);
   });
 
-  it('a committed change that is not applied -> no campaign: whom to ask is not known', () => {
+  it('a committed change that is not applied -> no campaign, since the voters are not known yet', () => {
     const disk = Disk.of(bootstrapLog([1n, 2n].map((id) => ({ id, context: payload('') }))));
     disk.startFrom(1, ConfState.create({ voters: [1n] }));
     const member = new Member({ id: 1n, disk });
@@ -262,8 +262,8 @@ describe('membership', () => {
   });
 });
 
-describe('membership: several changes at once', () => {
-  /** As another member would forward it; our own API makes changes of the first form. */
+describe('membership: joint consensus', () => {
+  /** Forwards a ConfChangeV2 as a peer would; `proposeConfChange` accepts only a ConfChange. */
   function forwarded(leader: Member, change: Partial<ConfChangeV2>): void {
     const data = ConfChangeV2.encode(ConfChangeV2.create(change));
     const entries = [Entry.create({ type: EntryType.EntryConfChangeV2, data })];
@@ -279,7 +279,7 @@ describe('membership: several changes at once', () => {
     [3n, 4n],
     [4n, 3n],
   ] as const) {
-    it(`joint, ${first} answers before ${second} -> both majorities commit, and it is left`, () => {
+    it(`${first} responds before ${second} -> commit needs both majorities, then auto-leave`, () => {
       const { leader } = cluster();
       forwarded(leader, { changes: swap });
       leader.settle();
@@ -298,7 +298,7 @@ describe('membership: several changes at once', () => {
     });
   }
 
-  it('joint until told otherwise -> no other change; then left', () => {
+  it('explicit joint configuration -> other changes are dropped until an empty change leaves it', () => {
     const { network, leader } = cluster();
     const transition = ConfChangeTransition.ConfChangeTransitionJointExplicit;
     forwarded(leader, { changes: swap, transition });
@@ -317,7 +317,7 @@ describe('membership: several changes at once', () => {
     assert.equal(leader.raft.lastIndex, 6, 'there is nothing to leave any more');
   });
 
-  it('a member that starts in a joint configuration -> asks the voters of both', () => {
+  it('a member that starts in a joint configuration -> needs votes from both voter sets', () => {
     const state = { voters: [1n, 2n], votersOutgoing: [1n, 3n] };
     const disk = Disk.of({ confState: ConfState.create(state) });
     const member = new Member({ id: 1n, disk });

@@ -40,7 +40,7 @@ describe('§5.1 terms', () => {
     }
   });
 
-  it('an answer of an older term -> ignored', () => {
+  it('a response from an older term -> ignored', () => {
     const leader = leaderWith([1]);
     leader.receive({ type: MsgAppResp, term: 1, index: 2 });
     assert.equal(leader.raft.commitIndex, 0);
@@ -68,7 +68,7 @@ describe('§5.2 leader election', () => {
     assert.deepEqual(waits, [10, 19, 14]);
   });
 
-  it('a candidate: next term, its own vote, requests to all others with its last entry', () => {
+  it('a candidate: increments its term, votes for itself, and requests votes with its last entry', () => {
     const member = memberWith([1, 3]);
     member.raft.campaign();
     const ready = member.take();
@@ -88,11 +88,11 @@ describe('§5.2 leader election', () => {
 
   it('votes: first come, first served, one per term; the same candidate may ask again', () => {
     const member = memberWith([]);
-    const answers = [2n, 3n, 2n].map((from) => {
+    const responses = [2n, 3n, 2n].map((from) => {
       member.receive({ type: MsgVote, from, term: 1 });
       return member.sent().map(({ to, reject }) => [to, reject]);
     });
-    assert.deepEqual(answers, [[[2n, false]], [[3n, true]], [[2n, false]]]);
+    assert.deepEqual(responses, [[[2n, false]], [[3n, true]], [[2n, false]]]);
   });
 
   it('a vote survives a restart -> still only one per term', () => {
@@ -107,7 +107,7 @@ describe('§5.2 leader election', () => {
     );
   });
 
-  it('a majority elects: 1 of 1, 2 of 3, 3 of 5; a leader says so at once', () => {
+  it('a majority elects: 2 of 3, 3 of 5; the new leader sends appends at once', () => {
     for (const [size, needed] of [
       [3, 1],
       [5, 2],
@@ -126,7 +126,7 @@ describe('§5.2 leader election', () => {
     }
   });
 
-  it('two votes of one member -> count once', () => {
+  it('a duplicate vote -> counted once', () => {
     const member = new Member({ id: 1n, voters: [1n, 2n, 3n, 4n, 5n] });
     member.raft.campaign();
     member.settle();
@@ -135,7 +135,7 @@ describe('§5.2 leader election', () => {
     assert.equal(member.raft.role, 'candidate');
   });
 
-  it('a refused candidate of a newer term -> does not hold back a better one', () => {
+  it('a rejected candidate with a higher term -> does not reset the election timer', () => {
     const member = memberWith([1, 1]);
     for (let tick = 1; tick <= 9; tick++) member.raft.tick();
     member.receive({ type: MsgVote, term: 2 });
@@ -144,7 +144,7 @@ describe('§5.2 leader election', () => {
     assert.deepEqual([member.raft.role, member.raft.term], ['candidate', 3]);
   });
 
-  it('a granted vote, a heartbeat or an append -> the election clock starts again', () => {
+  it('a granted vote, a heartbeat or an append -> resets the election timer', () => {
     for (const type of [MsgVote, MsgHeartbeat, MsgApp]) {
       const member = memberWith([]);
       for (let tick = 1; tick <= 9; tick++) member.raft.tick();
@@ -186,38 +186,38 @@ describe('§5.3 log replication', () => {
     for (const { raft } of network.members.values()) assert.equal(raft.appliedIndex, 3);
   });
 
-  it('a refused append -> names where the logs can meet, term by term', () => {
+  it('a rejected append -> the hint skips the conflicting terms', () => {
     const follower = memberWith([1, 1, 2, 2, 2]);
     follower.receive({ type: MsgApp, term: 4, index: 9, logTerm: 4 });
     follower.receive({ type: MsgApp, term: 4, index: 5, logTerm: 1 });
-    const refusals = follower.sent().map(({ index, reject, rejectHint, logTerm }) => ({
+    const rejections = follower.sent().map(({ index, reject, rejectHint, logTerm }) => ({
       index,
       reject,
       rejectHint,
       logTerm,
     }));
-    assert.deepEqual(refusals, [
+    assert.deepEqual(rejections, [
       { index: 9, reject: true, rejectHint: 5, logTerm: 2 },
       { index: 5, reject: true, rejectHint: 2, logTerm: 1 },
     ]);
   });
 
-  it('a refusal -> the leader goes back whole terms at once', () => {
+  it('a rejection -> the leader skips back whole terms', () => {
     const leader = leaderWith([1, 1, 1, 3, 3, 3]);
-    const refusal = { type: MsgAppResp, reject: true };
-    leader.receive({ ...refusal, index: 6, rejectHint: 5, logTerm: 2 });
+    const rejection = { type: MsgAppResp, reject: true };
+    leader.receive({ ...rejection, index: 6, rejectHint: 5, logTerm: 2 });
     assert.deepEqual(
       leader.sent().map(({ to, index, logTerm }) => [to, index, logTerm]),
       [[2n, 3, 1]],
     );
-    leader.receive({ ...refusal, index: 3, rejectHint: 0, logTerm: 0 });
+    leader.receive({ ...rejection, index: 3, rejectHint: 0, logTerm: 0 });
     assert.deepEqual(
       leader.sent().map(({ to, index, entries }) => [to, index, entries.length]),
       [[2n, 0, 7]],
     );
   });
 
-  it('figure 7: whatever the followers hold, all logs become the leader’s', () => {
+  it('figure 7: every follower log converges to the leader’s', () => {
     const leaders = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
     const followers = [
       [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -247,13 +247,13 @@ describe('§5.3 log replication', () => {
     }
   });
 
-  it('a follower commits no further than an append proves its log', () => {
+  it('a follower commits no further than the last entry that the append matched', () => {
     const follower = memberWith([1, 1, 1]);
     follower.receive({ type: MsgApp, term: 2, index: 1, logTerm: 1, commit: 3 });
     assert.equal(follower.raft.commitIndex, 1);
   });
 
-  it('an append from before the commit index -> answered with the commit index', () => {
+  it('an append below the commit index -> acknowledged with the commit index', () => {
     const follower = memberWith([1, 1, 1]);
     follower.receive({ type: MsgApp, term: 1, index: 3, logTerm: 1, commit: 3 });
     follower.sent();
@@ -269,7 +269,7 @@ describe('§5.3 log replication', () => {
     assert.throws(() => memberWith([1, 1, 1]).receive(heartbeat), { code: 'RAFT_LOG_LOST' });
   });
 
-  it('appendBytesMax: a member far behind -> appends of that size, as far as the window goes', () => {
+  it('appendBytesMax: a lagging follower -> appends of that size, up to the in-flight window', () => {
     const network = new Network(3, { appendBytesMax: 100, inflightMessagesMax: 2 });
     const leader = network.elect(1n);
     network.isolated.add(3n);
@@ -319,7 +319,7 @@ describe('§5.3 log replication', () => {
 });
 
 describe('§5.4 safety', () => {
-  it('§5.4.1 RAFT-I5: a candidate whose log lacks something -> no vote', () => {
+  it('§5.4.1 RAFT-I5: a candidate whose log is not up-to-date -> vote rejected', () => {
     const cases: [number[], { index: number; logTerm: number }, boolean][] = [
       [[1, 1], { index: 1, logTerm: 1 }, true],
       [[1, 2], { index: 9, logTerm: 1 }, true],

@@ -1,4 +1,6 @@
-/** Pre-votes (Raft thesis §9.6) and CheckQuorum (§6.2, §4.2.3): who disturbs whom. */
+/**
+ * PreVote (Raft thesis §9.6) and CheckQuorum (§6.2, §4.2.3), which prevent disruptive elections.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType } from '../../../src/pb/index.ts';
@@ -26,7 +28,7 @@ const BOTH = { preVote: true, checkQuorum: true };
 const last = { index: 1, logTerm: 1 };
 
 describe('pre-vote', () => {
-  it('asks for the next term at once, and changes neither its own nor its vote', () => {
+  it('requests pre-votes for the next term at once, without changing its term or vote', () => {
     const member = memberIn(5, BOTH);
     ticks(member, 10);
     const ready = member.take();
@@ -43,13 +45,13 @@ describe('pre-vote', () => {
     );
   });
 
-  it('a sole voter -> stands at once, as without pre-votes', () => {
+  it('a sole voter -> becomes a candidate at once, as without PreVote', () => {
     const member = new Member({ id: 1n, voters: [1n], ...BOTH });
     member.raft.campaign();
     assert.deepEqual([member.raft.role, member.raft.term], ['candidate', 1]);
   });
 
-  it('a grant of another round, or a refusal of another term -> does not count', () => {
+  it('a grant or a rejection for another term -> ignored', () => {
     const member = memberIn(5, BOTH);
     member.raft.campaign();
     member.receive({ type: MsgPreVoteResp, term: 7 });
@@ -61,7 +63,7 @@ describe('pre-vote', () => {
     assert.deepEqual([member.raft.role, member.raft.term], ['candidate', 6]);
   });
 
-  it('an answer to a pre-vote waits for the disk, and binds nobody', () => {
+  it('a pre-vote response is sent after persisting, and records no vote', () => {
     const member = memberIn(5, BOTH);
     for (const from of [2n, 3n]) member.receive({ type: MsgPreVote, from, term: 6, ...last });
     const ready = member.take();
@@ -75,7 +77,7 @@ describe('pre-vote', () => {
     );
   });
 
-  it('a log that lacks something -> refused, in the term of who refuses', () => {
+  it('a log that is not up-to-date -> rejected, with the current term of the voter', () => {
     const member = memberIn(5, BOTH);
     member.receive({ type: MsgPreVote, term: 9, index: 0, logTerm: 0 });
     assert.deepEqual(
@@ -84,7 +86,7 @@ describe('pre-vote', () => {
     );
   });
 
-  it('a member that was cut off -> comes back without a new term', () => {
+  it('a partitioned member -> rejoins without raising the term', () => {
     const network = new Network(3, BOTH);
     const leader = network.elect(1n);
     network.isolated.add(3n);
@@ -104,18 +106,18 @@ describe('pre-vote', () => {
 });
 
 describe('CheckQuorum', () => {
-  it('RAFT-I12: no majority heard from within an election timeout -> the leader steps down', () => {
+  it('RAFT-I12: no active quorum within an election timeout -> the leader steps down', () => {
     const network = new Network(3, BOTH);
     const leader = network.elect(1n);
     network.isolated.add(1n);
-    // The answers that made it leader count for the first timeout.
+    // The responses that followed its election keep the quorum active for the first timeout.
     ticks(leader, 19);
     assert.equal(leader.raft.role, 'leader');
     ticks(leader, 1);
     assert.deepEqual([leader.raft.role, leader.raft.leader, leader.raft.term], ['follower', 0n, 1]);
   });
 
-  it('an answer of any kind from a majority -> it leads on; from learners -> it does not', () => {
+  it('append or heartbeat responses from a quorum -> stays leader; only from learners -> steps down', () => {
     for (const type of [MsgAppResp, MsgHeartbeatResp]) {
       for (const [from, role] of [
         [2n, 'leader'],
@@ -134,7 +136,7 @@ describe('CheckQuorum', () => {
     }
   });
 
-  it('switched off -> a leader that is cut off leads on', () => {
+  it('disabled -> a partitioned leader stays leader', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     network.isolated.add(1n);
@@ -142,7 +144,7 @@ describe('CheckQuorum', () => {
     assert.equal(leader.raft.role, 'leader');
   });
 
-  it('RAFT-I12: a leader heard from within an election timeout -> votes and pre-votes are ignored', () => {
+  it('RAFT-I12: leader active within an election timeout -> vote and pre-vote requests are ignored', () => {
     for (const type of [MsgVote, MsgPreVote]) {
       const member = memberIn(5, { ...BOTH, random: { below: () => 5 } });
       member.receive({ type: MsgHeartbeat, from: 2n });
@@ -166,7 +168,7 @@ describe('CheckQuorum', () => {
     assert.equal(member.raft.term, 6);
   });
 
-  it('a candidate of a newer term that nobody heard -> the old leader hears of it and gives way', () => {
+  it('a partitioned candidate with a higher term rejoins -> the leader learns the term and steps down', () => {
     const network = new Network(3, { preVote: false, checkQuorum: true });
     const leader = network.elect(1n);
     const third = network.member(3n);
@@ -181,7 +183,7 @@ describe('CheckQuorum', () => {
     assert.deepEqual([leader.raft.role, leader.raft.term], ['follower', third.raft.term]);
   });
 
-  it('a member that may not stand -> its clock runs on, so it does not shield a dead leader', () => {
+  it('a member that is not promotable -> its leader lease still expires, so it can vote', () => {
     const disk = Disk.of({ confState: ConfState.create({ voters: [2n, 3n], learners: [1n] }) });
     const learner = new Member({ id: 1n, disk, ...BOTH });
     learner.receive({ type: MsgHeartbeat, from: 2n, term: 5 });
@@ -194,7 +196,7 @@ describe('CheckQuorum', () => {
     );
   });
 
-  it('a new member -> has a whole election timeout to be heard from', () => {
+  it('a new member -> counts as active until the next quorum check', () => {
     const network = new Network(2, { ...BOTH, voters: [1n] });
     const leader = network.elect(1n);
     ticks(leader, 9);

@@ -5,13 +5,13 @@ import { Progress, type ProgressState } from '../../../src/raft/progress.ts';
 type Input =
   | 'sent'
   | 'accepted'
-  | 'accepted-old'
+  | 'accepted-stale'
   | 'rejected'
-  | 'rejected-old'
+  | 'rejected-stale'
   | 'heartbeat'
   | 'unreachable'
   | 'snapshot sent'
-  | 'snapshot arrived'
+  | 'snapshot delivered'
   | 'snapshot lost'
   | 'snapshot not needed';
 /** state, match, next, paused */
@@ -22,79 +22,79 @@ function progressOf(match: number, next: number, messagesMax = 512): Progress {
 }
 
 /**
- * `probe` has an append after 9 under way; `replicate` has sent 6 to 12 after match 5; `snapshot`
- * waits for one up to 20.
+ * `probe` has an append after index 9 in flight; `replicate` has match 5 and has sent 6 to 12;
+ * `snapshot` has a pending snapshot at index 20.
  */
 const make: Record<ProgressState, () => Progress> = {
   probe: () => {
     const progress = progressOf(5, 10);
-    progress.sent(2, 20);
+    progress.sentEntries(2, 20);
     return progress;
   },
   replicate: () => {
     const progress = progressOf(0, 6);
-    progress.accepted(5);
-    progress.sent(7, 70);
+    progress.maybeUpdate(5);
+    progress.sentEntries(7, 70);
     return progress;
   },
   snapshot: () => {
     const progress = progressOf(5, 10);
-    progress.snapshotSent(20);
+    progress.becomeSnapshot(20);
     return progress;
   },
 };
 
 const inputs: Record<Input, (progress: Progress) => void> = {
-  sent: (progress) => progress.sent(1, 10),
-  accepted: (progress) => assert.equal(progress.accepted(11), true),
-  'accepted-old': (progress) => assert.equal(progress.accepted(3), false),
-  rejected: (progress) => progress.rejected(9, 7),
-  'rejected-old': (progress) => assert.equal(progress.rejected(4, 2), false),
-  heartbeat: (progress) => progress.heartbeatAnswered(),
-  unreachable: (progress) => progress.unreachable(),
-  'snapshot sent': (progress) => progress.snapshotSent(20),
-  'snapshot arrived': (progress) => progress.snapshotDone(true),
-  'snapshot lost': (progress) => progress.snapshotDone(false),
-  'snapshot not needed': (progress) => progress.snapshotNotNeeded(),
+  sent: (progress) => progress.sentEntries(1, 10),
+  accepted: (progress) => assert.equal(progress.maybeUpdate(11), true),
+  'accepted-stale': (progress) => assert.equal(progress.maybeUpdate(3), false),
+  rejected: (progress) => progress.maybeDecrTo(9, 7),
+  'rejected-stale': (progress) => assert.equal(progress.maybeDecrTo(4, 2), false),
+  heartbeat: (progress) => progress.resume(),
+  unreachable: (progress) => progress.reportUnreachable(),
+  'snapshot sent': (progress) => progress.becomeSnapshot(20),
+  'snapshot delivered': (progress) => progress.reportSnapshot(true),
+  'snapshot lost': (progress) => progress.reportSnapshot(false),
+  'snapshot not needed': (progress) => progress.abortSnapshot(),
 };
 
 const table: Record<ProgressState, Record<Input, Expected | 'assertion'>> = {
   probe: {
     sent: 'assertion',
     accepted: ['replicate', 11, 12, false],
-    'accepted-old': ['probe', 5, 10, true],
+    'accepted-stale': ['probe', 5, 10, true],
     rejected: ['probe', 5, 8, false],
-    'rejected-old': ['probe', 5, 10, true],
+    'rejected-stale': ['probe', 5, 10, true],
     heartbeat: ['probe', 5, 10, false],
     unreachable: ['probe', 5, 10, true],
     'snapshot sent': 'assertion',
-    'snapshot arrived': ['probe', 5, 10, true],
+    'snapshot delivered': ['probe', 5, 10, true],
     'snapshot lost': ['probe', 5, 10, true],
     'snapshot not needed': ['probe', 5, 10, true],
   },
   replicate: {
     sent: ['replicate', 5, 14, false],
     accepted: ['replicate', 11, 13, false],
-    'accepted-old': ['replicate', 5, 13, false],
+    'accepted-stale': ['replicate', 5, 13, false],
     rejected: ['probe', 5, 6, false],
-    'rejected-old': ['replicate', 5, 13, false],
+    'rejected-stale': ['replicate', 5, 13, false],
     heartbeat: ['replicate', 5, 13, false],
     unreachable: ['probe', 5, 6, false],
     'snapshot sent': ['snapshot', 5, 21, true],
-    'snapshot arrived': ['replicate', 5, 13, false],
+    'snapshot delivered': ['replicate', 5, 13, false],
     'snapshot lost': ['replicate', 5, 13, false],
     'snapshot not needed': ['replicate', 5, 13, false],
   },
   snapshot: {
     sent: 'assertion',
     accepted: ['snapshot', 11, 21, true],
-    'accepted-old': ['snapshot', 5, 21, true],
+    'accepted-stale': ['snapshot', 5, 21, true],
     rejected: ['snapshot', 5, 21, true],
-    'rejected-old': ['snapshot', 5, 21, true],
+    'rejected-stale': ['snapshot', 5, 21, true],
     heartbeat: ['snapshot', 5, 21, true],
     unreachable: ['snapshot', 5, 21, true],
     'snapshot sent': 'assertion',
-    'snapshot arrived': ['probe', 5, 21, true],
+    'snapshot delivered': ['probe', 5, 21, true],
     'snapshot lost': ['probe', 5, 6, true],
     'snapshot not needed': ['replicate', 5, 6, false],
   },
@@ -118,85 +118,89 @@ describe('progress: every state and input', () => {
     }
   }
 
-  it('a refusal whose hint is below match -> probing starts after match', () => {
+  it('a rejection whose hint is below match -> probing starts after match', () => {
     const progress = make.probe();
-    assert.equal(progress.rejected(9, 1), true);
+    assert.equal(progress.maybeDecrTo(9, 1), true);
     assert.equal(progress.next, 6);
   });
 
-  it('a refusal whose hint is above the refused index -> probing goes back all the same', () => {
+  it('a rejection whose hint is above the rejected index -> next still decreases', () => {
     const progress = make.probe();
-    assert.equal(progress.rejected(9, 50), true);
+    assert.equal(progress.maybeDecrTo(9, 50), true);
     assert.equal(progress.next, 9);
   });
 
-  it('an answer that only confirms match -> ends probing', () => {
+  it('a response that only confirms match -> ends probing', () => {
     const progress = progressOf(5, 10);
-    assert.equal(progress.accepted(5), true);
+    assert.equal(progress.maybeUpdate(5), true);
     assert.deepEqual([progress.state, progress.next], ['replicate', 6]);
-    assert.equal(progress.accepted(5), false);
+    assert.equal(progress.maybeUpdate(5), false);
   });
 
-  it('a probe without entries -> the next may follow at once', () => {
+  it('an empty probe -> does not pause', () => {
     const progress = progressOf(5, 10);
-    progress.sent(0, 0);
+    progress.sentEntries(0, 0);
     assert.equal(progress.isPaused, false);
   });
 
-  it('an answer that reaches beyond the snapshot -> it counts as match when the snapshot is lost', () => {
+  it('an acknowledgement beyond the pending snapshot -> probing resumes after it', () => {
     const progress = make.snapshot();
-    progress.accepted(30);
-    progress.snapshotDone(true);
+    progress.maybeUpdate(30);
+    progress.reportSnapshot(true);
     assert.deepEqual([progress.state, progress.match, progress.next], ['probe', 30, 31]);
   });
 });
 
-describe('progress: the window of replicate', () => {
-  it('full -> paused; an answer frees what it covers', () => {
+describe('progress: the in-flight window', () => {
+  it('full -> paused; a response frees the appends that it covers', () => {
     const progress = progressOf(0, 1, 2);
-    progress.accepted(0);
-    progress.sent(3, 30);
-    assert.deepEqual([progress.hasRoom, progress.isPaused], [true, false]);
-    progress.sent(3, 30);
-    assert.deepEqual([progress.hasRoom, progress.isPaused], [false, true]);
-    progress.accepted(2);
-    assert.deepEqual([progress.hasRoom, progress.isPaused], [false, false], 'one may be asked');
-    progress.sent(0, 0);
+    progress.maybeUpdate(0);
+    progress.sentEntries(3, 30);
+    assert.deepEqual([progress.canSendEntries, progress.isPaused], [true, false]);
+    progress.sentEntries(3, 30);
+    assert.deepEqual([progress.canSendEntries, progress.isPaused], [false, true]);
+    progress.maybeUpdate(2);
+    assert.deepEqual(
+      [progress.canSendEntries, progress.isPaused],
+      [false, false],
+      'one may be asked',
+    );
+    progress.sentEntries(0, 0);
     assert.equal(progress.isPaused, true);
-    progress.accepted(3);
-    assert.deepEqual([progress.hasRoom, progress.isPaused], [true, false]);
+    progress.maybeUpdate(3);
+    assert.deepEqual([progress.canSendEntries, progress.isPaused], [true, false]);
   });
 
-  it('full, and a sign of life -> one empty append, which finds out what was lost', () => {
+  it('full, and a heartbeat response -> one empty append, to detect lost appends', () => {
     const progress = progressOf(0, 1, 1);
-    progress.accepted(0);
-    progress.sent(3, 30);
-    progress.heartbeatAnswered();
-    assert.deepEqual([progress.hasRoom, progress.isPaused], [false, false]);
-    progress.sent(0, 0);
+    progress.maybeUpdate(0);
+    progress.sentEntries(3, 30);
+    progress.resume();
+    assert.deepEqual([progress.canSendEntries, progress.isPaused], [false, false]);
+    progress.sentEntries(0, 0);
     assert.equal(progress.isPaused, true);
-    assert.throws(() => progress.sent(1, 1), { name: 'InvariantError' });
+    assert.throws(() => progress.sentEntries(1, 1), { name: 'InvariantError' });
   });
 });
 
-describe('progress: the commit index that the member knows', () => {
-  it('told less than it could commit -> lacks it; told more than it has -> does not', () => {
+describe('progress: the commit index sent to the follower', () => {
+  it('canBumpCommit: only if the sent commit index is below both the commit index and the last sent entry', () => {
     const progress = progressOf(0, 1);
-    progress.accepted(0);
-    progress.sent(5, 50);
-    progress.commitSent(3);
-    assert.deepEqual([progress.lacksCommit(3), progress.lacksCommit(4)], [false, true]);
-    progress.commitSent(9);
-    assert.equal(progress.lacksCommit(10), false);
+    progress.maybeUpdate(0);
+    progress.sentEntries(5, 50);
+    progress.sentCommit(3);
+    assert.deepEqual([progress.canBumpCommit(3), progress.canBumpCommit(4)], [false, true]);
+    progress.sentCommit(9);
+    assert.equal(progress.canBumpCommit(10), false);
   });
 
-  it('the appends that told it are lost -> lacks it again', () => {
+  it('the appends that carried it are lost -> it must be sent again', () => {
     const progress = progressOf(0, 1);
-    progress.accepted(2);
-    progress.sent(5, 50);
-    progress.commitSent(7);
-    progress.unreachable();
-    progress.accepted(7);
-    assert.equal(progress.lacksCommit(7), true);
+    progress.maybeUpdate(2);
+    progress.sentEntries(5, 50);
+    progress.sentCommit(7);
+    progress.reportUnreachable();
+    progress.maybeUpdate(7);
+    assert.equal(progress.canBumpCommit(7), true);
   });
 });

@@ -28,10 +28,10 @@ describe('quorum', () => {
   const elections: [string, Record<string, boolean>, string][] = [
     ['no vote', {}, 'pending'],
     ['one of three granted', { 1: true }, 'pending'],
-    ['one granted, one refused', { 1: true, 2: false }, 'pending'],
+    ['one granted, one rejected', { 1: true, 2: false }, 'pending'],
     ['two granted', { 1: true, 3: true }, 'won'],
-    ['two refused', { 2: false, 3: false }, 'lost'],
-    ['a stranger granted', { 1: true, 9: true }, 'pending'],
+    ['two rejected', { 2: false, 3: false }, 'lost'],
+    ['a non-member granted', { 1: true, 9: true }, 'pending'],
   ];
   for (const [what, votes, expected] of elections) {
     it(`voteResult: ${what} -> ${expected}`, () => {
@@ -40,7 +40,7 @@ describe('quorum', () => {
     });
   }
 
-  it('quorumIndex: against counting, for all small clusters', () => {
+  it('quorumIndex: matches a brute-force count, for clusters of up to five voters', () => {
     for (const matches of [[], [4], [4, 2], [1, 5, 3], [7, 7, 1, 2], [5, 4, 3, 2, 1], [0, 0, 9]]) {
       const progress = new Map(matches.map((match, at) => [BigInt(at), { match }]));
       let expected = 0;
@@ -51,18 +51,18 @@ describe('quorum', () => {
     }
   });
 
-  it('quorumIndex: a learner does not count, a voter without progress has nothing', () => {
+  it('quorumIndex: a learner does not count, and a voter without progress counts as 0', () => {
     const progress = new Map([1, 2, 3].map((id) => [BigInt(id), { match: 10 * id }]));
     assert.equal(quorumIndex(voters(1, 2), progress), 10);
     assert.equal(quorumIndex(voters(1, 8, 9), progress), 0);
   });
 
-  describe('joint: both sets of voters decide', () => {
+  describe('joint configuration: needs a majority of both voter sets', () => {
     const joint: Voters = { voters: ids(1, 2, 3), votersOutgoing: ids(3, 4, 5) };
-    const votes = (granted: Set<bigint>, refused: Set<bigint> = ids()): Map<bigint, boolean> =>
-      new Map([...granted, ...refused].map((id) => [id, granted.has(id)]));
+    const votes = (granted: Set<bigint>, rejected: Set<bigint> = ids()): Map<bigint, boolean> =>
+      new Map([...granted, ...rejected].map((id) => [id, granted.has(id)]));
 
-    it('voteResult: won by both, lost by one', () => {
+    it('voteResult: won if both sets grant, lost if either rejects', () => {
       assert.equal(voteResult(joint, votes(ids(1, 2))), 'pending');
       assert.equal(voteResult(joint, votes(ids(4, 5))), 'pending');
       assert.equal(voteResult(joint, votes(ids(1, 3, 4))), 'won');
@@ -76,7 +76,7 @@ describe('quorum', () => {
       assert.equal(isQuorum(joint, ids(2, 3, 5)), true);
     });
 
-    it('quorumIndex: the lower one', () => {
+    it('quorumIndex: the lower of the two', () => {
       const progress = new Map([1, 2, 3, 4, 5].map((id) => [BigInt(id), { match: 10 * id }]));
       assert.equal(quorumIndex(joint, progress), 20);
       const { voters: votersOutgoing, votersOutgoing: voters } = joint;

@@ -23,12 +23,12 @@ describe('raft log: up-to-date rule (§5.4.1)', () => {
   ];
   for (const [what, last, expected] of cases) {
     it(`${what} -> ${expected}`, () => {
-      assert.equal(log([1, 1, 2]).isCoveredBy(last), expected);
+      assert.equal(log([1, 1, 2]).isUpToDate(last), expected);
     });
   }
 });
 
-describe('raft log: merge (§5.3)', () => {
+describe('raft log: maybeAppend (§5.3)', () => {
   const cases: [string, { index: number; term: number }, number[], number | undefined, number[]][] =
     [
       ['previous missing', { index: 4, term: 2 }, [2], undefined, [1, 1, 2]],
@@ -41,48 +41,48 @@ describe('raft log: merge (§5.3)', () => {
       ['conflict in the middle', { index: 0, term: 0 }, [1, 1, 3, 3], 4, [1, 1, 3, 3]],
     ];
   for (const [what, previous, entries, agreed, after] of cases) {
-    it(`${what} -> ${agreed ?? 'refused'}`, () => {
+    it(`${what} -> ${agreed ?? 'rejected'}`, () => {
       const merged = log([1, 1, 2]);
-      assert.equal(merged.merge(previous, entriesOf(entries, previous.index + 1)), agreed);
+      assert.equal(merged.maybeAppend(previous, entriesOf(entries, previous.index + 1)), agreed);
       assert.deepEqual(terms(merged), after);
       merged.checkInvariants();
     });
   }
 
-  it('an old append inside what is there -> what follows it stays (§5.3: only on conflict)', () => {
+  it('a stale append of existing entries -> later entries are kept (§5.3: truncate only on conflict)', () => {
     const merged = log([1, 1, 2]);
-    merged.merge({ index: 0, term: 0 }, entriesOf([1]));
+    merged.maybeAppend({ index: 0, term: 0 }, entriesOf([1]));
     assert.deepEqual(terms(merged), [1, 1, 2]);
   });
 
   it('a conflict with a committed entry -> RAFT_DIVERGED, nothing changed', () => {
     const merged = log([1, 1, 2], 3);
-    assert.throws(() => merged.merge({ index: 2, term: 1 }, entriesOf([3], 3)), {
+    assert.throws(() => merged.maybeAppend({ index: 2, term: 1 }, entriesOf([3], 3)), {
       code: 'RAFT_DIVERGED',
     });
     assert.deepEqual(terms(merged), [1, 1, 2]);
   });
 });
 
-describe('raft log: conflict point', () => {
-  it('the last entry at or before the index whose term is not above', () => {
+describe('raft log: findConflictByTerm', () => {
+  it('returns the last entry at or before the index with at most the given term', () => {
     const own = log([1, 1, 3, 3, 5]);
-    assert.deepEqual(own.conflictPoint(5, 5), { index: 5, term: 5 });
-    assert.deepEqual(own.conflictPoint(5, 4), { index: 4, term: 3 });
-    assert.deepEqual(own.conflictPoint(4, 2), { index: 2, term: 1 });
-    assert.deepEqual(own.conflictPoint(9, 3), { index: 4, term: 3 });
-    assert.deepEqual(own.conflictPoint(2, 0), { index: 0, term: 0 });
+    assert.deepEqual(own.findConflictByTerm(5, 5), { index: 5, term: 5 });
+    assert.deepEqual(own.findConflictByTerm(5, 4), { index: 4, term: 3 });
+    assert.deepEqual(own.findConflictByTerm(4, 2), { index: 2, term: 1 });
+    assert.deepEqual(own.findConflictByTerm(9, 3), { index: 4, term: 3 });
+    assert.deepEqual(own.findConflictByTerm(2, 0), { index: 0, term: 0 });
   });
 
-  it('compacted away -> the base, which is committed and agrees', () => {
+  it('compacted -> at most the base index, with term 0', () => {
     const own = new RaftLog({ index: 3, term: 4 }, [], { applied: 3, commit: 3 });
-    assert.deepEqual(own.conflictPoint(3, 2), { index: 3, term: 0 });
-    assert.deepEqual(own.conflictPoint(1, 2), { index: 1, term: 0 });
+    assert.deepEqual(own.findConflictByTerm(3, 2), { index: 3, term: 0 });
+    assert.deepEqual(own.findConflictByTerm(1, 2), { index: 1, term: 0 });
   });
 });
 
 describe('raft log: persistence', () => {
-  it('takeUnsaved: everything once; persistedTo: up to the write that is done', () => {
+  it('takeUnsaved: returns each entry once; persistedTo: advances to the completed write', () => {
     const own = log([1]);
     own.push(entry(2, 1));
     own.push(entry(3, 1));
@@ -97,14 +97,14 @@ describe('raft log: persistence', () => {
     own.checkInvariants();
   });
 
-  it('RAFT-I3: a write whose entries were replaced meanwhile -> vouches for none of them', () => {
+  it('RAFT-I3: a write whose entries were overwritten in flight -> marks none of them persisted', () => {
     const own = log([1]);
-    own.merge({ index: 1, term: 1 }, entriesOf([1, 1], 2));
+    own.maybeAppend({ index: 1, term: 1 }, entriesOf([1, 1], 2));
     own.takeUnsaved(1);
-    own.merge({ index: 1, term: 1 }, entriesOf([2, 2], 2));
+    own.maybeAppend({ index: 1, term: 1 }, entriesOf([2, 2], 2));
     own.takeUnsaved(2);
-    // And back to the first form, as a leader of term 3 that has it may ask.
-    own.merge({ index: 1, term: 1 }, entriesOf([1, 1], 2));
+    // A leader of term 3 that has the original entries restores them.
+    own.maybeAppend({ index: 1, term: 1 }, entriesOf([1, 1], 2));
     own.takeUnsaved(3);
     own.commitTo(3);
     own.persistedTo(1);
@@ -128,7 +128,7 @@ describe('raft log: apply', () => {
     own.checkInvariants();
   });
 
-  it('appliedTo: beyond what was handed out, or backwards -> assertion', () => {
+  it('appliedTo: beyond applying, or backwards -> assertion', () => {
     const own = log([1, 1, 1], 2);
     assert.throws(() => own.appliedTo(1), { name: 'InvariantError' });
     own.takeApplicable(1000);
@@ -136,7 +136,7 @@ describe('raft log: apply', () => {
     assert.throws(() => own.appliedTo(1), { name: 'InvariantError' });
   });
 
-  it('compactTo: applied entries only; below the base -> nothing', () => {
+  it('compactTo: applied entries only; below the base -> no effect', () => {
     const own = log([1, 1, 1], 2);
     own.takeApplicable(1000);
     own.appliedTo(2);

@@ -73,7 +73,7 @@ describe('read-only queue', () => {
     assert.deepEqual(confirmed(reads, five), [10, 11]);
   });
 
-  it('a learner, or a leader that is no voter -> does not count', () => {
+  it('a learner, or a leader that is not a voter -> does not count', () => {
     const reads = new ReadOnlyQueue(1n);
     const heartbeat = add(reads, 10);
     reads.acknowledge(9n, heartbeat);
@@ -112,7 +112,7 @@ describe('read-only queue', () => {
     assert.deepEqual(confirmed(reads), []);
   });
 
-  it('add: a commit index that went back -> assertion', () => {
+  it('add: a decreasing commit index -> assertion', () => {
     const reads = new ReadOnlyQueue(1n);
     add(reads, 12);
     assert.throws(() => add(reads, 11), { name: 'InvariantError' });

@@ -7,13 +7,13 @@ import { Network } from '../../support/raft/network.ts';
 
 const context = (byte: number): Uint8Array => Uint8Array.of(byte);
 
-function answers(member: Member): [number | undefined, number][] {
+function takeReadStates(member: Member): [number | undefined, number][] {
   member.settle();
   return member.readStates.splice(0).map(({ context: [byte], index }) => [byte, index]);
 }
 
 describe('reads', () => {
-  it('a single voter -> answers at once, once an entry of its term is committed', () => {
+  it('a single voter -> responds at once, after an entry of its term is committed', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     assert.equal(member.raft.readIndex(context(1)), 'no-leader');
     member.raft.campaign();
@@ -22,33 +22,33 @@ describe('reads', () => {
     assert.equal(member.raft.role, 'leader');
     assert.equal(member.raft.readIndex(context(2)), 'pending');
     assert.deepEqual(member.take().readStates, []);
-    assert.deepEqual(answers(member), [[2, 1]]);
+    assert.deepEqual(takeReadStates(member), [[2, 1]]);
     assert.equal(member.raft.readIndex(context(3)), 'pending');
     assert.deepEqual(member.take().readStates, [{ context: context(3), index: 1 }]);
   });
 
-  it('RAFT-I8: a leader -> one round of heartbeats to a majority proves all reads before it', () => {
+  it('RAFT-I8: a leader -> one heartbeat round acknowledged by a quorum confirms all earlier reads', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     leader.raft.readIndex(context(1));
     leader.raft.propose([payload('a')]);
     leader.raft.readIndex(context(2));
     const heartbeat = leader.sent().findLast(({ type }) => type === MessageType.MsgHeartbeat);
-    assert.deepEqual(answers(leader), []);
+    assert.deepEqual(takeReadStates(leader), []);
     leader.receive({ type: MessageType.MsgHeartbeatResp, from: 3n, context: heartbeat?.context });
-    assert.deepEqual(answers(leader), [
+    assert.deepEqual(takeReadStates(leader), [
       [1, 1],
       [2, 1],
     ]);
   });
 
-  it('RAFT-I8: a leader cut off from the majority -> no answer', () => {
+  it('RAFT-I8: a leader partitioned from the majority -> no read index', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     network.isolated.add(1n);
     leader.raft.readIndex(context(1));
     network.settle();
-    assert.deepEqual(answers(leader), []);
+    assert.deepEqual(takeReadStates(leader), []);
   });
 
   it('RAFT-I13: a deposed leader gets a repeated request and an old response -> no read index', () => {
@@ -63,7 +63,7 @@ describe('reads', () => {
     for (const heartbeat of leader.sent()) network.member(heartbeat.to).receive(heartbeat);
     delayed.push(...slow.sent());
     network.settle();
-    assert.deepEqual(answers(slow), [[7, 1]]);
+    assert.deepEqual(takeReadStates(slow), [[7, 1]]);
 
     network.isolated.add(1n);
     assert.equal(network.elect(3n).raft.commitIndex, 2);
@@ -74,7 +74,7 @@ describe('reads', () => {
     );
     for (const message of delayed) leader.receive(message);
     assert.equal(leader.raft.role, 'leader');
-    assert.deepEqual(answers(leader), []);
+    assert.deepEqual(takeReadStates(leader), []);
   });
 
   it('RAFT-I13: a response from an earlier term of the same leader -> confirms nothing', () => {
@@ -89,17 +89,17 @@ describe('reads', () => {
     const heartbeat = leader.sent().find(({ type }) => type === MessageType.MsgHeartbeat);
     assert.deepEqual(heartbeat?.context, delayed?.context, 'each term counts from the start');
     leader.receive({ ...delayed });
-    assert.deepEqual(answers(leader), []);
+    assert.deepEqual(takeReadStates(leader), []);
   });
 
-  it('a lost round -> the next heartbeat proves the read', () => {
+  it('a lost heartbeat round -> the next heartbeat confirms the read', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     leader.raft.readIndex(context(1));
     leader.sent();
     leader.raft.tick();
     network.settle();
-    assert.deepEqual(answers(leader), [[1, 1]]);
+    assert.deepEqual(takeReadStates(leader), [[1, 1]]);
   });
 
   it('reads before the first commit of a term -> wait for it, then share one round', () => {
@@ -115,23 +115,23 @@ describe('reads', () => {
     const rounds = leader.outbox.filter(({ type }) => type === MessageType.MsgHeartbeat);
     assert.equal(rounds.length, 0);
     network.settle();
-    assert.deepEqual(answers(leader), [
+    assert.deepEqual(takeReadStates(leader), [
       [1, 2],
       [2, 2],
     ]);
   });
 
-  it('a follower -> asks the leader and hears the index', () => {
+  it('a follower -> forwards the request and gets the read index from the leader', () => {
     const network = new Network(3);
     network.elect(1n);
     const follower = network.member(3n);
     assert.equal(follower.raft.readIndex(context(7)), 'pending');
     network.settle();
-    assert.deepEqual(answers(follower), [[7, 1]]);
-    assert.deepEqual(answers(network.member(1n)), []);
+    assert.deepEqual(takeReadStates(follower), [[7, 1]]);
+    assert.deepEqual(takeReadStates(network.member(1n)), []);
   });
 
-  it('pendingReadsMax: reached -> further reads are refused until some are answered', () => {
+  it('pendingReadsMax: reached -> further reads are rejected until some are confirmed', () => {
     const network = new Network(3, { pendingReadsMax: 2 });
     const leader = network.elect(1n);
     const outcomes = [1, 2, 3].map((byte) => leader.raft.readIndex(context(byte)));
@@ -140,7 +140,7 @@ describe('reads', () => {
     assert.equal(leader.raft.readIndex(context(3)), 'pending');
   });
 
-  it('the voters a read waits for are removed -> it is answered by those who are left', () => {
+  it('the voters that a read waits for are removed -> the remaining quorum confirms it', () => {
     const network = new Network(2);
     const leader = network.elect(1n);
     const change = { type: ConfChangeType.ConfChangeRemoveNode, nodeId: 2n };
@@ -148,6 +148,6 @@ describe('reads', () => {
     leader.settle();
     leader.raft.readIndex(context(1));
     leader.receive({ type: MessageType.MsgAppResp, from: 2n, index: 2 });
-    assert.deepEqual(answers(leader), [[1, 1]]);
+    assert.deepEqual(takeReadStates(leader), [[1, 1]]);
   });
 });

@@ -14,8 +14,8 @@ function types(messages: Ready['messages']): number[] {
   return messages.map(({ type }) => type);
 }
 
-describe('ready: what waits for the disk', () => {
-  it('RAFT-I3: votes, asked for or given, and append answers wait; the rest goes at once', () => {
+describe('ready: what waits for persistence', () => {
+  it('RAFT-I3: MsgVote, MsgVoteResp and MsgAppResp are sent after persisting; heartbeat responses at once', () => {
     const cases: [number, (member: Member) => void][] = [
       [MsgVote, (member) => member.raft.campaign()],
       [MsgVoteResp, (member) => member.receive({ type: MsgVote, term: 1 })],
@@ -34,7 +34,7 @@ describe('ready: what waits for the disk', () => {
     assert.deepEqual(types(member.take().messages), [MsgHeartbeatResp]);
   });
 
-  it('a leader’s appends go before its own write, which alone does not commit', () => {
+  it('a leader sends appends before its own write, which alone does not commit', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     leader.raft.propose([payload('a')]);
@@ -45,7 +45,7 @@ describe('ready: what waits for the disk', () => {
     assert.equal(leader.raft.commitIndex, 1);
   });
 
-  it('committed by the others first -> applied here only after the own sync', () => {
+  it('committed by the followers first -> the leader applies only after its own sync', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     leader.raft.propose([payload('a')]);
@@ -57,7 +57,7 @@ describe('ready: what waits for the disk', () => {
     assert.deepEqual(names(leader.take().committedEntries), ['2/1']);
   });
 
-  it('votes of others before the own ballot is on disk -> leads only once it is', () => {
+  it('a quorum of votes before its own vote is persisted -> becomes leader only after the sync', () => {
     const member = follower();
     member.raft.campaign();
     member.take();
@@ -68,7 +68,7 @@ describe('ready: what waits for the disk', () => {
     assert.equal(member.raft.role, 'leader');
   });
 
-  it('RAFT-I3: an older ballot on disk -> does not elect in a newer term', () => {
+  it('RAFT-I3: its persisted vote of an older term -> does not count in a newer term', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     member.raft.campaign();
     member.take();
@@ -91,7 +91,7 @@ describe('ready: bookkeeping', () => {
     assert.equal(member.take().number, 2);
   });
 
-  it('RAFT-I4: a HardState, a role or messages come out once', () => {
+  it('RAFT-I4: a HardState, a SoftState and messages are returned only once', () => {
     const member = follower();
     member.receive({ type: MsgHeartbeat, term: 1 });
     const first = member.take();
@@ -103,11 +103,11 @@ describe('ready: bookkeeping', () => {
     assert.equal(messages.length, 1);
   });
 
-  it('persisted of a Ready that was never handed out -> assertion', () => {
+  it('persisted: a Ready that was never returned -> assertion', () => {
     assert.throws(() => follower().raft.persisted(1), { name: 'InvariantError' });
   });
 
-  it('applied over a configuration change that was not applied -> assertion', () => {
+  it('applied: past a configuration change without applyConfChange -> assertion', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     member.raft.campaign();
     member.settle();
@@ -123,7 +123,7 @@ describe('ready: bookkeeping', () => {
     });
   });
 
-  it('compact: memory is freed, later entries and the term at the edge stay', () => {
+  it('compact: frees memory, and keeps later entries and the term of the compacted index', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     member.raft.campaign();
     member.raft.propose([payload('dropped: no leader yet')]);
@@ -141,7 +141,7 @@ describe('ready: bookkeeping', () => {
     );
   });
 
-  it('compact: a member that lacks what is gone -> heartbeats only, the others go on', () => {
+  it('compact: a follower needs compacted entries and there is no snapshot -> heartbeats only; the others continue', () => {
     const network = new Network(3);
     const leader = network.elect(1n);
     network.isolated.add(3n);

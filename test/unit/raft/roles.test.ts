@@ -1,4 +1,7 @@
-/** Every role meets every event: member 1 of voters 1, 2, 3, in term 5, with all options on. */
+/**
+ * Every combination of role and event, for member 1 of voters 1, 2, 3, in term 5, with PreVote and
+ * CheckQuorum.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType, Snapshot } from '../../../src/pb/index.ts';
@@ -21,16 +24,16 @@ type Input =
   | 'vote request, newer term'
   | 'vote request, older term'
   | 'vote granted'
-  | 'vote refused'
-  | 'vote refused, newer term'
-  | 'append answer, newer term'
+  | 'vote rejected'
+  | 'vote rejected, newer term'
+  | 'append response, newer term'
   | 'transfer vote request, newer term'
   | 'pre-vote request'
   | 'pre-vote request, newer term'
   | 'pre-vote request, older term'
   | 'pre-vote granted'
-  | 'pre-vote refused'
-  | 'pre-vote refused, newer term'
+  | 'pre-vote rejected'
+  | 'pre-vote rejected, newer term'
   | 'timeout now'
   | 'transfer leader'
   | 'snapshot'
@@ -116,12 +119,12 @@ const inputs: Record<Input, (on: Member) => void> = {
   'vote request, newer term': (on) => on.receive({ type: MsgVote, ...last, from: 3n, term: 6 }),
   'vote request, older term': (on) => on.receive({ type: MsgVote, ...last, from: 3n, term: 4 }),
   'vote granted': (on) => on.receive({ type: MsgVoteResp }),
-  'vote refused': (on) => {
+  'vote rejected': (on) => {
     on.receive({ type: MsgVoteResp, reject: true, from: 2n });
     on.receive({ type: MsgVoteResp, reject: true, from: 3n });
   },
-  'vote refused, newer term': (on) => on.receive({ type: MsgVoteResp, reject: true, term: 6 }),
-  'append answer, newer term': (on) => on.receive({ type: MsgAppResp, term: 6 }),
+  'vote rejected, newer term': (on) => on.receive({ type: MsgVoteResp, reject: true, term: 6 }),
+  'append response, newer term': (on) => on.receive({ type: MsgAppResp, term: 6 }),
   'transfer vote request, newer term': (on) =>
     on.receive({
       type: MsgVote,
@@ -136,11 +139,11 @@ const inputs: Record<Input, (on: Member) => void> = {
   'pre-vote request, older term': (on) =>
     on.receive({ type: MsgPreVote, ...last, from: 3n, term: 4 }),
   'pre-vote granted': (on) => on.receive({ type: MsgPreVoteResp, term: 6 }),
-  'pre-vote refused': (on) => {
+  'pre-vote rejected': (on) => {
     on.receive({ type: MsgPreVoteResp, reject: true, from: 2n });
     on.receive({ type: MsgPreVoteResp, reject: true, from: 3n });
   },
-  'pre-vote refused, newer term': (on) =>
+  'pre-vote rejected, newer term': (on) =>
     on.receive({ type: MsgPreVoteResp, reject: true, term: 6 }),
   'timeout now': (on) => on.receive({ type: MsgTimeoutNow }),
   'transfer leader': (on) => on.receive({ type: MsgTransferLeader, from: 3n }),
@@ -169,16 +172,16 @@ const table: Record<RoleName, Record<Input, Expected>> = {
     'vote request, newer term': ['follower', 5, 2n, ''],
     'vote request, older term': ['follower', 5, 2n, ''],
     'vote granted': ['follower', 5, 2n, ''],
-    'vote refused': ['follower', 5, 2n, ''],
-    'vote refused, newer term': ['follower', 6, 0n, ''],
-    'append answer, newer term': ['follower', 6, 0n, ''],
+    'vote rejected': ['follower', 5, 2n, ''],
+    'vote rejected, newer term': ['follower', 6, 0n, ''],
+    'append response, newer term': ['follower', 6, 0n, ''],
     'transfer vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6'],
     'pre-vote request': ['follower', 5, 2n, 'PreVoteResp>3@5!'],
     'pre-vote request, newer term': ['follower', 5, 2n, ''],
     'pre-vote request, older term': ['follower', 5, 2n, 'PreVoteResp>3@5!'],
     'pre-vote granted': ['follower', 5, 2n, ''],
-    'pre-vote refused': ['follower', 5, 2n, ''],
-    'pre-vote refused, newer term': ['follower', 6, 0n, ''],
+    'pre-vote rejected': ['follower', 5, 2n, ''],
+    'pre-vote rejected, newer term': ['follower', 6, 0n, ''],
     'timeout now': ['candidate', 6, 0n, votes(6)],
     'transfer leader': ['follower', 5, 2n, 'TransferLeader>2@5'],
     snapshot: ['follower', 5, 2n, 'AppResp>2@5'],
@@ -200,16 +203,16 @@ const table: Record<RoleName, Record<Input, Expected>> = {
     'vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6'],
     'vote request, older term': ['pre-candidate', 5, 0n, ''],
     'vote granted': ['pre-candidate', 5, 0n, ''],
-    'vote refused': ['pre-candidate', 5, 0n, ''],
-    'vote refused, newer term': ['follower', 6, 0n, ''],
-    'append answer, newer term': ['follower', 6, 0n, ''],
+    'vote rejected': ['pre-candidate', 5, 0n, ''],
+    'vote rejected, newer term': ['follower', 6, 0n, ''],
+    'append response, newer term': ['follower', 6, 0n, ''],
     'transfer vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6'],
     'pre-vote request': ['pre-candidate', 5, 0n, 'PreVoteResp>3@5'],
     'pre-vote request, newer term': ['pre-candidate', 5, 0n, 'PreVoteResp>3@6'],
     'pre-vote request, older term': ['pre-candidate', 5, 0n, 'PreVoteResp>3@5!'],
     'pre-vote granted': ['candidate', 6, 0n, votes(6)],
-    'pre-vote refused': ['follower', 5, 0n, ''],
-    'pre-vote refused, newer term': ['follower', 6, 0n, ''],
+    'pre-vote rejected': ['follower', 5, 0n, ''],
+    'pre-vote rejected, newer term': ['follower', 6, 0n, ''],
     'timeout now': ['pre-candidate', 5, 0n, ''],
     'transfer leader': ['pre-candidate', 5, 0n, ''],
     snapshot: ['follower', 5, 2n, 'AppResp>2@5'],
@@ -231,16 +234,16 @@ const table: Record<RoleName, Record<Input, Expected>> = {
     'vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6'],
     'vote request, older term': ['candidate', 5, 0n, ''],
     'vote granted': ['leader', 5, 1n, 'App>2@5 App>3@5'],
-    'vote refused': ['follower', 5, 0n, ''],
-    'vote refused, newer term': ['follower', 6, 0n, ''],
-    'append answer, newer term': ['follower', 6, 0n, ''],
+    'vote rejected': ['follower', 5, 0n, ''],
+    'vote rejected, newer term': ['follower', 6, 0n, ''],
+    'append response, newer term': ['follower', 6, 0n, ''],
     'transfer vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6'],
     'pre-vote request': ['candidate', 5, 0n, 'PreVoteResp>3@5!'],
     'pre-vote request, newer term': ['candidate', 5, 0n, 'PreVoteResp>3@6'],
     'pre-vote request, older term': ['candidate', 5, 0n, 'PreVoteResp>3@5!'],
     'pre-vote granted': ['candidate', 5, 0n, ''],
-    'pre-vote refused': ['candidate', 5, 0n, ''],
-    'pre-vote refused, newer term': ['follower', 6, 0n, ''],
+    'pre-vote rejected': ['candidate', 5, 0n, ''],
+    'pre-vote rejected, newer term': ['follower', 6, 0n, ''],
     'timeout now': ['candidate', 5, 0n, ''],
     'transfer leader': ['candidate', 5, 0n, ''],
     snapshot: ['follower', 5, 2n, 'AppResp>2@5'],
@@ -249,7 +252,7 @@ const table: Record<RoleName, Record<Input, Expected>> = {
     read: ['candidate', 5, 0n, ''],
   },
   leader: {
-    // It has heard of nobody, so CheckQuorum makes it step down.
+    // No follower has responded, so CheckQuorum makes it step down.
     'election timeout': ['follower', 5, 0n, 'Heartbeat>2@5 Heartbeat>3@5 '.repeat(4).trim()],
     'heartbeat timeout': ['leader', 5, 1n, 'Heartbeat>2@5 Heartbeat>3@5'],
     campaign: ['leader', 5, 1n, ''],
@@ -263,22 +266,22 @@ const table: Record<RoleName, Record<Input, Expected>> = {
     'vote request, newer term': ['leader', 5, 1n, ''],
     'vote request, older term': ['leader', 5, 1n, ''],
     'vote granted': ['leader', 5, 1n, ''],
-    'vote refused': ['leader', 5, 1n, ''],
-    'vote refused, newer term': ['follower', 6, 0n, ''],
-    'append answer, newer term': ['follower', 6, 0n, ''],
-    // The leader has an entry of term 5, the other one has not.
+    'vote rejected': ['leader', 5, 1n, ''],
+    'vote rejected, newer term': ['follower', 6, 0n, ''],
+    'append response, newer term': ['follower', 6, 0n, ''],
+    // The leader has an entry of term 5, which the candidate lacks.
     'transfer vote request, newer term': ['follower', 6, 0n, 'VoteResp>3@6!'],
     'pre-vote request': ['leader', 5, 1n, 'PreVoteResp>3@5!'],
     'pre-vote request, newer term': ['leader', 5, 1n, ''],
     'pre-vote request, older term': ['leader', 5, 1n, 'PreVoteResp>3@5!'],
     'pre-vote granted': ['leader', 5, 1n, ''],
-    'pre-vote refused': ['leader', 5, 1n, ''],
-    'pre-vote refused, newer term': ['follower', 6, 0n, ''],
+    'pre-vote rejected': ['leader', 5, 1n, ''],
+    'pre-vote rejected, newer term': ['follower', 6, 0n, ''],
     'timeout now': ['leader', 5, 1n, ''],
     'transfer leader': ['leader', 5, 1n, ''],
     snapshot: 'RAFT_DIVERGED',
     'snapshot, older term': ['leader', 5, 1n, ''],
-    // Both others are being probed, so the entry waits for their answers.
+    // Both followers are being probed, so the entry waits for their responses.
     proposal: ['leader', 5, 1n, ''],
     // It waits for the first commit of the term.
     read: ['leader', 5, 1n, ''],

@@ -15,7 +15,7 @@ function leader(): Member {
 }
 
 describe('single voter: election', () => {
-  it('campaign -> leads once its ballot is on disk, not before', () => {
+  it('campaign -> becomes leader only after its term and vote are persisted', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     assert.equal(member.raft.campaign(), true);
     const ready = member.take();
@@ -37,7 +37,7 @@ describe('single voter: election', () => {
     assert.equal(member.raft.role, 'candidate');
   });
 
-  it('campaign of a leader, a learner or a stranger -> refused', () => {
+  it('campaign on a leader, a learner or a non-member -> returns false', () => {
     assert.equal(leader().raft.campaign(), false);
     const learner = new Member({ id: 2n, voters: [1n], learners: [2n] });
     assert.equal(learner.raft.campaign(), false);
@@ -52,7 +52,7 @@ describe('single voter: election', () => {
 });
 
 describe('single voter: commit', () => {
-  it('RAFT-I3: proposal -> committed when persisted, handed out to apply after that', () => {
+  it('RAFT-I3: proposal -> committed when persisted, and only then returned for applying', () => {
     const member = leader();
     const outcome = member.raft.propose([payload('a'), payload('b')]);
     assert.deepEqual(outcome, { kind: 'appended', index: 2, term: 1 });
@@ -69,7 +69,7 @@ describe('single voter: commit', () => {
     assert.equal(commit.mustSync, false);
   });
 
-  it('RAFT-I4: proposals during a write -> form the next batch, nothing comes out twice', () => {
+  it('RAFT-I4: proposals during a write -> form the next batch; no entry is returned twice', () => {
     const member = leader();
     member.raft.propose([payload('a')]);
     assert.deepEqual(names(member.take().entries), ['2/1']);
@@ -152,7 +152,7 @@ describe('single voter: restart', () => {
     assert.equal(member.take().hardState?.commit, 2);
   });
 
-  it('entries of a term whose HardState was torn off -> starts in that term without a vote', () => {
+  it('entries of a term whose HardState was lost in a torn write -> starts in that term without a vote', () => {
     const entries = entriesOf([1, 2]);
     const hardState = { term: 1, vote: 1n, commit: 1 };
     const confState = ConfState.create({ voters: [1n, 2n] });
@@ -160,7 +160,7 @@ describe('single voter: restart', () => {
     assert.deepEqual(member.take().hardState, { term: 2, vote: 0n, commit: 1 });
   });
 
-  it('uncommitted entries of a crash -> committed by the first entry of the new term', () => {
+  it('entries left uncommitted by a crash -> committed with the first entry of the new term', () => {
     const member = leader();
     member.raft.propose([payload('a')]);
     member.take();
@@ -177,7 +177,7 @@ describe('single voter: restart', () => {
     'applied beyond the log': { applied: 3 },
     'applied before the snapshot': { snapshot: { index: 5, term: 1 }, entries: [] },
     'a gap between entries': { entries: entriesOf([1, 1]).filter(({ index }) => index !== 1) },
-    'a term that falls': { entries: entriesOf([2, 1]) },
+    'a decreasing term': { entries: entriesOf([2, 1]) },
   };
   for (const [what, boot] of Object.entries(contradictions)) {
     it(`${what} -> RAFT_BOOT_INVALID`, () => {
@@ -186,7 +186,7 @@ describe('single voter: restart', () => {
     });
   }
 
-  it('a configuration that contradicts itself -> RAFT_CONF_UNSUPPORTED', () => {
+  it('an inconsistent configuration -> RAFT_CONF_UNSUPPORTED', () => {
     const both = ConfState.create({ voters: [1n], learners: [1n] });
     assert.throws(() => new Member({ id: 1n, disk: Disk.of({ confState: both }) }), {
       code: 'RAFT_CONF_UNSUPPORTED',
@@ -195,14 +195,14 @@ describe('single voter: restart', () => {
 });
 
 describe('bootstrap', () => {
-  const founders = [
+  const peers = [
     { id: 30n, context: payload('c') },
     { id: 10n, context: payload('a') },
     { id: 20n, context: payload('b') },
   ];
 
-  it('bootstrapLog: n founders -> n AddNode entries by id, index 1..n, term 1, commit n', () => {
-    const { entries, hardState } = bootstrapLog(founders);
+  it('bootstrapLog: n initial members -> n AddNode entries by ID, index 1..n, term 1, commit n', () => {
+    const { entries, hardState } = bootstrapLog(peers);
     assert.deepEqual(hardState, { term: 1, vote: 0n, commit: 3 });
     assert.deepEqual(names(entries), ['1/1', '2/1', '3/1']);
     const changes = entries.map(({ data }) => ConfChange.decode(data ?? new Uint8Array(0)));
@@ -217,7 +217,7 @@ describe('bootstrap', () => {
     assert.ok(entries.every(({ type }) => type === EntryType.EntryConfChange));
   });
 
-  it('a single founder -> may campaign once its own entry is applied', () => {
+  it('a single initial member -> may campaign once its own entry is applied', () => {
     const disk = Disk.of(bootstrapLog([{ id: 1n, context: payload('me') }]));
     const member = new Member({ id: 1n, disk });
     assert.equal(member.raft.campaign(), false);
@@ -229,8 +229,8 @@ describe('bootstrap', () => {
     assert.deepEqual(names(member.appliedEntries), ['1/1', '2/2']);
   });
 
-  it('three founders -> the configuration holds all when all entries are applied', () => {
-    const member = new Member({ id: 10n, disk: Disk.of(bootstrapLog(founders)) });
+  it('three initial members -> all are voters once the entries are applied', () => {
+    const member = new Member({ id: 10n, disk: Disk.of(bootstrapLog(peers)) });
     member.settle();
     assert.deepEqual(member.raft.confState.voters, [10n, 20n, 30n]);
     assert.equal(member.raft.campaign(), true);

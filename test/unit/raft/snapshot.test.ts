@@ -1,4 +1,4 @@
-/** Snapshots to members that lack compacted entries (Raft §7), both sides. */
+/** Sending and receiving snapshots for followers that need compacted entries (Raft §7). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -17,8 +17,8 @@ const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgSnap, MsgTimeoutN
   MessageType;
 
 /**
- * A leader whose log starts after entry 4 of term 1, and whose next append to member 3, which is
- * cut off with one entry, is due.
+ * A leader that has compacted its log up to entry 4 of term 1. Member 3 is partitioned, and has
+ * only entry 1.
  */
 function leaderAhead(): { network: Network; leader: Member; third: Member } {
   const network = new Network(3);
@@ -31,8 +31,8 @@ function leaderAhead(): { network: Network; leader: Member; third: Member } {
   return { network, leader, third: network.member(3n) };
 }
 
-/** An append that member 3 must refuse tells the leader that it lacks the rest. */
-function refusal(leader: Member): void {
+/** Makes member 3 reject an append, which shows the leader that it has only entry 1. */
+function rejectAppend(leader: Member): void {
   leader.receive({ type: MsgHeartbeatResp, from: 3n });
   const { index } = leader.sent().at(-1) ?? {};
   assert.ok(index !== undefined);
@@ -40,9 +40,9 @@ function refusal(leader: Member): void {
 }
 
 describe('snapshot: the leader', () => {
-  it('a member needs compacted entries -> word of the newest snapshot, then only heartbeats', () => {
+  it('a follower needs compacted entries -> MsgSnap with the newest snapshot, then only heartbeats', () => {
     const { leader } = leaderAhead();
-    refusal(leader);
+    rejectAppend(leader);
     const [message, ...others] = leader.sent();
     assert.deepEqual([message?.type, message?.to, others], [MsgSnap, 3n, []]);
     const { confState, index, term } = message?.snapshot?.metadata ?? {};
@@ -57,9 +57,9 @@ describe('snapshot: the leader', () => {
     );
   });
 
-  it('the snapshot has arrived -> appends go on after it, once the member gives a sign of life', () => {
+  it('the snapshot is delivered -> appends resume after it, at the next heartbeat response', () => {
     const { leader } = leaderAhead();
-    refusal(leader);
+    rejectAppend(leader);
     leader.raft.propose([payload('e')]);
     leader.sent();
     leader.raft.reportSnapshot(3n, true);
@@ -71,21 +71,21 @@ describe('snapshot: the leader', () => {
     );
   });
 
-  it('while it is on its way -> what comes behind it is awaited, until it has arrived or is lost', () => {
-    for (const hasArrived of [true, false]) {
+  it('a snapshot is in flight -> pendingSnapshotIndex is its index, until it is delivered or fails', () => {
+    for (const isDelivered of [true, false]) {
       const { leader, third } = leaderAhead();
-      assert.equal(leader.raft.awaitedAfter, Infinity);
-      refusal(leader);
-      assert.equal(leader.raft.awaitedAfter, 5);
-      assert.equal(third.raft.awaitedAfter, Infinity, 'of nobody, unless it leads');
-      leader.raft.reportSnapshot(3n, hasArrived);
-      assert.equal(leader.raft.awaitedAfter, Infinity);
+      assert.equal(leader.raft.pendingSnapshotIndex, Infinity);
+      rejectAppend(leader);
+      assert.equal(leader.raft.pendingSnapshotIndex, 5);
+      assert.equal(third.raft.pendingSnapshotIndex, Infinity, 'of nobody, unless it leads');
+      leader.raft.reportSnapshot(3n, isDelivered);
+      assert.equal(leader.raft.pendingSnapshotIndex, Infinity);
     }
   });
 
-  it('the snapshot is lost -> another one, once the member gives a sign of life', () => {
+  it('the snapshot fails -> sent again at the next heartbeat response', () => {
     const { leader } = leaderAhead();
-    refusal(leader);
+    rejectAppend(leader);
     leader.sent();
     leader.raft.reportSnapshot(3n, false);
     assert.deepEqual(leader.sent(), []);
@@ -96,9 +96,9 @@ describe('snapshot: the leader', () => {
     );
   });
 
-  it('the answer comes before the report -> appends go on at once', () => {
+  it('MsgAppResp arrives before reportSnapshot -> appends resume at once', () => {
     const { leader } = leaderAhead();
-    refusal(leader);
+    rejectAppend(leader);
     leader.raft.propose([payload('e')]);
     leader.sent();
     leader.receive({ type: MsgAppResp, from: 3n, index: 5 });
@@ -110,7 +110,7 @@ describe('snapshot: the leader', () => {
     assert.equal(leader.raft.progressOf(3n)?.state, 'replicate');
   });
 
-  it('a member that was not heard from -> no snapshot', () => {
+  it('a follower that is not recently active -> no snapshot', () => {
     const confState = ConfState.create({ voters: [1n, 2n, 3n] });
     const disk = Disk.of({
       hardState: { term: 1, vote: 0n, commit: 5 },
@@ -129,7 +129,7 @@ describe('snapshot: the leader', () => {
     assert.equal(leader.raft.progressOf(2n)?.state, 'snapshot');
   });
 
-  it('no snapshot, one older than the log, or one that does not know the member -> none is sent', () => {
+  it('no snapshot, one older than the log, or one whose ConfState lacks the follower -> none is sent', () => {
     const unfit = [
       { index: 0, term: 0 },
       { index: 3, term: 1 },
@@ -138,14 +138,14 @@ describe('snapshot: the leader', () => {
     for (const checkpoint of unfit) {
       const { leader } = leaderAhead();
       Object.assign(leader.disk.checkpoint, checkpoint);
-      refusal(leader);
+      rejectAppend(leader);
       assert.deepEqual(leader.sent(), []);
       assert.equal(leader.raft.progressOf(3n)?.state, 'probe');
     }
   });
 });
 
-/** Voters 1 to 3 and a state up to `index` of `term`. */
+/** A snapshot at `index` and `term`, by default with voters 1 to 3. */
 function snapshotOf(index: number, term: number, voters = [1n, 2n, 3n]): Snapshot {
   const confState = ConfState.create({ voters });
   return Snapshot.create({ data: payload('data'), metadata: { index, term, confState } });
@@ -178,7 +178,7 @@ describe('snapshot: the follower', () => {
     assert.equal(raft.hasReady(), false);
   });
 
-  it('RAFT-I11: until it is installed -> nothing is applied, the member does not stand, but votes and answers', () => {
+  it('RAFT-I11: until it is installed -> the member applies nothing and does not campaign, but still responds', () => {
     const member = follower();
     member.receive({ type: MsgSnap, term: 3, snapshot: snapshotOf(7, 3) });
     member.take();
@@ -205,7 +205,7 @@ describe('snapshot: the follower', () => {
     assert.equal(raft.campaign(), true);
   });
 
-  it('RAFT-I11: what was handed out to be applied is void', () => {
+  it('RAFT-I11: committed entries that were returned but not applied are superseded', () => {
     const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeId: 4n });
     const network = new Network(2);
     const leader = network.elect(1n);
@@ -226,7 +226,7 @@ describe('snapshot: the follower', () => {
     assert.deepEqual([member.raft.appliedIndex, member.raft.confState.voters.length], [7, 3]);
   });
 
-  it('a write of the old log ends after the snapshot came -> says nothing about the snapshot', () => {
+  it('a write of the old log completes after the snapshot arrived -> the snapshot is not marked persisted', () => {
     const member = follower();
     member.receive({ type: MsgApp, term: 2, index: 3, logTerm: 2, entries: entriesOf([2, 2], 4) });
     member.take();
@@ -239,24 +239,24 @@ describe('snapshot: the follower', () => {
   });
 
   const ignored: [string, Snapshot, number][] = [
-    ['of what is committed', snapshotOf(2, 1), 2],
-    ['of what is applied', snapshotOf(1, 1), 2],
-    ['that does not know this member', snapshotOf(7, 3, [2n, 3n]), 2],
+    ['at the commit index', snapshotOf(2, 1), 2],
+    ['at the applied index', snapshotOf(1, 1), 2],
+    ['whose ConfState lacks this member', snapshotOf(7, 3, [2n, 3n]), 2],
   ];
-  for (const [what, snapshot, answer] of ignored) {
-    it(`one ${what} -> ignored, and answered with the commit index`, () => {
+  for (const [what, snapshot, responseIndex] of ignored) {
+    it(`a snapshot ${what} -> ignored, and acknowledged with the commit index`, () => {
       const member = follower();
       member.receive({ type: MsgSnap, term: 3, snapshot });
       assert.equal(member.raft.isInstalling, false);
       assert.deepEqual(
         member.sent().map(({ type, index }) => [type, index]),
-        [[MsgAppResp, answer]],
+        [[MsgAppResp, responseIndex]],
       );
       assert.deepEqual([member.raft.lastIndex, member.raft.confState.voters.length], [3, 2]);
     });
   }
 
-  it('one of which the log holds the last entry -> only the commit index moves', () => {
+  it('a snapshot whose last entry is in the log -> only the commit index advances', () => {
     const member = follower();
     member.receive({ type: MsgSnap, term: 3, snapshot: snapshotOf(3, 2) });
     assert.deepEqual([member.raft.isInstalling, member.raft.commitIndex], [false, 3]);
@@ -264,7 +264,7 @@ describe('snapshot: the follower', () => {
     assert.equal(member.sent()[0]?.index, 3);
   });
 
-  it('another one while one is being installed -> ignored; the leader hears how far this one goes', () => {
+  it('a second snapshot during an install -> ignored; the response has the index of the first', () => {
     const member = follower();
     member.receive({ type: MsgSnap, term: 3, snapshot: snapshotOf(7, 3) });
     member.take();
@@ -273,7 +273,7 @@ describe('snapshot: the follower', () => {
     assert.deepEqual([ready.snapshot, ready.messagesAfterPersist[0]?.index], [undefined, 7]);
   });
 
-  it('a crash before it is on disk -> as if it had never come; after it -> starts from it', () => {
+  it('a crash before it is persisted -> the snapshot is lost; after -> restarts from it', () => {
     for (const [records, applied] of [
       [0, 1],
       [1, 7],
@@ -286,7 +286,7 @@ describe('snapshot: the follower', () => {
     }
   });
 
-  it('a vote while one is being installed -> for who has at least as much', () => {
+  it('a vote request during an install -> granted only if the log is as up-to-date as the snapshot', () => {
     for (const [index, reject] of [
       [6, true],
       [7, false],
@@ -300,8 +300,8 @@ describe('snapshot: the follower', () => {
   });
 });
 
-describe('snapshot: both', () => {
-  it('a member far behind -> installs the snapshot, gets the rest, and counts again', () => {
+describe('snapshot: leader and follower', () => {
+  it('a lagging follower -> installs the snapshot, catches up, and counts towards the quorum again', () => {
     const { network, leader, third } = leaderAhead();
     network.isolated.clear();
     leader.raft.tick();

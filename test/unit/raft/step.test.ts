@@ -12,21 +12,27 @@ function snapshotOf(term: number): Snapshot {
   return snapshot;
 }
 
-describe('step: what no member of the cluster can have sent is ignored', () => {
+describe('step: invalid messages are ignored', () => {
   const cases: [string, Partial<Message>][] = [
     ['addressed to another member', { type: MsgHeartbeat, to: 9n }],
-    ['from nobody', { type: MsgHeartbeat, from: 0n }],
-    ['from ourselves', { type: MsgHeartbeat, from: 1n }],
+    ['from member ID 0', { type: MsgHeartbeat, from: 0n }],
+    ['from the member itself', { type: MsgHeartbeat, from: 1n }],
     ['without a term', { type: MsgHeartbeat, term: 0 }],
     ['an append with a gap', { type: MsgApp, entries: entriesOf([5], 2) }],
-    ['an append with a falling term', { type: MsgApp, entries: entriesOf([5, 4]) }],
-    ['an append with a term above its own', { type: MsgApp, entries: entriesOf([6]) }],
+    ['an append with a decreasing term', { type: MsgApp, entries: entriesOf([5, 4]) }],
+    [
+      'an append with an entry term above the message term',
+      { type: MsgApp, entries: entriesOf([6]) },
+    ],
     ['an empty proposal', { type: MsgProp, term: 0 }],
     ['a read without context', { type: MsgReadIndex, term: 0 }],
     ['a local type', { type: MessageType.MsgHup }],
-    ['a snapshot message without one', { type: MessageType.MsgSnap }],
-    ['a snapshot of a term above its own', { type: MessageType.MsgSnap, snapshot: snapshotOf(6) }],
-    ['a hand-over without a term', { type: MessageType.MsgTimeoutNow, term: 0 }],
+    ['a MsgSnap without a snapshot', { type: MessageType.MsgSnap }],
+    [
+      'a snapshot term above the message term',
+      { type: MessageType.MsgSnap, snapshot: snapshotOf(6) },
+    ],
+    ['a MsgTimeoutNow without a term', { type: MessageType.MsgTimeoutNow, term: 0 }],
     ['an unknown type', { type: 99 }],
   ];
   for (const [what, message] of cases) {
@@ -38,7 +44,7 @@ describe('step: what no member of the cluster can have sent is ignored', () => {
     });
   }
 
-  it('answers to a leader that go beyond its log, or come from strangers', () => {
+  it('responses to a leader that are beyond its log, or come from non-members', () => {
     const member = new Member({ id: 1n, voters: [1n, 2n, 3n] });
     member.raft.campaign();
     member.settle();
@@ -50,7 +56,7 @@ describe('step: what no member of the cluster can have sent is ignored', () => {
     assert.equal(member.raft.commitIndex, 0);
   });
 
-  it('our own requests, passed on by who led before us -> taken in', () => {
+  it('its own requests, forwarded back by a previous leader -> accepted', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     member.raft.campaign();
     member.settle();

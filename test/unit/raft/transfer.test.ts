@@ -1,4 +1,4 @@
-/** Handing leadership over (Raft thesis §3.10). */
+/** Leadership transfer (Raft thesis §3.10). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, ConfChangeType, MessageType } from '../../../src/pb/index.ts';
@@ -18,7 +18,7 @@ function types(member: Member): (readonly [number, bigint])[] {
 }
 
 describe('transfer', () => {
-  it('to a member that is up to date -> it leads the next term, though others know a leader', () => {
+  it('to an up-to-date follower -> it leads the next term, despite the leader lease', () => {
     const { network, leader } = clusterOf(3);
     assert.equal(leader.raft.transferLeadership(3n), 'started');
     assert.equal(leader.raft.transferee, 3n);
@@ -30,7 +30,7 @@ describe('transfer', () => {
     );
   });
 
-  it('asked of a follower -> the leader does it', () => {
+  it('requested on a follower -> forwarded to the leader', () => {
     const { network, leader } = clusterOf(3);
     assert.equal(network.member(2n).raft.transferLeadership(3n), 'forwarded');
     const [message] = network.member(2n).sent();
@@ -43,7 +43,7 @@ describe('transfer', () => {
     assert.equal(network.member(3n).raft.role, 'leader');
   });
 
-  it('to a member that lags -> it gets the log first; no proposal is taken meanwhile', () => {
+  it('to a lagging follower -> it catches up first; proposals are dropped meanwhile', () => {
     const { network, leader } = clusterOf(3);
     network.isolated.add(3n);
     leader.raft.propose([payload('a')]);
@@ -67,7 +67,7 @@ describe('transfer', () => {
     assert.deepEqual(types(leader), [[MsgTimeoutNow, 3n]]);
   });
 
-  it('not done within an election timeout -> given up, proposals are taken again', () => {
+  it('not complete within an election timeout -> aborted, and proposals are accepted again', () => {
     const { network, leader } = clusterOf(3);
     for (let tick = 0; tick < 5; tick++) {
       leader.raft.tick();
@@ -85,7 +85,7 @@ describe('transfer', () => {
     assert.equal(leader.raft.propose([payload('a')]).kind, 'appended');
   });
 
-  it('to another one meanwhile -> that one; to the same again -> goes on', () => {
+  it('a second request -> a new transferee replaces the first; the same transferee is a no-op', () => {
     const { network, leader } = clusterOf(3);
     network.isolated.add(2n);
     leader.raft.transferLeadership(2n);
@@ -97,14 +97,14 @@ describe('transfer', () => {
     assert.equal(network.member(3n).raft.role, 'leader');
   });
 
-  it('to the leader itself -> nothing, but an earlier one is given up', () => {
+  it('to the leader itself -> only aborts a transfer in progress', () => {
     const { leader } = clusterOf(3);
     leader.raft.transferLeadership(2n);
     assert.equal(leader.raft.transferLeadership(1n), 'leads-already');
     assert.equal(leader.raft.transferee, 0n);
   });
 
-  it('to a learner or a stranger, or without a leader -> nothing', () => {
+  it('to a learner or a non-member, or without a leader -> not started', () => {
     const network = new Network(3, { voters: [1n, 2n], learners: [3n] });
     assert.equal(network.member(2n).raft.transferLeadership(1n), 'no-leader');
     const leader = network.elect(1n);
@@ -114,7 +114,7 @@ describe('transfer', () => {
     assert.deepEqual(types(leader), []);
   });
 
-  it('the member is removed meanwhile -> given up', () => {
+  it('the transferee is removed -> aborted', () => {
     const { network, leader } = clusterOf(3);
     const remove = { type: ConfChangeType.ConfChangeRemoveNode, nodeId: 3n };
     leader.raft.proposeConfChange(ConfChange.create(remove));
@@ -124,7 +124,7 @@ describe('transfer', () => {
     assert.deepEqual([leader.raft.confState.voters, leader.raft.transferee], [[1n, 2n], 0n]);
   });
 
-  it('told to stand, but no voter -> stays what it is', () => {
+  it('MsgTimeoutNow to a learner -> ignored', () => {
     const network = new Network(3, { voters: [1n, 2n], learners: [3n] });
     network.elect(1n);
     const learner = network.member(3n);

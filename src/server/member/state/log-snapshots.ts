@@ -161,7 +161,10 @@ export class LogSnapshots {
     const tailBase = Math.max(index - snapshotCatchupEntries, this.#baseByBytes());
     // A member that is being sent the state needs the entries after it: else it had to be sent
     // another.
-    const awaited = Math.max(raft.awaitedAfter, raft.tailBase(LAGGING_FACTOR * logBytesMax));
+    const awaited = Math.max(
+      raft.pendingSnapshotIndex,
+      raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax),
+    );
     return Math.min(index, Math.max(1, Math.min(isForced ? index : tailBase, awaited)));
   }
 
@@ -171,8 +174,8 @@ export class LogSnapshots {
     const { logBytesMax } = this.#options;
     const worthBytes = Math.max(KEPT_BYTES_MIN, KEPT_DATABASE_SHARE * size.inUseBytes);
     const keptBytes = Math.min(KEPT_SHARE * logBytesMax, worthBytes);
-    const wanted = Math.min(raft.tailBase(keptBytes), raft.replicatedIndex);
-    return Math.max(wanted, raft.tailBase(LAGGING_FACTOR * logBytesMax));
+    const wanted = Math.min(raft.compactIndexToFit(keptBytes), raft.replicatedIndex);
+    return Math.max(wanted, raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax));
   }
 }
 

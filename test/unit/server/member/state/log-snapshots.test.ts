@@ -21,9 +21,9 @@ function setUp(options = OPTIONS) {
   const raft = {
     logBytes: 0,
     firstIndex: 1,
-    awaitedAfter: Infinity,
+    pendingSnapshotIndex: Infinity,
     replicatedIndex: Infinity,
-    tailBase: (_bytes: number) => 0,
+    compactIndexToFit: (_bytes: number) => 0,
     compact: (index: number) => compacted.push(index),
   };
   const ports = {
@@ -50,7 +50,7 @@ describe('snapshots', () => {
       const { snapshots, compacted, raft, size } = setUp({ ...OPTIONS, logBytesMax: 64 * MIB });
       // The log has 1,000 entries of 1 MiB.
       raft.logBytes = 1000 * MIB;
-      raft.tailBase = (bytes) => 1000 - bytes / MIB;
+      raft.compactIndexToFit = (bytes) => 1000 - bytes / MIB;
       size.inUseBytes = databaseMib * MIB;
       snapshots.trim(1000);
       return 1000 - (compacted[0] ?? 0);

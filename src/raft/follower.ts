@@ -5,21 +5,21 @@ import { configurationOf, membersOf } from './configuration.ts';
 import type { RaftState } from './raft-state.ts';
 
 /**
- * Takes over the entries of an append, or says where the logs can meet. A refusal names the
- * highest index at which this log can agree with the leader's, and its term there, so that the
- * leader skips whole terms instead of going back entry by entry.
+ * Handles MsgApp. A rejection carries a hint: the highest index at which this log can match the
+ * leader's, and the term there. The leader can then skip whole terms instead of probing entry by
+ * entry.
  */
 export function handleAppend(state: RaftState, message: Message): void {
   const { log } = state;
   const { from: to, index, logTerm } = message;
   if (index < log.commit) {
-    // An old message: everything up to the commit index agrees with any leader's log.
-    accept(state, to, log.commit);
+    // A stale message: the log up to the commit index matches every leader's log.
+    acknowledge(state, to, log.commit);
     return;
   }
-  const agreed = log.merge({ index, term: logTerm }, message.entries);
-  if (agreed === undefined) {
-    const hint = log.conflictPoint(index, logTerm);
+  const lastNewIndex = log.maybeAppend({ index, term: logTerm }, message.entries);
+  if (lastNewIndex === undefined) {
+    const hint = log.findConflictByTerm(index, logTerm);
     state.send({
       type: MessageType.MsgAppResp,
       to,
@@ -30,42 +30,45 @@ export function handleAppend(state: RaftState, message: Message): void {
     });
     return;
   }
-  log.commitTo(Math.min(message.commit, agreed));
-  accept(state, to, agreed);
+  log.commitTo(Math.min(message.commit, lastNewIndex));
+  acknowledge(state, to, lastNewIndex);
 }
 
 /**
- * Restarts the log from a snapshot, unless this log holds all of it or the snapshot cannot be meant
- * for this member. The state itself follows when the caller has installed it. The answer says
- * either way how far this member is, once that is on disk.
+ * Handles MsgSnap: resets the log to the snapshot, unless the log already contains it or its
+ * configuration lacks this member. The caller installs the snapshot's data later. In every case the
+ * response, sent after persisting, reports how far this log matches.
  */
 export function handleSnapshot(state: RaftState, message: Message): void {
   const { log, ports } = state;
   const { from: to, snapshot = Snapshot.create({}) } = message;
   const { confState, index, term } = snapshot.metadata;
   const configuration = configurationOf(confState);
-  const isOurs = membersOf(configuration).has(state.id);
-  // One at a time: the leader finds out by the answer what is still missing after this one.
-  if (index <= log.commit || !isOurs || log.isInstalling) {
+  const isMember = membersOf(configuration).has(state.id);
+  // Only one snapshot is installed at a time. The response shows the leader what is still missing.
+  if (index <= log.commit || !isMember || log.isInstalling) {
     ports.logger?.info('ignored a snapshot', { member: state.id, index, commit: log.commit });
-    accept(state, to, log.commit);
+    acknowledge(state, to, log.commit);
     return;
   }
   if (log.matches({ index, term })) {
-    // The log gets there by itself; its configuration changes are applied one by one.
+    // The log already has these entries, so fast-forward the commit index and apply them normally.
     log.commitTo(index);
-    accept(state, to, index);
+    acknowledge(state, to, index);
     return;
   }
   ports.logger?.info('restoring snapshot', { member: state.id, index, term });
   log.restore({ index, term });
   state.configuration = configuration;
   state.snapshot = snapshot;
-  accept(state, to, index);
+  acknowledge(state, to, index);
 }
 
-/** Says that this log has everything up to `index`; the newest such answer speaks for all. */
-function accept(state: RaftState, to: MemberId, index: LogIndex): void {
+/**
+ * Acknowledges the log up to `index`. Replaces the last queued acknowledgement if this one covers
+ * it.
+ */
+function acknowledge(state: RaftState, to: MemberId, index: LogIndex): void {
   const previous = state.messagesAfterPersist.at(-1);
   const isCovered =
     previous !== undefined &&
