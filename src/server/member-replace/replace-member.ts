@@ -69,15 +69,18 @@ export async function replaceMember(
     ({ ID, name }) => wanted.member === name || wanted.member === hexId(ID),
   );
   if (oldMember === undefined)
-    throw rejection(`member ${wanted.member} not found; the members are: ${namesOf(members)}`);
+    throw new RepairError(
+      `member ${wanted.member} not found; the members are: ${namesOf(members)}`,
+    );
   if (twin !== undefined)
-    throw rejection(`several members are named ${wanted.member}: give the member ID instead`);
+    throw new RepairError(`several members are named ${wanted.member}: give the member ID instead`);
   const others = members.filter((member) => member !== oldMember);
   const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
-  if (holders.length > 0) throw rejection(`the peer URLs are already used by ${namesOf(holders)}`);
+  if (holders.length > 0)
+    throw new RepairError(`the peer URLs are already used by ${namesOf(holders)}`);
   if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
-    throw rejection(`another member is named ${wanted.name}`);
+    throw new RepairError(`another member is named ${wanted.name}`);
   // Check before each attempt: the member may come back while the cluster rejects its removal.
   await retryUnhealthy(async () => {
     await checkPeerViews(ports, oldMember, members);
@@ -91,7 +94,7 @@ export async function replaceMember(
     return { oldMember, added: member, others };
   } catch (error) {
     const rest = `etcdctl member add ${wanted.member} --peer-urls ${peerURLs.join()}`;
-    throw rejection(
+    throw new RepairError(
       `${wanted.member} was removed, but adding the new member failed (${messageOf(error)}); run: ${rest}`,
     );
   }
@@ -108,14 +111,14 @@ async function checkQuorum(
   const isRunning = await Promise.all(members.map((member) => probe.isRunning(member)));
   const dead = members.filter((_, at) => isRunning[at] !== true);
   if (!dead.includes(oldMember))
-    throw rejection(`${namesOf([oldMember])} is still running: stop it first`);
+    throw new RepairError(`${namesOf([oldMember])} is still running: stop it first`);
   const voters = votersOf(members);
   const [alive, quorum] = [
     voters.filter((voter) => !dead.includes(voter)).length,
     majorityOf(voters.length),
   ];
   if (alive >= quorum) return members.filter((member) => !dead.includes(member));
-  throw rejection(
+  throw new RepairError(
     `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${namesOf(dead)}. ` +
       'Start one of them, or restore the cluster from a backup',
   );
@@ -143,7 +146,7 @@ async function checkPeerViews(
     const objection =
       objectToRemoval(oldMember, witnesses) ?? objectToAdd(oldMember, members, witnesses);
     if (objection === undefined) return;
-    if (windows === WINDOWS) throw rejection(`${objection}; nothing was changed`);
+    if (windows === WINDOWS) throw new RepairError(`${objection}; nothing was changed`);
     before = after;
   }
 }
@@ -223,8 +226,4 @@ function retryUnhealthy<T>(
 
 function namesOf(members: readonly Member[]): string {
   return members.map(({ name, ID }) => name || hexId(ID)).join(', ');
-}
-
-function rejection(reason: string): RepairError {
-  return new RepairError('REPAIR_REJECTED', reason);
 }

@@ -26,14 +26,14 @@ export async function addLearner(
 ): Promise<string> {
   const { raft, reconfiguration } = member;
   const urls = [...new Set(text.split(','))];
-  if (!raft.isLeader) throw new RepairError('REPAIR_REJECTED', 'it is not the leader');
+  if (!raft.isLeader) throw new RepairError('it is not the leader');
   if (!mayJoin(urls, autoJoinUrls)) {
-    throw new RepairError('REPAIR_REJECTED', 'its --auto-join-urls does not list these URLs');
+    throw new RepairError('its --auto-join-urls does not list these URLs');
   }
   await awaitReadIndex(member);
   // `--max-learners` is checked only at apply, so a waiting member would add an entry per attempt.
   if (member.cluster.members.some(({ isLearner }) => isLearner)) {
-    throw new RepairError('REPAIR_REJECTED', 'another learner has not been promoted yet');
+    throw new RepairError('another learner has not been promoted yet');
   }
   const learner = reconfiguration.newMember(urls, true);
   await reconfigure((done) => reconfiguration.add(learner, done));

@@ -11,7 +11,7 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { MvccError, type Store } from '../../mvcc/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { hexId } from '../cluster/member.ts';
+import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { AskPeers, PeerReply } from '../member/corruption/peer-hashes.ts';
 import { sleep } from '../member/tasks/async-calls.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
@@ -51,9 +51,11 @@ export interface HashVote extends Tally {
   readonly hashes: ReadonlyMap<MemberId, number>;
 }
 
+type AskHashes = (peers: readonly { id: MemberId }[], at: Revision) => ReturnType<AskPeers>;
+
 /**
- * Compares this member's state with those of all peers, learners included. Every member that
- * responds scans all its keys.
+ * Compares this member's state with those of `peers`, learners included. Every member that
+ * responds scans all its keys. Voters that are not in `peers` still count in the size of the majority.
  *
  * Resolves to undefined if the local hash cannot be computed now, for example because a compaction
  * has overtaken the revision. An unreachable peer is no error: it just counts for neither side.
@@ -61,6 +63,7 @@ export interface HashVote extends Tally {
 export async function holdHashVote(
   { store, cluster, appliedIndex, clock }: ComparedState,
   ports: HashVotePorts,
+  peers: readonly ClusterMember[] = cluster.members,
 ): Promise<HashVote | undefined> {
   const { askPeers, provenance, scheduler } = ports;
   const sinceMs = clock.monotonicMs();
@@ -70,14 +73,14 @@ export async function holdHashVote(
   // Extend the timeout by what hashing took here. A peer hashes for one request at a time, and all
   // members may be asking it at once.
   const moreMs = 2 * cluster.members.length * (clock.monotonicMs() - sinceMs);
-  let replies = await askPeers(cluster, revision, { moreMs });
-  const askAgain = (some: readonly PeerReply[], at: Revision): Promise<readonly PeerReply[]> => {
-    const members = some.flatMap((reply) => cluster.member(reply.id) ?? []);
+  const ask: AskHashes = (some, at) => {
+    const members = some.flatMap(({ id }) => cluster.member(id) ?? []);
     return askPeers({ id: cluster.id, localId: cluster.localId, members }, at, { moreMs });
   };
+  let replies = await ask(peers, revision);
   for (let tries = 0; tries < CATCH_UP_TRIES && replies.some(isBehind); tries++) {
     await sleep(scheduler, CATCH_UP_MS);
-    replies = withNewer(replies, await askAgain(replies.filter(isBehind), revision));
+    replies = withNewer(replies, await ask(replies.filter(isBehind), revision));
   }
   if (hashed.compactRevision === revision) {
     // A peer that remembers this compaction responds with its hash, which has the previous compact
@@ -86,7 +89,7 @@ export async function holdHashVote(
     const stale = replies.filter(
       (one) => isAtRevision(one) && one.hash?.compactRevision !== revision,
     );
-    replies = withNewer(replies, (await askAgain(stale, 0)).filter(isAtRevision));
+    replies = withNewer(replies, (await ask(stale, 0)).filter(isAtRevision));
   }
   const ballots = await Promise.all(
     replies.map(async (reply): Promise<Ballot> => {
@@ -102,7 +105,7 @@ export async function holdHashVote(
         (!report.isTrusted || provenance.record.dissenters.includes(hexId(id)));
       const isPrefix =
         isDisputed && isBehind(reply)
-          ? await compareAt(report.revision, id, { store, cluster, askPeers, moreMs })
+          ? await compareAt(report.revision, reply, { store, ask })
           : undefined;
       return { id, hash: undefined, report, isPrefix };
     }),
@@ -137,15 +140,10 @@ function withNewer(replies: readonly PeerReply[], newer: readonly PeerReply[]): 
  */
 async function compareAt(
   revision: Revision,
-  peer: MemberId,
-  ports: Pick<ComparedState, 'store' | 'cluster'> & { askPeers: AskPeers; moreMs: number },
+  peer: PeerReply,
+  { store, ask }: { store: Store; ask: AskHashes },
 ): Promise<boolean | undefined> {
-  const { store, cluster, askPeers, moreMs } = ports;
-  const members = cluster.members.filter(({ id }) => id === peer);
-  const [own, [reply]] = await Promise.all([
-    store.hashKv(revision),
-    askPeers({ id: cluster.id, localId: cluster.localId, members }, revision, { moreMs }),
-  ]);
+  const [own, [reply]] = await Promise.all([store.hashKv(revision), ask([peer], revision)]);
   if (own instanceof MvccError || reply?.hash?.compactRevision !== own.compactRevision) {
     return undefined;
   }

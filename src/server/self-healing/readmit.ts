@@ -50,14 +50,15 @@ export async function readmit(
   const request = parseLike<RejoinRequest>({ urls: '', id: '' }, text);
   const urls = request?.urls ?? text;
   if (!raft.isLeader)
-    throw rejection(raft.leader === 0n ? 'it has no leader' : 'it is not the leader');
+    throw new RepairError(raft.leader === 0n ? 'it has no leader' : 'it is not the leader');
   // Confirms the leadership, and that all committed membership changes are applied here.
   const { term } = raft;
   await awaitReadIndex(member);
   // The read may have outlasted a lost quorum. The requester may have its disk back by now.
-  if (raft.term !== term) throw rejection('it lost its leadership while the request waited');
+  if (raft.term !== term) throw new RepairError('it lost its leadership while the request waited');
   const old = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
-  if (old === undefined) throw rejection('no member has these peer URLs; run etcdctl member add');
+  if (old === undefined)
+    throw new RepairError('no member has these peer URLs; run etcdctl member add');
   // An initial member has a name from the bootstrap on, so it always counts as started.
   const hasStarted =
     old.name !== '' ||
@@ -66,13 +67,13 @@ export async function readmit(
   if (!hasStarted) return hexId(old.id);
   // A delayed request must not remove the member that an earlier one added.
   if (request !== undefined && request.id !== hexId(old.id))
-    throw rejection(`member ${request.id} has already been replaced`);
+    throw new RepairError(`member ${request.id} has already been replaced`);
   const refusal = replacementRefusal(old, {
     cluster: member.cluster,
     peers,
     nowMs: clock.monotonicMs(),
   });
-  if (refusal !== undefined) throw rejection(refusal);
+  if (refusal !== undefined) throw new RepairError(refusal);
   const next = reconfiguration.newMember(old.peerURLs, old.isLearner);
   const finish = async (): Promise<void> => {
     while (member.cluster.member(next.id) === undefined) {
@@ -96,8 +97,4 @@ export async function readmit(
   };
   logger.warn('replaced a member that lost its data', fields);
   return hexId(next.id);
-}
-
-function rejection(reason: string): RepairError {
-  return new RepairError('REPAIR_REJECTED', reason);
 }

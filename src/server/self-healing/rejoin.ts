@@ -12,6 +12,7 @@
  * - sends `join` to be added as a learner (`auto-join.ts`), if the cluster does not list it;
  * - or waits. A peer that does not respond may hold the only copy of the data.
  */
+import { defined } from '../../base/assert.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -57,8 +58,6 @@ const REMINDER_TRIES = 30;
 /** Upper limit of the time that a peer request gets for the network. */
 const NETWORK_MS_MAX = 30_000;
 
-const TWO_CLUSTERS = 'the other members of --initial-cluster belong to different clusters';
-
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
   hasWal(): boolean;
@@ -94,8 +93,7 @@ export class Rejoin {
   /** Added to each timeout. It is the duration of the last survey, so timeouts that expire grow. */
   #networkMs: number;
   #bootstrap: 'unasked' | 'needed' | 'permitted' = 'unasked';
-  /** This member's old identity, once it has sent `rejoin`. */
-  #oldMember: ClusterMember | undefined;
+  #hasAskedToRejoin = false;
 
   constructor(config: Config, ports: RejoinPorts) {
     let discovered: Promise<readonly string[]> | undefined;
@@ -160,7 +158,7 @@ export class Rejoin {
    */
   async planResumedStart({ member, cluster }: StorageIdentity): Promise<BootstrapPlan> {
     const initial = await this.#initialCluster();
-    const found = findOwn(initial, await this.#survey(initial));
+    const [found] = listingsOf(initial, await this.#survey(initial));
     if (found?.own.id === member && found.own.name === '') return joiningPlan(member, found);
     const plan = foundingPlan(this.#config, initial);
     const isFounder = plan.member === member && isIdOf(plan, cluster);
@@ -177,7 +175,7 @@ export class Rejoin {
     let step: Step = '--initial-cluster names no other member';
     for (let tries = 0; tries < TRIES && initial.members.length > 1; tries++) {
       const survey = await this.#survey(initial);
-      const found = findOwn(initial, survey);
+      const [found] = listingsOf(initial, survey);
       step = found === undefined ? notFound(initial, survey) : await this.#replace(found, survey);
       if (typeof step !== 'string') return step;
       await sleep(this.#ports.scheduler, TRY_MS);
@@ -213,72 +211,47 @@ export class Rejoin {
       this.#bootstrap = 'needed';
       this.#ports.onBootstrapNeeded();
     }
-    if (step !== undefined) return step;
-    const autoJoins = mayJoin(
-      urlTexts(initial.own.peerUrls),
-      this.#config.selfHealing.autoJoinUrls,
-    );
-    const found = findOwn(initial, survey);
-    if (found === undefined) {
-      return autoJoins ? this.#join(initial, survey) : this.#tryUnlisted(initial, survey);
-    }
+    return step ?? this.#enterCluster(initial, survey);
+  }
+
+  /** For an empty member whose peers have data. */
+  async #enterCluster(initial: InitialCluster, survey: Survey): Promise<Step> {
+    const urls = urlTexts(initial.own.peerUrls);
+    const autoJoins = mayJoin(urls, this.#config.selfHealing.autoJoinUrls);
+    const listings = listingsOf(initial, survey);
+    const [found] = listings;
     // A peer that runs on a volume of an earlier bootstrap lists this member too.
-    const rivals = survey.running.filter(({ cluster }) => cluster.id !== found.cluster.id);
-    if (findOwn(initial, { ...survey, running: rivals }) !== undefined) return TWO_CLUSTERS;
-    if (!isUnstarted(found, survey)) return this.#replace(found, survey);
-    return this.#keepId(found, autoJoins);
-  }
-
-  /** For a member that the cluster lists, and that has never run. */
-  async #keepId(found: Found, autoJoins: boolean): Promise<Step> {
-    // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
-    if ((this.#isNew || autoJoins) && found.own.name === '')
+    const candidates = found === undefined ? survey.running : listings;
+    if (new Set(candidates.map(({ cluster }) => cluster.id)).size > 1)
+      return 'the other members of --initial-cluster belong to different clusters';
+    if (found === undefined) {
+      if (autoJoins) return this.#join(urls, survey);
+      // After a `rejoin`, the leader may be between removing this member and adding the new one.
+      if (this.#hasAskedToRejoin) return notFound(initial, survey);
+      if (this.#isNew) throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
+    } else if (!isUnstarted(found, survey)) {
+      return this.#replace(found, survey);
+    } else if ((this.#isNew || autoJoins) && found.own.name === '') {
+      // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
       return joiningPlan(found.own.id, found);
-    const plan = await planBootstrap(this.#config, this.#ports);
-    if (plan.member !== found.own.id) return 'the peers disagree about the ID of this member';
-    return { ...plan, cluster: found.cluster.id };
-  }
-
-  /** For a member that no running peer lists, and that may not add itself. */
-  async #tryUnlisted(initial: InitialCluster, survey: Survey): Promise<Step> {
-    // After a `rejoin`, the leader may be between removing this member and adding the new one.
-    if (this.#oldMember !== undefined) return notFound(initial, survey);
-    // The URLs may differ as text and still resolve to the same addresses.
-    if (!this.#isNew) return this.#joinByAddress(survey);
-    throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
-  }
-
-  /**
-   * Sends `join` once to every member, since the leader is unknown. If the response is lost, the
-   * next survey finds this member listed as never started.
-   */
-  async #join(initial: InitialCluster, survey: Survey): Promise<Step> {
-    const { askIn, disks } = this.#ports;
-    const cluster = survey.running[0]?.cluster;
-    if (cluster === undefined) return notFound(initial, survey);
-    if (survey.running.some((peer) => peer.cluster.id !== cluster.id)) return TWO_CLUSTERS;
-    // A learner that cannot start would keep all later members from joining.
-    disks.rehearse();
-    const urls = urlTexts(initial.own.peerUrls).join();
-    const responses = await Promise.allSettled(
-      cluster.members.map((other) => askIn(cluster.id, this.#networkMs)(other, 'join', urls)),
-    );
-    const reasons: string[] = [];
-    for (const response of responses) {
-      if (response.status === 'rejected') reasons.push(messageOf(response.reason));
-      else return joiningPlan(BigInt(`0x${response.value}`), { cluster });
     }
-    return `no leader has agreed to add it as a learner: ${reasons.join('; ')}`;
+    // As a normal start, which also finds URLs that differ as text, by their resolved addresses.
+    const plan = await planBootstrap(this.#config, this.#ports);
+    const listed = found ?? listingsWhere(survey, ({ id }) => id === plan.member)[0];
+    if (listed?.own.id !== plan.member) return 'the peers disagree about the ID of this member';
+    if (!isUnstarted(listed, survey)) return this.#replace(listed, survey);
+    return { ...plan, cluster: listed.cluster.id };
   }
 
-  /** Finds this member as a normal join does, by resolved addresses. Rejects as that join would. */
-  async #joinByAddress(survey: Survey): Promise<Step> {
-    const plan = await planBootstrap(this.#config, this.#ports);
-    const found = survey.running.flatMap(({ cluster }) =>
-      cluster.members.filter(({ id }) => id === plan.member).map((own) => ({ own, cluster })),
-    )[0];
-    if (found === undefined) return 'the peers disagree about the ID of this member';
-    return isUnstarted(found, survey) ? plan : this.#replace(found, survey);
+  /** Sends `join` once. If the response is lost, the next survey finds this member never started. */
+  async #join(urls: readonly string[], { running }: Survey): Promise<Step> {
+    const { cluster } = defined(running[0], 'a peer has data');
+    // A learner that cannot start would keep all later members from joining.
+    this.#ports.disks.rehearse();
+    const call = this.#ports.askIn(cluster.id, this.#networkMs);
+    const id = await leadersResponse(cluster.members.map((to) => call(to, 'join', urls.join())));
+    if (typeof id === 'bigint') return joiningPlan(id, { cluster });
+    return `no leader has agreed to add it as a learner: ${id.join('; ')}`;
   }
 
   /**
@@ -292,35 +265,24 @@ export class Rejoin {
       survey.running.flatMap(({ report }) => report?.mountPoints[hexId(own.id)] ?? []),
     );
     if (missing !== undefined) return missing;
-    if (this.#oldMember === undefined) {
+    if (!this.#hasAskedToRejoin) {
       disks.rehearse();
       logger.warn(
         'this member has lost its data; asking the leader to replace it with a new member',
-        {
-          'former-member-id': hexId(own.id),
-        },
+        { 'former-member-id': hexId(own.id) },
       );
     }
-    this.#oldMember = own;
-    // The leader is unknown, so ask every member that was not silent; all others reject the
-    // request. That includes members that were added after the bootstrap, which the survey does not
-    // cover.
-    const silentMembers = survey.silent.flatMap(
-      ({ peerURLs }) => memberAt(peerURLs, cluster) ?? [],
+    this.#hasAskedToRejoin = true;
+    // Members that were added after the bootstrap are asked too, though the survey omits them.
+    const skipped = [own, ...survey.silent.map(({ peerURLs }) => memberAt(peerURLs, cluster))];
+    const call = askIn(cluster.id, this.#networkMs);
+    const id = await leadersResponse(
+      cluster.members
+        .filter((to) => !skipped.includes(to))
+        .map((to) => call(to, 'rejoin', rejoinText(found, to, survey))),
     );
-    const asked = cluster.members.filter(
-      (other) => other !== own && !silentMembers.includes(other),
-    );
-    const responses = await Promise.allSettled(
-      asked.map((other) =>
-        askIn(cluster.id, this.#networkMs)(other, 'rejoin', rejoinText(found, other, survey)),
-      ),
-    );
-    const reasons = survey.silent.length === 0 ? [] : [noResponse(survey)];
-    for (const response of responses) {
-      if (response.status === 'fulfilled') return joiningPlan(BigInt(`0x${response.value}`), found);
-      reasons.push(messageOf(response.reason));
-    }
+    if (typeof id === 'bigint') return joiningPlan(id, found);
+    const reasons = survey.silent.length === 0 ? id : [noResponse(survey), ...id];
     return `no leader has agreed to replace it: ${reasons.join('; ')}`;
   }
 
@@ -338,13 +300,29 @@ interface Found {
   readonly cluster: FoundCluster;
 }
 
-/** Looks this member up by its peer URLs, in the newest membership that lists them. */
-function findOwn(initial: InitialCluster, { running }: Survey): Found | undefined {
+/** This member in each membership that lists any of its peer URLs, the newest first. */
+function listingsOf(initial: InitialCluster, survey: Survey): Found[] {
   const urls = urlTexts(initial.own.peerUrls);
-  return running.flatMap(({ cluster }) => {
-    const own = memberAt(urls, cluster);
-    return own === undefined ? [] : [{ own, cluster }];
-  })[0];
+  return listingsWhere(survey, ({ peerURLs }) => peerURLs.some((url) => urls.includes(url)));
+}
+
+function listingsWhere({ running }: Survey, isOwn: (member: ClusterMember) => boolean): Found[] {
+  return running.flatMap(({ cluster }) =>
+    cluster.members.filter(isOwn).map((own) => ({ own, cluster })),
+  );
+}
+
+/**
+ * The leader is unknown, so `join` and `rejoin` go to all members, and the others reject them.
+ * Resolves to the member ID in the leader's response, or else to all rejections.
+ */
+async function leadersResponse(calls: readonly Promise<string>[]): Promise<MemberId | string[]> {
+  const reasons: string[] = [];
+  for (const response of await Promise.allSettled(calls)) {
+    if (response.status === 'fulfilled') return BigInt(`0x${response.value}`);
+    reasons.push(messageOf(response.reason));
+  }
+  return reasons;
 }
 
 /** Whether the member may keep its ID, because the survey shows that it has never run. */
@@ -385,7 +363,7 @@ function joiningPlan(
   return { member, cluster: cluster.id, founders: undefined, others };
 }
 
-/** Explains why {@link findOwn} found nothing. */
+/** Explains why {@link listingsOf} found nothing. */
 function notFound({ own }: InitialCluster, survey: Survey): string {
   if (survey.running.length > 0)
     return `the running cluster has no member at ${urlTexts(own.peerUrls).join()}; run etcdctl member add`;

@@ -8,7 +8,7 @@ import { CodedError } from '../../base/coded-error.ts';
 export class RepairError extends CodedError<'REPAIR_REJECTED'> {
   override readonly name = 'RepairError';
 
-  constructor(code: RepairError['code'], message: string, cause?: unknown) {
-    super(code, message, { cause });
+  constructor(message: string) {
+    super('REPAIR_REJECTED', message);
   }
 }

@@ -43,9 +43,10 @@ export class SelfHealing {
     if (config.autoPromoteLearners) this.learners = new LearnerPromotion(ports);
     if (absentMemberTimeMs > 0) this.absences = new AbsentMembers(absentMemberTimeMs, ports);
     if (config.autoRejoin) this.#introductions = new Introductions(ports);
-    if (autoRepairIntervalMs > 0) this.repair = new StateRepair(autoRepairIntervalMs, ports);
-    if (autoRepairIntervalMs > 0)
+    if (autoRepairIntervalMs > 0) {
+      this.repair = new StateRepair(autoRepairIntervalMs, ports);
       ports.member.reconfiguration.checkLearner = (id) => checkLearnerState(id, ports);
+    }
     if (slowDiskThresholdMs > 0) this.disk = new SlowDisk(slowDiskThresholdMs, ports);
   }
 

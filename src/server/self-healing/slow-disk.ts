@@ -12,7 +12,6 @@ import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { RepairError } from './repair-error.ts';
-import { otherVoters } from './voters.ts';
 
 /** Consecutive samples at or above the threshold that make a disk slow: two seconds of writing. */
 const SLOW_SAMPLES = 4;
@@ -113,7 +112,8 @@ export class SlowDisk implements PeriodicTask {
   async #moveLeader(took: string): Promise<void> {
     const { member, peers, callPeer, logger } = this.#ports;
     const committed = member.raft.committedIndex;
-    const asked = otherVoters(member)
+    const asked = member.cluster.members
+      .filter(({ id, isLearner }) => !isLearner && id !== member.raft.id)
       .filter(({ id }) => peers.activeSince(id) !== undefined)
       .map(async (voter) => ({
         voter,
@@ -127,7 +127,6 @@ export class SlowDisk implements PeriodicTask {
       .sort((a, b) => a.ms - b.ms);
     if (best === undefined)
       throw new RepairError(
-        'REPAIR_REJECTED',
         'no up-to-date voter reports an fsync latency below half of --slow-disk-threshold',
       );
     const fields = { to: nameOf(best.voter), took, 'takes-there': goDurationText(best.ms) };

@@ -31,8 +31,8 @@ export interface StartCheckPorts extends HashVotePorts {
  * are from different bootstraps. Their cluster IDs are equal, so the transport cannot tell.
  */
 export async function checkStart(state: ComparedState, ports: StartCheckPorts): Promise<boolean> {
-  const { callPeer, askPeers, provenance, mountPoints, others, logger } = ports;
-  const { id, localId, members } = state.cluster;
+  const { callPeer, provenance, mountPoints, others, logger } = ports;
+  const { localId, members } = state.cluster;
   const peers = members.length === 0 ? others : members.filter((one) => one.id !== localId);
   const own = { id: hexId(localId), mountPoints };
   const reports = await Promise.all(peers.map((peer) => requestReport(callPeer, peer, own)));
@@ -48,15 +48,10 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     );
   }
   if (members.length === 0 || !ports.comparesHashes) return false;
-  const reachable = { id, localId, members: peers.filter((_, at) => reports[at] !== 'silent') };
-  if (reachable.members.length === 0) return false;
-  // Skip the silent peers, so that the start does not wait for them to time out again. They still
-  // count in the size of the majority.
-  const vote = await holdHashVote(state, {
-    ...ports,
-    askPeers: (cluster, ...rest) =>
-      askPeers(cluster === state.cluster ? reachable : cluster, ...rest),
-  });
+  // Skip the silent peers, so that the start does not wait for them to time out again.
+  const reachable = peers.filter((_, at) => reports[at] !== 'silent');
+  if (reachable.length === 0) return false;
+  const vote = await holdHashVote(state, ports, reachable);
   if (vote === undefined || vote.isConfirmed) return vote !== undefined;
   if (vote.donors.length > 0) {
     provenance.update({ isOutvoted: true, dissenters: [] });

@@ -127,7 +127,6 @@ export class StateRepair implements PeriodicTask {
     const to = cluster.members.find((one) => hexId(one.id) === id && one.id !== raft.id);
     if (to === undefined || !raft.isLeader || this.isRepairing) {
       throw new RepairError(
-        'REPAIR_REJECTED',
         'state transfer denied: this member is not a healthy leader, or the requester is not a member',
       );
     }
@@ -149,7 +148,7 @@ export class StateRepair implements PeriodicTask {
       vote === undefined
         ? 'KV hashes cannot be compared at the moment'
         : 'no majority of independent voters has the same KV hash';
-    throw new RepairError('REPAIR_REJECTED', `failed to verify this member's data: ${reason}`);
+    throw new RepairError(`failed to verify this member's data: ${reason}`);
   }
 
   /** Undefined if hashes cannot be compared now, or a snapshot replaced the state meanwhile. */
@@ -304,7 +303,6 @@ export class StateRepair implements PeriodicTask {
     if (!this.isRepairing) return;
     if (provenance.record.isOutvoted) return this.#saveStateOnce();
     throw new RepairError(
-      'REPAIR_REJECTED',
       "rejected a snapshot: no majority contradicts this member's data, which may be the correct copy",
     );
   }
@@ -352,10 +350,7 @@ export class StateRepair implements PeriodicTask {
       await this.#saveStateOnce();
       const leader = member.cluster.member(member.raft.leader);
       if (leader === undefined || !this.#donors.includes(leader.id)) {
-        throw new RepairError(
-          'REPAIR_REJECTED',
-          "waiting for a leader that has the majority's KV hash",
-        );
+        throw new RepairError("waiting for a leader that has the majority's KV hash");
       }
       if (resync.hasArrived) return;
       // Pause first: the snapshot is useless if this member has applied beyond its index.
