@@ -62,7 +62,11 @@ export class NewCluster {
     // The bootstrap was interrupted, or a peer has bootstrapped by its flags alone, as etcd does.
     const cluster = running[0]?.cluster.id;
     if (cluster !== undefined) {
-      const others = running.filter((one) => one.cluster.id !== cluster || !isIdOf(plan, cluster));
+      // A peer that lists no members has joined a cluster with data, and has not received any yet.
+      const others = running.filter(
+        ({ cluster: { id, members } }) =>
+          id !== cluster || !isIdOf(plan, id) || members.length === 0,
+      );
       return others.length === 0
         ? { ...plan, cluster }
         : otherFlags(others.map(({ peer }) => peer));

@@ -43,6 +43,8 @@ interface Scene {
   readonly isAdded?: boolean;
   /** The running cluster consists of `a` and `b`. */
   readonly isUnlisted?: boolean;
+  /** The running peers have joined with an empty log, and know no members yet. */
+  readonly isJoining?: boolean;
   readonly autoJoinUrls?: readonly string[];
   readonly clusterOfB?: bigint;
   readonly hasLeader?: boolean;
@@ -106,7 +108,10 @@ async function start(scene: Scene) {
         await sleep(scheduler, Math.min(timeoutMs, responseMs));
         if (peerAt(url) === 'down' || peerAt(url) === 'empty' || timeoutMs < responseMs)
           return fail('Unavailable');
-        return { id: nameAt(url) === 'b' ? clusterOfB : cluster, members };
+        return {
+          id: nameAt(url) === 'b' ? clusterOfB : cluster,
+          members: scene.isJoining === true ? [] : members,
+        };
       },
       versions: () => fail('Unavailable'),
     },
@@ -158,6 +163,11 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.deepEqual([outcome, cluster], [OLD_ID, EARLIER]);
     assert.equal((await start({ a: 'empty', b: 'etcd' })).cluster, DERIVED);
     assert.equal((await start({ a: UNUSED, b: UNUSED, clusterOfB: EARLIER })).outcome, 'waits');
+  });
+
+  it('CARE-I5: the only running peer has joined, and has received nothing -> it does not bootstrap', async () => {
+    const scene = { a: 'empty', b: UNUSED, cluster: EARLIER, isJoining: true } as const;
+    assert.equal((await start(scene)).outcome, 'waits');
   });
 
   it('CARE-I5: a restored peer has seen no election -> it does not bootstrap', async () => {
