@@ -26,23 +26,13 @@ export function openStore(location: BackupLocation): BackupStore {
       ? error
       : new BackupError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
   };
+  const call = <T>(use: (store: BackupStore) => Promise<T>): Promise<T> =>
+    open().then(use).catch(rethrow);
   return {
-    list: (prefix) =>
-      open()
-        .then((store) => store.list(prefix))
-        .catch(rethrow),
-    directories: () =>
-      open()
-        .then((store) => store.directories())
-        .catch(rethrow),
-    write: (name, content) =>
-      open()
-        .then((store) => store.write(name, content))
-        .catch(rethrow),
-    remove: (name) =>
-      open()
-        .then((store) => store.remove(name))
-        .catch(rethrow),
+    list: (prefix) => call((store) => store.list(prefix)),
+    directories: () => call((store) => store.directories()),
+    write: (name, content) => call((store) => store.write(name, content)),
+    remove: (name) => call((store) => store.remove(name)),
     close: () => void opening?.then((store) => store.close()).catch(() => undefined),
     async *read(name) {
       try {

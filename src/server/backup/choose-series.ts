@@ -29,7 +29,7 @@ export type SeriesChoice =
       /** Undefined if the new series has no known ancestor. */
       readonly manifest: Manifest | undefined;
       /** Set if the new series continues the hash chain of its ancestor. */
-      readonly link: Link | undefined;
+      readonly link?: Link;
       /** Why a new series is needed, for the server log. */
       readonly reason: string;
     };
@@ -74,13 +74,12 @@ export async function chooseSeries(
       ? `the cluster was restored from ${own.restoredFrom.ancestor.series}`
       : newest === undefined
         ? 'the backup has no series of this cluster yet'
-        : `could not match this member's raft log to the end of backup series ${newest.name}`;
-  return {
-    kind: 'begin',
-    manifest: withPresentEnd(own.restoredFrom, all),
-    link: undefined,
-    reason,
-  };
+        : noMatch(newest);
+  return { kind: 'begin', manifest: withPresentEnd(own.restoredFrom, all), reason };
+}
+
+function noMatch({ name }: Series): string {
+  return `could not match this member's raft log to the end of backup series ${name}`;
 }
 
 /**
@@ -108,8 +107,7 @@ async function afterFailover(
   const { endIndex, revision } = manifest.ancestor;
   if (link === 'differs' || endIndex > own.appliedIndex || revision > own.revision)
     return undefined;
-  const reason = `could not match this member's raft log to the end of backup series ${series.name}`;
-  return { kind: 'begin', manifest, link: undefined, reason };
+  return { kind: 'begin', manifest, reason: noMatch(series) };
 }
 
 /**
@@ -137,8 +135,7 @@ async function afterStart(
     return { kind: 'begin', manifest: descendantOf(series, 'restart'), link, reason };
   }
   const manifest = descendantOf(series, 'copy', link.segment.revision);
-  const reason = `could not match this member's raft log to the end of backup series ${series.name}`;
-  return { kind: 'begin', manifest, link: undefined, reason };
+  return { kind: 'begin', manifest, reason: noMatch(series) };
 }
 
 /**

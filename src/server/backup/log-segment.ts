@@ -33,7 +33,7 @@ import { appendChecksum } from '../snapshot/append-checksum.ts';
 import { BackupError } from './backup-error.ts';
 import type { RestorePoint } from './catalog.ts';
 import { decrypt, encrypt } from './encryption.ts';
-import { type BackupStore, CHECKSUM_BYTES, gather, hex, verifyChecksum } from './store.ts';
+import { type BackupStore, CHECKSUM_BYTES, gather, verifyChecksum } from './store.ts';
 
 /** `revision` is 0 (unknown) if the entry was applied before the archiving member started. */
 export interface ArchivedEntry extends RestorePoint {
@@ -91,7 +91,7 @@ export async function encodeSegment(
 
 /** The trailing checksum of an encoded segment, in hex. Does not verify it. */
 export function hashOf(file: Uint8Array): string {
-  return hex(file.subarray(-CHECKSUM_BYTES));
+  return Buffer.from(file.subarray(-CHECKSUM_BYTES)).toString('hex');
 }
 
 function encodeRecords(entries: readonly ArchivedEntry[]): Uint8Array {

@@ -102,10 +102,6 @@ export async function gather(content: Chunks): Promise<Uint8Array> {
   return concatBytes(chunks);
 }
 
-export function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('hex');
-}
-
 /**
  * Whether `error` shows that a file is corrupt or missing. Callers then fall back to other files;
  * on any other error, such as a store outage, they must conclude nothing about the file.
