@@ -1,8 +1,9 @@
 /** Backups of real processes in a directory: stops, drills, restores of several members, encryption, format 1. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { markName, seriesName } from '../../src/server/backup/catalog.ts';
 import { KV } from '../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, ROOT, run, temporaryFolder } from '../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
@@ -76,6 +77,28 @@ describe('the histories of a backup', { skip }, () => {
     );
     assert.match(a ?? '', /warn.*--bump-revision 1000000000 --mark-compacted/);
     assert.doesNotMatch(bumped ?? '', /warn/);
+  });
+
+  it('BACKUP-I14: several members, and a restored cluster has written -> its late member gets its bump, a new token a higher one', async (t) => {
+    const { folder, url, restore } = location(t);
+    await (await startIn(t, join(folder, 'original'), url)).stop();
+    const restoreInto = (directory: string, token: string) =>
+      restore(
+        `--data-dir=${join(folder, directory)}`,
+        `--initial-cluster-token=${token}`,
+        '--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:2',
+        '--to-revision=1',
+        '--bump-revision=1000',
+        '--mark-compacted',
+      );
+    const idIn = (text: string) => /"cluster-id": ?"(\w+)"/.exec(text)?.[1] ?? assert.fail(text);
+    const id = idIn(await restoreInto('first', 'one'));
+    const series = seriesName(id, 2, 0, 0);
+    const stamp = { index: 9, revision: 1005, atMs: 0, uptimeMs: 0 };
+    mkdirSync(join(folder, 'backups', series));
+    writeFileSync(join(folder, 'backups', markName(series, stamp)), '');
+    assert.equal(idIn(await restoreInto('late', 'one')), id);
+    assert.match(await restoreInto('again', 'two'), /^0 .*raised --bump-revision to 2000/s);
   });
 
   it('BACKUP-I14: a second restore with the same bump -> the revision still rises; a leftover --series is reported', async (t) => {

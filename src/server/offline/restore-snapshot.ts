@@ -121,7 +121,7 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
 }
 
 /** The members of the new cluster, by ascending ids. */
-function foundersOf({ cluster, token }: RestoreOptions): ClusterMember[] {
+export function foundersOf({ cluster, token }: RestoreOptions): ClusterMember[] {
   const members = cluster.members.map(({ name, peerUrls }): ClusterMember => {
     const peerURLs = urlTexts(peerUrls);
     const id: MemberId = memberId(peerURLs, token);

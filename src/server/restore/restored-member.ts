@@ -6,9 +6,11 @@
 import { endOf, type RestorePoint } from '../backup/catalog.ts';
 import { descendantOf } from '../backup/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../backup/manifest.ts';
+import { clusterId } from '../cluster/ids.ts';
+import { hexId } from '../cluster/member.ts';
 import type { MemberState } from '../member/state/member-state.ts';
 import { writeSnapshotFile } from '../offline/export/save-snapshot.ts';
-import { type RestoreOptions, restoreSnapshot } from '../offline/restore-snapshot.ts';
+import { foundersOf, type RestoreOptions, restoreSnapshot } from '../offline/restore-snapshot.ts';
 import type { DataDirPorts } from '../offline/write-data-dir.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { chooseBump } from './revision-bump.ts';
@@ -38,13 +40,16 @@ export async function writeRestoredMember(
   // the restores of two members, the tip changes, and their cluster IDs would differ.
   const source = chain.find((series) => (endOf(series)?.index ?? 0) >= point.index) ?? tip;
   const { revision } = point;
-  const memberCount = options.cluster.members.length;
-  const request = { revision, given: options.bumpsRevision, memberCount };
+  const hasPeers = options.cluster.members.length > 1;
+  const stateIdWith = (bump: number): string => [source.name, point.index, bump].join();
+  const ids = foundersOf(options).map(({ id }) => id);
+  const clusterWith = (bump: number): string => hexId(clusterId(ids, stateIdWith(bump)));
+  const request = { revision, given: options.bumpsRevision, ...(hasPeers && { clusterWith }) };
   const bumpsRevision = chooseBump(request, plan.all, ports.logger);
-  const stateId = [source.name, point.index, bumpsRevision].join();
+  const stateId = stateIdWith(bumpsRevision);
   await writeSnapshotFile(state.backend, options.path, ports.files);
   await restoreSnapshot({ ...options, bumpsRevision, stateId, memberFiles }, ports);
-  if (memberCount > 1 && plan.target.revision === Infinity) {
+  if (hasPeers && plan.target.revision === Infinity) {
     ports.logger.warn(
       'members form a cluster only if they are restored to the same revision; ' +
         `stop the old cluster, and give --to-revision ${revision} or one absolute --to-time for all`,

@@ -18,15 +18,20 @@ export interface BumpRequest {
   readonly revision: Revision;
   /** `--bump-revision`; 0 for none. */
   readonly given: number;
-  readonly memberCount: number;
+  /** The ID, in hex, that the restored cluster gets with a bump. Not given for a single member. */
+  readonly clusterWith?: (bump: number) => string;
 }
 
 /** Returns `given` or a multiple of it, and warns if the revision may still go back. */
 export function chooseBump(request: BumpRequest, all: readonly Series[], logger: Logger): number {
-  const { revision, given, memberCount } = request;
+  const { revision, given, clusterWith } = request;
+  const bumpWithout = (id?: string): number => {
+    const others = all.filter(({ cluster }) => cluster !== id);
+    return given && multipleAbove(newestRevision(others) - revision, given);
+  };
   // The other members of this restore may have started already, and all need the same bump.
-  const others = memberCount > 1 ? withoutRestoresTo(revision, all) : all;
-  const bump = given && multipleAbove(newestRevision(others) - revision, given);
+  const ids = [...new Set(all.map(({ cluster }) => cluster))];
+  const bump = bumpWithout(ids.find((id) => id === clusterWith?.(bumpWithout(id))));
   const newest = newestRevision(all);
   const fields = { revision, 'newest-revision-in-backup': newest };
   if (bump > given)
@@ -51,12 +56,4 @@ function multipleAbove(distance: number, step: number): number {
 
 function newestRevision(all: readonly Series[]): Revision {
   return all.reduce((newest, series) => Math.max(newest, endOf(series)?.revision ?? 0), 0);
-}
-
-/** Leaves out every series of the clusters that were restored to `revision`. */
-function withoutRestoresTo(revision: Revision, all: readonly Series[]): Series[] {
-  const restored = all
-    .filter(({ ancestor }) => ancestor?.relation === 'restore' && ancestor.revision === revision)
-    .map(({ cluster }) => cluster);
-  return all.filter(({ cluster }) => !restored.includes(cluster));
 }

@@ -21,9 +21,12 @@ const restored = [
   seriesUpTo('b', BILLION + 140),
 ];
 
-function choose(all: Series[], revision: number, given: number, memberCount = 1) {
+/** With `firstId`, the cluster has several members, and that ID if it is bumped by a billion. */
+function choose(all: Series[], revision: number, given: number, firstId?: string) {
   const logger = new RecordingLogger();
-  const bump = chooseBump({ revision, given, memberCount }, all, logger);
+  const clusterWith = (bump: number) => (bump === BILLION ? `${firstId}` : 'f');
+  const request = { revision, given, ...(firstId !== undefined && { clusterWith }) };
+  const bump = chooseBump(request, all, logger);
   return { bump, log: logger.lines.map(({ message }) => message).join() };
 }
 
@@ -38,7 +41,10 @@ describe('the revision bump of a restore', () => {
       assert.equal(bump, 2 * BILLION);
       assert.match(log, /^raised --bump-revision to 2000000000[^;]*$/);
     }
-    assert.equal(choose([original, ...restored], 20, BILLION, 3).bump, 2 * BILLION);
+  });
+
+  it('BACKUP-I14: several members, restored to the same point with a new token -> above the first', () => {
+    assert.equal(choose([original, ...restored], 40, BILLION, 'c').bump, 2 * BILLION);
   });
 
   it('BACKUP-I14: a bump that is too small -> a multiple of it', () => {
@@ -46,7 +52,7 @@ describe('the revision bump of a restore', () => {
   });
 
   it('BACKUP-I14: a member that is restored after its peers started -> their bump, and a warning', () => {
-    const { bump, log } = choose([original, ...restored], 40, BILLION, 3);
+    const { bump, log } = choose([original, ...restored], 40, BILLION, 'b');
     assert.equal(bump, BILLION);
     assert.match(log, /may go back.*--bump-revision 2000000000 /);
   });
