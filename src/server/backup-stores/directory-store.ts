@@ -4,17 +4,24 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { BackupError } from '../backup/backup-error.ts';
+import { isSeriesName } from '../backup/catalog.ts';
 import type { BackupStore, Chunks } from '../backup/store.ts';
 import { checkSpaceAsync } from '../platform/disk-space.ts';
 
-/** Names of series directories. Other entries, such as `lost+found`, are never opened. */
-const SERIES = /^[\da-f]+-\d+-[\dT.]+Z(-[\da-f]+)?$/;
 /** Names of the temporary files that `write` creates in the top-level directory. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
 /** A temporary file that stays unchanged for this long was left by a crash, and is deleted. */
 const ABANDONED_MS = 86_400_000;
+/**
+ * A crash loop never runs for that long, so a snapshot upload deletes all temporary files but this
+ * many of the newest. Those of uploads in progress are the newest; if not, the upload is repeated.
+ */
+const UNFINISHED_KEPT = 2;
 /** Bytes written between two checks of the free space. */
 const SPACE_CHECK_BYTES = 1024 * 1024;
+
+/** A temporary file, and since when this process has seen its size and mtime unchanged. */
+type Unfinished = Readonly<{ path: string; size: number; mtimeMs: number; sinceMs: number }>;
 
 /**
  * Keeps each series in a subdirectory that only the owner can read. A missing directory lists as
@@ -23,8 +30,7 @@ const SPACE_CHECK_BYTES = 1024 * 1024;
 export class DirectoryStore implements BackupStore {
   readonly #directory: string;
   readonly #monotonicMs: () => number;
-  /** Size and mtime of each temporary file, and since when this process has seen them unchanged. */
-  #unfinished = new Map<string, { readonly state: string; readonly sinceMs: number }>();
+  #unfinished: readonly Unfinished[] = [];
 
   constructor(directory: string, monotonicMs = () => performance.now()) {
     this.#directory = directory;
@@ -35,7 +41,7 @@ export class DirectoryStore implements BackupStore {
     const slash = prefix.indexOf('/');
     const candidates = slash < 0 ? await this.directories() : [prefix.slice(0, slash)];
     const series = candidates.filter(
-      (one) => SERIES.test(one) && (slash >= 0 || one.startsWith(prefix)),
+      (one) => isSeriesName(one) && (slash >= 0 || one.startsWith(prefix)),
     );
     const names: string[] = [];
     // Sequential on purpose: on a hung mount, each call blocks a thread of libuv's pool, which the
@@ -46,8 +52,9 @@ export class DirectoryStore implements BackupStore {
     return names.filter((name) => name.startsWith(prefix));
   }
 
+  /** Other entries than series, such as `lost+found`, are never opened. */
   async directories(): Promise<string[]> {
-    return (await namesIn(this.#directory)).filter((name) => SERIES.test(name));
+    return (await namesIn(this.#directory)).filter(isSeriesName);
   }
 
   /**
@@ -58,7 +65,7 @@ export class DirectoryStore implements BackupStore {
     const path = join(this.#directory, name);
     const unfinished = join(this.#directory, `unfinished-${randomUUID()}`);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await this.#removeAbandoned();
+    await this.#removeAbandoned(/\.db(?:\.age)?$/.test(name) ? UNFINISHED_KEPT : Infinity);
     try {
       await writeFile(unfinished, whileSpaceLasts(this.#directory, content), { mode: 0o600 });
       await sync(unfinished);
@@ -92,28 +99,28 @@ export class DirectoryStore implements BackupStore {
   }
 
   /**
-   * Deletes the temporary files that this process has seen unchanged for `ABANDONED_MS`. Any other
-   * may belong to an upload by another member. An mtime is never compared with the wall clock,
-   * which may step or differ from the file server's.
+   * Deletes the temporary files that this process has seen unchanged for `ABANDONED_MS`, and all but
+   * the `kept` newest. Any other may belong to an upload by another member. An mtime is never
+   * compared with the wall clock, which may step or differ from the file server's.
    */
-  async #removeAbandoned(): Promise<void> {
-    const previous = this.#unfinished;
-    const current: typeof previous = new Map();
+  async #removeAbandoned(kept: number): Promise<void> {
+    const nowMs = this.#monotonicMs();
+    const files: Unfinished[] = [];
     for (const name of (await namesIn(this.#directory)).filter((one) => UNFINISHED.test(one))) {
       const path = join(this.#directory, name);
       const found = await stat(path).catch(() => undefined);
       if (found === undefined) continue;
-      const [state, seen, nowMs] = [
-        `${found.size} ${found.mtimeMs}`,
-        previous.get(name),
-        this.#monotonicMs(),
-      ];
-      const sinceMs = seen?.state === state ? seen.sinceMs : nowMs;
-      current.set(name, { state, sinceMs });
-      // A leftover that cannot be removed must not fail the backup.
-      if (nowMs - sinceMs > ABANDONED_MS) await rm(path, { force: true }).catch(() => undefined);
+      const { size, mtimeMs } = found;
+      const seen = this.#unfinished.find((one) => one.path === path);
+      const isSame = seen?.size === size && seen.mtimeMs === mtimeMs;
+      files.push(isSame ? seen : { path, size, mtimeMs, sinceMs: nowMs });
     }
-    this.#unfinished = current;
+    this.#unfinished = files.sort((a, b) => b.mtimeMs - a.mtimeMs);
+    const abandoned = files.filter(
+      ({ sinceMs }, at) => at >= kept || nowMs - sinceMs > ABANDONED_MS,
+    );
+    // A leftover that cannot be removed must not fail the backup.
+    for (const { path } of abandoned) await rm(path, { force: true }).catch(() => undefined);
   }
 }
 

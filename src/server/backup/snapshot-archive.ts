@@ -3,6 +3,7 @@
  * bbolt database followed by its SHA-256), encrypted as a whole if there are recipients.
  */
 import { createHash, type Hash } from 'node:crypto';
+import { goDurationText } from '../../base/go-duration.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BackupConfig } from '../config/backup-config.ts';
@@ -12,13 +13,16 @@ import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { BackupError } from './backup-error.ts';
 import { isEncrypted, recordName, type SnapshotFile, snapshotName } from './catalog.ts';
 import { encrypt } from './encryption.ts';
+import { historyOf } from './history.ts';
 import type { LogArchive } from './log-archive.ts';
+import { loadCatalog } from './manifest.ts';
+import { SNAPSHOTS_KEPT } from './retention.ts';
 import type { SeriesWriter } from './series-writer.ts';
 import { type BackupStore, type Chunks, isLost, verify } from './store.ts';
 
 /**
  * A snapshot that can be neither verified nor removed blocks the next one for `--backup-interval`,
- * but at least this long.
+ * but at least this long. It is also how long a start waits after a crash loop.
  */
 const UNVERIFIED_MS = 600_000;
 
@@ -57,11 +61,13 @@ export class SnapshotArchive {
   #unverified: Unverified | undefined;
   /** `witness.statesSent` when the last verified snapshot was taken. */
   #statesSent = 0;
+  readonly #startMs: number;
   #isClosing = false;
 
   constructor(config: BackupConfig, ports: SnapshotArchivePorts) {
     this.#config = config;
     this.#ports = ports;
+    this.#startMs = ports.member.clock.monotonicMs();
   }
 
   /** Takes a snapshot if one is due, or retries the verification of the previous upload. */
@@ -94,7 +100,26 @@ export class SnapshotArchive {
     return base.verification !== 'confirmed' || witness.statesSent !== this.#statesSent;
   }
 
+  /**
+   * A crash between upload and verification leaves a snapshot that does not count as a base. Rejects
+   * soon after the start if that has happened repeatedly, or each start would add one (BACKUP-I13).
+   */
+  async #checkNoCrashLoop({ name }: SeriesWriter): Promise<void> {
+    const { member, store } = this.#ports;
+    if (member.clock.monotonicMs() >= this.#startMs + UNVERIFIED_MS) return;
+    const all = await loadCatalog(store);
+    const own = all.find((one) => one.name === name);
+    const last = own === undefined ? [] : historyOf(own, all).snapshots.slice(-SNAPSHOTS_KEPT);
+    if (last.filter(({ verification }) => verification === undefined).length < SNAPSHOTS_KEPT)
+      return;
+    throw new BackupError(
+      'BACKUP_REJECTED',
+      `the last ${SNAPSHOTS_KEPT} snapshots were never verified; the next is taken ${goDurationText(UNVERIFIED_MS)} after the start of this member`,
+    );
+  }
+
   async #take(series: SeriesWriter): Promise<void> {
+    await this.#checkNoCrashLoop(series);
     const { member, log, witness } = this.#ports;
     const { store } = member;
     const statesSent = witness?.statesSent ?? 0;

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { BackupError } from '../../../../src/server/backup/backup-error.ts';
 import { SNAPSHOTS_KEPT } from '../../../../src/server/backup/retention.ts';
-import type { SimMember } from '../../../sim/sim-member.ts';
+import type { BackupStore } from '../../../../src/server/backup/store.ts';
+import { memoryStore } from '../../../sim/memory-store.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
 import type { BackupSettings, Files } from '../../../support/backed-up-member.ts';
 import {
   assertRestores,
@@ -15,6 +18,7 @@ import {
   valueAt,
   YEAR_MS,
 } from '../../../support/backup-fixtures.ts';
+import { written } from '../../../support/server/requests.ts';
 
 describe('backups: restarts', () => {
   const RARELY = { backupIntervalMs: YEAR_MS };
@@ -32,6 +36,30 @@ describe('backups: restarts', () => {
     assert.deepEqual(snapshotsOf(files).flat(), [2]);
     await assertRestores(files, upTo(2, 6));
     assert.equal(await valueAt(files), '6');
+  });
+
+  it('BACKUP-I13: each start crashes before its snapshot is verified -> three snapshots, until one start lasts', async () => {
+    const files: Files = new Map();
+    const inner = memoryStore(files);
+    const store: BackupStore = {
+      ...inner,
+      write: (name, content) =>
+        name.endsWith('.verified')
+          ? Promise.reject(new BackupError('BACKUP_STORE', 'not reached'))
+          : inner.write(name, content),
+    };
+    const { sim } = await start(new SimMember(1), files);
+    for (const value of upTo(2, 7)) {
+      const member = await restart(sim, files, { ...RARELY, store });
+      await written(sim, 'k', String(value));
+      assert.match(String(await member.idle()), value <= 4 ? /not reached/ : /never verified/);
+    }
+    assert.deepEqual(snapshotsOf(files).flat(), [2, 3, 4]);
+    await assertRestores(files, upTo(2, 7));
+    const member = await restart(sim, files);
+    await sim.pass(600_000);
+    await member.step(8);
+    assert.deepEqual(snapshotsOf(files).flat(), [2, 3, 4, 8]);
   });
 
   it('BACKUP-I13: starts that are shorter than the interval -> their uptime adds up, and old series expire', async () => {
