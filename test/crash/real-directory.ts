@@ -46,7 +46,7 @@ import { PATHS } from '../support/server/stopped-members.ts';
 
 const files = new NodeFileSystem({ unsafeNoFsync: true });
 const ROUNDS = 3;
-const PLAN = { member: FOUNDER.id, cluster: 1n, founders: [FOUNDER] };
+const PLAN = { member: FOUNDER.id, cluster: 1n, initialMembers: [FOUNDER] };
 
 const openPacked: OpenBackend<PackedBackend> = (folder, mode) =>
   PackedBackend.open(folder, mode, {

@@ -37,7 +37,7 @@ export const FOUNDER = {
 };
 
 /** The member founds a cluster of its own. */
-const PLAN = { member: FOUNDER.id, cluster: clusterId([FOUNDER.id]), founders: [FOUNDER] };
+const PLAN = { member: FOUNDER.id, cluster: clusterId([FOUNDER.id]), initialMembers: [FOUNDER] };
 
 export const OPTIONS_DEFAULT: MemberOptions = {
   attributes: { name: 'default', clientURLs: ['http://localhost:2379'] },

@@ -17,7 +17,7 @@ import type { MemoryPlan } from '../config/memory-plan.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
-import { forget } from '../storage/pending-v2-import.ts';
+import { removePendingV2Rows } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health-conditions.ts';
@@ -223,7 +223,7 @@ export class Member implements MemberView {
 
   /** Removes what the cluster has taken in from what a real etcd had left in this member's state. */
   forgetWaiting(rows: readonly Row[]): void {
-    forget(this.#state.machine.state.buffer, rows);
+    removePendingV2Rows(this.#state.machine.state.buffer, rows);
   }
 
   newLeaseId(): LeaseId {

@@ -12,7 +12,7 @@
 import type { ClusterId } from '../../base/ids.ts';
 import type { Random } from '../../base/ports/random.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import type { BootstrapPlan, FoundingPlan } from '../storage/bootstrap-plan.ts';
+import type { BootstrapPlan, NewClusterPlan } from '../storage/bootstrap-plan.ts';
 import type { EmptyReport } from './member-report.ts';
 import { hasData, noResponse, type Survey } from './peer-survey.ts';
 
@@ -20,7 +20,7 @@ import { hasData, noResponse, type Survey } from './peer-survey.ts';
  * Whether a cluster ID belongs to this initial cluster and token. Only the upper half is random;
  * the lower half is that of the ID that etcd derives.
  */
-export function isIdOf({ cluster }: FoundingPlan, id: ClusterId): boolean {
+export function isIdOf({ cluster }: NewClusterPlan, id: ClusterId): boolean {
   return BigInt.asUintN(32, id) === BigInt.asUintN(32, cluster);
 }
 
@@ -29,14 +29,14 @@ export const NEEDS_BOOTSTRAP =
   'no member has data, and --initial-cluster-state is existing; restore a backup, or create an empty cluster with etcdutl-ts bootstrap';
 
 export class NewCluster {
-  readonly #plan: FoundingPlan;
+  readonly #plan: NewClusterPlan;
   readonly #creator: ClusterMember;
   /** The creator's proposal. Never stored: after a restart, this member may have voted under it. */
   #id: ClusterId | undefined;
 
-  constructor(plan: FoundingPlan, random: Random) {
+  constructor(plan: NewClusterPlan, random: Random) {
     this.#plan = plan;
-    this.#creator = plan.founders.reduce((a, b) => (b.name < a.name ? b : a));
+    this.#creator = plan.initialMembers.reduce((a, b) => (b.name < a.name ? b : a));
     if (this.#creator.id === plan.member)
       this.#id = (BigInt(random.below(2 ** 32)) << 32n) | BigInt.asUintN(32, plan.cluster);
   }

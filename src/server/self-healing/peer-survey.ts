@@ -6,7 +6,7 @@
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import type { CallPeer } from '../member/tasks/task-ports.ts';
-import { type FoundCluster, firstAnswer, type RemoteCluster } from '../storage/remote-cluster.ts';
+import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 
 /** Timeout of `/members` at each peer URL, beyond the time for the network. */
@@ -50,7 +50,7 @@ export async function surveyPeers(
   await Promise.all(
     others.map(async (peer) => {
       const [cluster, waiting] = await Promise.all([
-        firstAnswer(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs)),
+        firstResponse(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs)),
         // A member that is still starting serves only `report`, and ignores the cluster ID.
         requestEmptyReport(askIn(0n, networkMs), peer),
       ]);

@@ -27,9 +27,9 @@ import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import {
   type BootstrapPlan,
   type BootstrapPorts,
-  foundingPlan,
+  newClusterPlan,
   planBootstrap,
-  wholeCluster,
+  resolveInitialCluster,
 } from '../storage/bootstrap-plan.ts';
 import type { StorageIdentity } from '../storage/open-storage.ts';
 import type { FoundCluster } from '../storage/remote-cluster.ts';
@@ -130,7 +130,7 @@ export class Rejoin {
     if (disks.hasWal()) return undefined;
     const initial = await this.#initialCluster();
     let logged = '';
-    const newCluster = new NewCluster(foundingPlan(this.#config, initial), random);
+    const newCluster = new NewCluster(newClusterPlan(this.#config, initial), random);
     this.#newCluster = newCluster;
     try {
       for (let tries = 0; !disks.hasWal(); tries++) {
@@ -160,7 +160,7 @@ export class Rejoin {
     const initial = await this.#initialCluster();
     const [found] = listingsOf(initial, await this.#survey(initial));
     if (found?.own.id === member && found.own.name === '') return joiningPlan(member, found);
-    const plan = foundingPlan(this.#config, initial);
+    const plan = newClusterPlan(this.#config, initial);
     const isFounder = plan.member === member && isIdOf(plan, cluster);
     return isFounder ? { ...plan, cluster } : planBootstrap(this.#config, this.#ports);
   }
@@ -186,13 +186,13 @@ export class Rejoin {
 
   async #initialCluster(): Promise<InitialCluster> {
     const listed = await initialClusterOf(this.#config, this.#ports.names);
-    return this.#isNew ? wholeCluster(this.#config, listed, this.#ports) : listed;
+    return this.#isNew ? resolveInitialCluster(this.#config, listed, this.#ports) : listed;
   }
 
   async #survey(initial: InitialCluster): Promise<Survey> {
     const { clock } = this.#ports;
     const sinceMs = clock.monotonicMs();
-    const { others } = foundingPlan(this.#config, initial);
+    const { others } = newClusterPlan(this.#config, initial);
     const survey = await surveyPeers(others, this.#networkMs, this.#ports);
     const tookMs = Math.min(Math.ceil(clock.monotonicMs() - sinceMs), NETWORK_MS_MAX);
     this.#networkMs = Math.max(tookMs, electionTimeoutMs(this.#config));
@@ -360,7 +360,7 @@ function joiningPlan(
   { own, cluster }: Partial<Found> & Pick<Found, 'cluster'>,
 ): BootstrapPlan {
   const others = cluster.members.filter((other) => other !== own);
-  return { member, cluster: cluster.id, founders: undefined, others };
+  return { member, cluster: cluster.id, initialMembers: undefined, others };
 }
 
 /** Explains why {@link listingsOf} found nothing. */

@@ -1,4 +1,4 @@
-/** Writes the beginning of a new member's log. */
+/** Writes the initial entries and hard state of a new member's WAL. */
 import { utf8Bytes } from '../../base/utf8.ts';
 import { type Entry, HardState } from '../../pb/index.ts';
 import { bootstrapLog } from '../../raft/index.ts';
@@ -9,13 +9,13 @@ import type { BootstrapPlan } from './bootstrap-plan.ts';
 import type { OpenedStorage } from './open-storage.ts';
 
 /**
- * Resolves with the storage as it is when the beginning of the log is on disk: one entry for each
- * founder of a new cluster, none for a member that joins one. Rejects with SERVER_START_REFUSED
- * when the log was made for another member than planned, with WalError when it cannot be written.
+ * Writes one entry per initial member of a new cluster, or none when joining, and resolves with the
+ * updated storage once they are synced. Rejects with SERVER_START_REFUSED if the WAL belongs to
+ * another member than planned, or with WalError if the write fails.
  */
 export function bootstrap(
   storage: OpenedStorage,
-  plan: Pick<BootstrapPlan, 'member' | 'cluster' | 'founders'>,
+  plan: Pick<BootstrapPlan, 'member' | 'cluster' | 'initialMembers'>,
   log: LogWriter,
 ): Promise<OpenedStorage> {
   const { member, cluster } = storage;
@@ -23,7 +23,8 @@ export function bootstrap(
     const text = `the WAL belongs to member ${hexId(member)} of cluster ${hexId(cluster)}, which does not match the --initial-cluster flags`;
     return Promise.reject(new ServerError('SERVER_START_REFUSED', text));
   }
-  const { entries, hardState } = plan.founders === undefined ? JOINING : founding(plan.founders);
+  const { entries, hardState } =
+    plan.initialMembers === undefined ? JOINING : newClusterLog(plan.initialMembers);
   return new Promise((resolve, reject) => {
     log.append(encodeBatch(entries, hardState), (error) => {
       if (error === undefined) resolve({ ...storage, entries, hardState });
@@ -32,20 +33,22 @@ export function bootstrap(
   });
 }
 
-interface LogBeginning {
+interface InitialLog {
   readonly entries: Entry[];
   readonly hardState: HardState;
 }
 
 /**
- * A member that joins writes its first hard state alone. With it the log is begun: later starts go
- * by the log, whatever the flags say of the initial cluster. Every cluster starts with term 1, in
- * which nobody has voted.
+ * A joining member writes only a hard state. That marks the WAL as bootstrapped, so later starts
+ * ignore the --initial-cluster flags. Every cluster starts at term 1, in which no member votes.
  */
-const JOINING: LogBeginning = { entries: [], hardState: HardState.create({ term: 1 }) };
+const JOINING: InitialLog = { entries: [], hardState: HardState.create({ term: 1 }) };
 
-function founding(founders: readonly ClusterMember[]): LogBeginning {
+function newClusterLog(initialMembers: readonly ClusterMember[]): InitialLog {
   return bootstrapLog(
-    founders.map((founder) => ({ id: founder.id, context: utf8Bytes(memberJson(founder)) })),
+    initialMembers.map((initialMember) => ({
+      id: initialMember.id,
+      context: utf8Bytes(memberJson(initialMember)),
+    })),
   );
 }

@@ -1,7 +1,7 @@
 /**
- * Leaves `member/snap/db` as a real etcd would: all of the state in one file, for an etcd that is
- * started on this data directory, and for an operator who copies that file as a backup. Our own state stays
- * beside it, and knows the file (`db-fingerprint.ts`).
+ * Exports the backend to `member/snap/db` in etcd's format, so that etcd can start on this data
+ * directory and an operator can copy the file as a backup. `member/kv` is kept, and records the
+ * file's fingerprint (`db-fingerprint.ts`).
  */
 import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
@@ -12,14 +12,14 @@ import { openSnapshot } from '../snapshot/snapshot-file.ts';
 import { isUnreadable } from './database-choice.ts';
 import {
   type DbFingerprint,
+  fingerprintOf,
   knownFingerprints,
-  printOf,
-  rememberDatabases,
+  storeFingerprints,
 } from './db-fingerprint.ts';
 import { DATABASE, EtcdDbFiles } from './etcd-db-files.ts';
 
-/** The new file until it is whole. Starts remove it, those of etcd, too. */
-const UNFINISHED = 'tmp-image-db';
+/** The temporary file being written. Both etcd-ts and etcd remove a leftover one at startup. */
+const TEMP_FILE = 'tmp-image-db';
 
 export interface DatabaseFilePorts {
   readonly files: FileSystem;
@@ -27,7 +27,7 @@ export interface DatabaseFilePorts {
   readonly writeState: WriteState;
 }
 
-/** A state, and what brings changes of it to disk. */
+/** The backend to export, and its write buffer. */
 export interface WrittenState {
   readonly backend: Backend;
   readonly buffer: WriteBuffer;
@@ -37,26 +37,26 @@ export class DatabaseFile {
   readonly #directory: string;
   readonly #ports: DatabaseFilePorts;
 
-  /** `directory` is the existing folder `member/snap`. */
+  /** `directory` is the existing directory `member/snap`. */
   constructor(directory: string, ports: DatabaseFilePorts) {
     this.#directory = directory;
     this.#ports = ports;
   }
 
   /**
-   * Puts all that is applied into the file, for good when this resolves. Leaves it alone if it has
-   * all of it. When this rejects, as {@link WriteState} does, the former file is still there.
+   * Durably exports everything applied so far, unless the file is already up to date. Rejects with
+   * the errors of {@link WriteState}, and then leaves the previous file in place.
    */
   async write(state: WrittenState, how: Omit<StateWriting, 'path'>): Promise<void> {
     const { files, logger } = this.#ports;
     const { backend, buffer } = state;
     await buffer.flush();
-    const former = readablePrint(EtcdDbFiles.find(this.#directory, files, logger));
-    const isKnown = former !== undefined && knownFingerprints(backend).includes(former.digest);
-    if (isKnown && former.index === buffer.durableIndex) return;
+    const previous = readableFingerprint(EtcdDbFiles.find(this.#directory, files, logger));
+    const isKnown = previous !== undefined && knownFingerprints(backend).includes(previous.digest);
+    if (isKnown && previous.index === buffer.durableIndex) return;
     how.stop.throwIfAborted();
-    const path = `${this.#directory}/${UNFINISHED}`;
-    removeIfThere(path, files);
+    const path = `${this.#directory}/${TEMP_FILE}`;
+    removeIfExists(path, files);
     const fields = {
       path: `${this.#directory}/${DATABASE}`,
       'consistent-index': buffer.durableIndex,
@@ -64,28 +64,31 @@ export class DatabaseFile {
     logger.info('writing the database file', fields);
     try {
       await this.#ports.writeState(backend, { ...how, path });
-      await this.#putInPlace(path, state, former);
+      await this.#renameIntoPlace(path, state, previous);
       logger.info('wrote the database file', fields);
     } catch (error) {
-      removeIfThere(path, files);
+      removeIfExists(path, files);
       throw error;
     }
   }
 
   /** The size so far of the file that {@link write} is writing; 0 if there is none. */
   get writtenBytes(): number {
-    return this.#ports.files.stat(`${this.#directory}/${UNFINISHED}`)?.sizeBytes ?? 0;
+    return this.#ports.files.stat(`${this.#directory}/${TEMP_FILE}`)?.sizeBytes ?? 0;
   }
 
-  /** Gives the new file its name. Whichever of the two a crash leaves there, the state knows it. */
-  async #putInPlace(
+  /**
+   * Renames the new file into place. Both fingerprints are stored first, so that the backend
+   * recognizes whichever file survives a crash.
+   */
+  async #renameIntoPlace(
     path: string,
     { buffer }: WrittenState,
-    former: DbFingerprint | undefined,
+    previous: DbFingerprint | undefined,
   ): Promise<void> {
     const { files } = this.#ports;
-    const print = printAt(path, files);
-    rememberDatabases(buffer, former === undefined ? [print] : [print, former]);
+    const fingerprint = fingerprintAt(path, files);
+    storeFingerprints(buffer, previous === undefined ? [fingerprint] : [fingerprint, previous]);
     await buffer.flush();
     files.rename(path, `${this.#directory}/${DATABASE}`);
     files.syncDirectory(this.#directory);
@@ -93,24 +96,24 @@ export class DatabaseFile {
 }
 
 /** A database that cannot be read is replaced like any other outdated one. */
-function readablePrint(former: EtcdDbFiles | undefined): DbFingerprint | undefined {
+function readableFingerprint(previous: EtcdDbFiles | undefined): DbFingerprint | undefined {
   try {
-    return former?.print;
+    return previous?.fingerprint;
   } catch (error) {
     if (isUnreadable(error)) return undefined;
     throw error;
   }
 }
 
-function printAt(path: string, files: FileSystem): DbFingerprint {
+function fingerprintAt(path: string, files: FileSystem): DbFingerprint {
   const opened = openSnapshot(files, path);
   try {
-    return printOf(opened.file, opened.facts.index);
+    return fingerprintOf(opened.file, opened.facts.index);
   } finally {
     opened.close();
   }
 }
 
-function removeIfThere(path: string, files: FileSystem): void {
+function removeIfExists(path: string, files: FileSystem): void {
   if (files.stat(path) !== undefined) files.remove(path);
 }

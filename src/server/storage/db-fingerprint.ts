@@ -1,8 +1,8 @@
 /**
- * Decides which is current when a data directory has both `member/kv` (the state of etcd-ts) and
- * `member/snap/db` (etcd's database). The state stores the fingerprint of the database that it was
- * imported from, or that it was last exported to. If etcd has run on the directory since, or a tool
- * has edited the database, the fingerprint no longer matches.
+ * Decides which is current when a data directory has both `member/kv` (the backend of etcd-ts) and
+ * `member/snap/db` (etcd's database). The backend stores the fingerprint of the database that it
+ * was imported from, or that it was last exported to. If etcd has run on the directory since, or a
+ * tool has edited the database, the fingerprint no longer matches.
  */
 import { createHash } from 'node:crypto';
 import { u64BeBytes } from '../../base/bytes.ts';
@@ -27,7 +27,7 @@ const KNOWN_KEY = utf8Bytes('known-databases');
  * detect a write. The index is included because two files written by etcd-ts can have identical
  * meta pages.
  */
-export function printOf({ source, meta }: BboltFile, index: LogIndex): DbFingerprint {
+export function fingerprintOf({ source, meta }: BboltFile, index: LogIndex): DbFingerprint {
   const metaPages = new Uint8Array(2 * meta.pageBytes);
   source.read(metaPages, 0);
   const digest = createHash('sha256')
@@ -36,25 +36,25 @@ export function printOf({ source, meta }: BboltFile, index: LogIndex): DbFingerp
   return { index, digest: digest.digest('hex') };
 }
 
-/** The digests that the state in `backend` has stored. Throws BackendError. */
+/** The digests stored in `backend`. Throws BackendError. */
 export function knownFingerprints(backend: Pick<Backend, 'getSync'>): readonly string[] {
   const row = backend.getSync(Bucket.own, KNOWN_KEY);
   return row === undefined ? [] : (utf8Text(row) ?? '').split(' ');
 }
 
 /** Replaces the stored digests. They are durable once `writer` is flushed. */
-export function rememberDatabases(writer: BucketWriter, databases: readonly DbFingerprint[]): void {
+export function storeFingerprints(writer: BucketWriter, databases: readonly DbFingerprint[]): void {
   const digests = databases.map(({ digest }) => digest);
   writer.put(Bucket.own, KNOWN_KEY, utf8Bytes(digests.join(' ')));
 }
 
 /**
- * Whether to continue from the state `own` rather than from the database. A database with an
- * unknown fingerprint was changed later, and takes precedence. If the state has no fingerprints (an
- * earlier version wrote it) or the database has applied nothing, the higher index wins, and the
- * state wins a tie. An empty state never wins.
+ * Whether to continue from the backend `own` rather than from the database. A database with an
+ * unknown fingerprint was changed later, and takes precedence. If the backend has no fingerprints
+ * (an earlier version wrote it) or the database has applied nothing, the higher index wins, and the
+ * backend wins a tie. An empty backend never wins.
  */
-export function prevails(
+export function isBackendCurrent(
   own: { readonly backend: Pick<Backend, 'getSync'>; readonly index: LogIndex },
   database: DbFingerprint,
 ): boolean {

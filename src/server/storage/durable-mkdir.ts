@@ -4,9 +4,9 @@ import type { FileSystem } from '../../base/ports/file-system.ts';
 /**
  * Like `mkdir -p`, but fsyncs the parent of each new directory, so that it survives a power loss.
  */
-export function mkdirDurable(files: FileSystem, folder: string): void {
-  const parent = dirname(folder);
+export function mkdirDurable(files: FileSystem, directory: string): void {
+  const parent = dirname(directory);
   if (files.stat(parent) === undefined) mkdirDurable(files, parent);
-  files.makeDirectory(folder);
+  files.makeDirectory(directory);
   files.syncDirectory(parent);
 }

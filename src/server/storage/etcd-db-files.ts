@@ -8,7 +8,7 @@ import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { snapshotFileName } from '../snapshot/received-snapshots.ts';
 import { type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
-import { type DbFingerprint, printOf } from './db-fingerprint.ts';
+import { type DbFingerprint, fingerprintOf } from './db-fingerprint.ts';
 
 export const DATABASE = 'db';
 /** The bbolt transaction ID of a file that etcd-ts wrote. etcd increases it when it starts. */
@@ -36,7 +36,7 @@ export class EtcdDbFiles {
     this.#names = files.list(directory).filter((name) => ETCD_FILE_NAME.test(name));
   }
 
-  /** The `member` directory, which holds both `snap` and the state of etcd-ts. */
+  /** The `member` directory, which contains `snap` and `kv`. */
   get memberDirectory(): string {
     return dirname(this.#directory);
   }
@@ -46,17 +46,17 @@ export class EtcdDbFiles {
   }
 
   /** The fingerprint of the database. Throws BboltError and SnapshotError. */
-  get print(): DbFingerprint {
+  get fingerprint(): DbFingerprint {
     const snapshot = this.open();
     if (snapshot === undefined) return { index: 0, digest: '' };
     try {
-      return printOf(snapshot.file, snapshot.facts.index);
+      return fingerprintOf(snapshot.file, snapshot.facts.index);
     } finally {
       snapshot.close();
     }
   }
 
-  /** Whether etcd-ts wrote the database at a stop, and no etcd has opened it since. */
+  /** Whether etcd-ts wrote the database at shutdown, and no etcd has opened it since. */
   get isUntouchedCopy(): boolean {
     const snapshot = this.open();
     if (snapshot === undefined) return false;
@@ -93,8 +93,8 @@ export class EtcdDbFiles {
   }
 
   /**
-   * Durably removes the files. Call it only when the state of etcd-ts on disk has all their
-   * content. A FileError is logged, and the next start tries again.
+   * Durably removes the files. Call it only when all their content is durable in `member/kv`. A
+   * FileError is logged, and the next start tries again.
    */
   remove(): void {
     try {

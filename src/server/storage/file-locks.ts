@@ -1,11 +1,8 @@
-/**
- * Tells which files are locked by other processes, as etcd locks its database and its log while it
- * runs.
- */
+/** Detects file locks of other processes. A running etcd locks its database and its WAL. */
 export interface FileLocks {
   /**
-   * Gives those of `paths`, all of existing files, that another process has locked; none where the
-   * system does not tell.
+   * Returns those of `paths`, which must exist, that another process has locked. Returns none if
+   * the system does not report locks.
    */
   lockedByOthers(paths: readonly string[]): string[];
 }

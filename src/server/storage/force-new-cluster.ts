@@ -1,7 +1,7 @@
 /**
- * Makes a cluster of one out of what a member has, when the majority of its cluster is lost
- * (`--force-new-cluster`): what is not known to be committed is dropped, and entries behind it
- * remove all others, as if they had been committed.
+ * Implements `--force-new-cluster`, which turns a member into a single-member cluster after quorum
+ * is lost. It drops the entries that are not known to be committed, and appends committed conf
+ * changes that remove all other members.
  */
 
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -16,8 +16,8 @@ import type { OpenedStorage } from './open-storage.ts';
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode } = ConfChangeType;
 
 /**
- * Resolves with the storage and the new entries, which are on disk. `peerURLs` are for a member
- * that the log does not name yet. Rejects with WalError when they cannot be written.
+ * Resolves with the updated storage once the new entries are synced. `peerURLs` are used if the
+ * raft log does not list this member yet. Rejects with WalError if the write fails.
  */
 export function forceNewCluster(
   storage: OpenedStorage,
@@ -26,10 +26,10 @@ export function forceNewCluster(
 ): Promise<OpenedStorage> {
   if (isAlone(storage)) return Promise.resolve(storage);
   const { hardState, meta, member } = storage;
-  // Commit-only changes of the hard state may not have reached the disk; applied is committed.
+  // The stored commit index may lag, since it is not synced by itself. Applied implies committed.
   const commit = Math.max(hardState.commit, meta.consistentIndex);
   const kept = storage.entries.filter(({ index }) => index <= commit);
-  const changes = changesToOne(configurationOf(storage, kept), member, peerURLs);
+  const changes = changesToSingleMember(configurationOf(storage, kept), member, peerURLs);
   const added = changes.map((change, at): Entry => {
     const index: LogIndex = commit + 1 + at;
     const data = ConfChange.encode(ConfChange.create(change));
@@ -46,8 +46,8 @@ export function forceNewCluster(
 }
 
 /**
- * Whether the log and the state know no other member. Alone, a member commits whatever it has on
- * disk: nothing of that may be dropped.
+ * Whether neither the WAL nor the backend lists another member. A single member commits every entry
+ * that it has on disk, so none may be dropped.
  */
 export function isAlone({ confState, entries, meta, member }: OpenedStorage): boolean {
   const { voters, learners } = confState;
@@ -59,8 +59,8 @@ export function isAlone({ confState, entries, meta, member }: OpenedStorage): bo
 type Role = 'voter' | 'learner';
 
 /**
- * The members of the cluster, with their roles, once `entries` are applied. A change counts as made
- * even if it is refused when it is applied.
+ * The cluster's members and their roles after `entries`. Every conf change is assumed to take
+ * effect, even one that apply would reject.
  */
 function configurationOf(
   { confState, meta }: OpenedStorage,
@@ -77,7 +77,7 @@ function configurationOf(
   return roles;
 }
 
-/** The changes of membership among the entries behind `applied`. */
+/** The conf changes in the entries after index `applied`. */
 function changesOf(entries: readonly Entry[], applied: LogIndex): ConfChange[] {
   return entries
     .filter(({ index, type }) => index > applied && type === EntryType.EntryConfChange)
@@ -85,10 +85,10 @@ function changesOf(entries: readonly Entry[], applied: LogIndex): ConfChange[] {
 }
 
 /**
- * The changes after which `member` is alone. It becomes a voter first: there has to be one all the
- * time.
+ * The conf changes that leave `member` as the only member. It is made a voter first, because a
+ * cluster must always have one.
  */
-function changesToOne(
+function changesToSingleMember(
   roles: ReadonlyMap<MemberId, Role>,
   member: MemberId,
   peerURLs: readonly string[],

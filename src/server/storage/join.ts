@@ -1,5 +1,6 @@
 /**
- * Finds the place of a new member in a cluster that exists (`--initial-cluster-state=existing`).
+ * Identifies this member in an existing cluster, and checks that their versions are compatible
+ * (`--initial-cluster-state=existing`).
  */
 import type { MemberId } from '../../base/ids.ts';
 import { CLUSTER_VERSION_MIN } from '../cluster/check-version.ts';
@@ -18,21 +19,20 @@ import type { InitialCluster, InitialMember } from '../config/initial-cluster.ts
 import { parseMemberUrl } from '../config/member-url.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import { urlDifference } from '../config/same-urls.ts';
-import { type FoundCluster, firstAnswer, type RemoteCluster } from './remote-cluster.ts';
+import { type FoundCluster, firstResponse, type RemoteCluster } from './remote-cluster.ts';
 
 /**
- * The id that `initial.own` has in `found`. Both must hold the same members, which are recognised
- * by their URLs; `initial` lists them in the order in which they are compared. Rejects with
- * SERVER_START_REFUSED.
+ * The ID of `initial.own` in the cluster `found`. Both must have the same members, matched by peer
+ * URLs in the order of `initial`. Rejects with SERVER_START_REFUSED.
  */
 export async function ownIdIn(
   found: FoundCluster,
   initial: InitialCluster,
   names: NameResolver,
 ): Promise<MemberId> {
-  const refuse = (reason: string): ServerError =>
-    refused(`error validating peerURLs ${clusterText(found)}: ${reason}`);
-  if (found.members.length !== initial.members.length) throw refuse('member count is unequal');
+  const rejection = (reason: string): ServerError =>
+    startupError(`error validating peerURLs ${clusterText(found)}: ${reason}`);
+  if (found.members.length !== initial.members.length) throw rejection('member count is unequal');
   const ids = new Map<string, MemberId>();
   for (const member of found.members) {
     const match = await matchOf(member, initial.members, names);
@@ -41,18 +41,16 @@ export async function ownIdIn(
     } else {
       const shown = `${hexId(member.id)}, [${member.peerURLs.join(' ')}]`;
       const reason = `PeerURLs: no match found for existing member (${shown})`;
-      throw refuse(`${reason}, last resolver error (${match.difference})`);
+      throw rejection(`${reason}, last resolver error (${match.difference})`);
     }
   }
   const own = ids.get(initial.own.name);
-  // This takes two members of the cluster with the same URLs.
-  if (own === undefined) throw refuse(`no member found for ${initial.own.name}`);
+  // Possible only if two members of the cluster have the same URLs.
+  if (own === undefined) throw rejection(`no member found for ${initial.own.name}`);
   return own;
 }
 
-/**
- * The candidate with the same URLs as `member`; without one, what differs about the last candidate.
- */
+/** The candidate with the same URLs as `member` or, if there is none, how the last one differs. */
 async function matchOf(
   member: ClusterMember,
   candidates: readonly InitialMember[],
@@ -69,43 +67,43 @@ async function matchOf(
 }
 
 /**
- * Rejects with SERVER_START_REFUSED unless some of `others` tell the version of the cluster, and
- * all that do tell one that this member can work at. Whether the cluster is being downgraded does
- * not matter (docs/decisions/0007).
+ * Rejects with SERVER_START_REFUSED unless at least one of `others` reports the cluster version,
+ * and this server supports every reported version. A downgrade in progress makes no difference
+ * (docs/decisions/0007).
  */
 export async function checkVersions(
   others: readonly ClusterMember[],
   remote: RemoteCluster,
   timeoutMs: number,
 ): Promise<void> {
-  const answers = await Promise.all(
-    others.map(({ peerURLs }) => firstAnswer(peerURLs, (url) => remote.versions(url, timeoutMs))),
+  const responses = await Promise.all(
+    others.map(({ peerURLs }) => firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs))),
   );
-  const versions = answers.flatMap((answer) => versionTold(answer) ?? []);
-  const refuse = (reason: string): ServerError =>
-    refused(`incompatible with current running cluster: ${reason}`);
-  if (versions.length === 0) throw refuse('no member reported its version');
+  const versions = responses.flatMap((response) => reportedVersion(response) ?? []);
+  const rejection = (reason: string): ServerError =>
+    startupError(`incompatible with current running cluster: ${reason}`);
+  if (versions.length === 0) throw rejection('no member reported its version');
   const other = versions.find(
     (version) => isLower(version, CLUSTER_VERSION_MIN) || isLower(CLUSTER_VERSION, version),
   );
   if (other !== undefined) {
-    throw refuse(
+    throw rejection(
       `its version is ${other}, and this server supports ${CLUSTER_VERSION_MIN} to ${CLUSTER_VERSION}`,
     );
   }
 }
 
 /**
- * The cluster version that a member tells. A cluster that waits for a member to tell its version is
- * at 3.0, and may wait for the very one that joins: then the version of the member's server counts.
+ * The cluster version that a member reports. A cluster stays at 3.0 until all members have reported
+ * their versions, and may be waiting for this very member. The server version is used in that case.
  */
-function versionTold(answer: MemberVersions | undefined): string | undefined {
-  const isUnsure = isSameMinor(answer?.cluster, versionText(CLUSTER_VERSION_UNSURE));
-  const version = isUnsure ? answer?.server : answer?.cluster;
+function reportedVersion(response: MemberVersions | undefined): string | undefined {
+  const isUnsure = isSameMinor(response?.cluster, versionText(CLUSTER_VERSION_UNSURE));
+  const version = isUnsure ? response?.server : response?.cluster;
   return parseVersion(version ?? '') === undefined ? undefined : version;
 }
 
-/** The text of a cluster in etcd's errors. */
+/** Formats a cluster as etcd's error messages do. */
 function clusterText({ id, members }: FoundCluster): string {
   const shown = members.map((member) => {
     const raft = `{PeerURLs:[${member.peerURLs.join(' ')}] IsLearner:${member.isLearner}}`;
@@ -115,6 +113,6 @@ function clusterText({ id, members }: FoundCluster): string {
   return `{ClusterID:${hexId(id)} Members:[${shown.join(' ')}] RemovedMemberIDs:[]}`;
 }
 
-function refused(message: string): ServerError {
+function startupError(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
 }

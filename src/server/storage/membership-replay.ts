@@ -1,10 +1,9 @@
 /**
- * Finds out who votes and who is a member at some entry of a real etcd's log. It goes about it as
- * etcd does at each start: the newest .snap says it for its own place, and the entries behind say
- * what changed.
+ * Computes the voters and members at a given index of etcd's WAL, as etcd does at startup: it takes
+ * the membership from the newest .snap file, and replays the later entries.
  *
- * Up to 3.4 the database tells neither: voters are not in it, and its rows of members may be of a
- * later entry than its keys. In 3.5 the rows may be older ones, by a bug that 3.6 repairs at start.
+ * The database is not reliable for this. Up to 3.4 it has no ConfState, and its member rows may be
+ * newer than its keys. In 3.5 they may be stale, because of a bug that 3.6 repairs at startup.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -39,17 +38,17 @@ import { ServerError } from '../cluster/server-error.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import { documentOf, readV2Store } from './v2-store.ts';
 
-/** Methods of v2 requests that change something; others were only read at some place in the log. */
+/** The v2 methods that write. The others are quorum reads, which also go through the raft log. */
 const V2_WRITES: ReadonlySet<string> = new Set(['PUT', 'POST', 'DELETE']);
 const V2_STAGE = '--v2-deprecation=write-only';
 
-/** Drops all rows: the members are only wanted in memory. */
-const NOWHERE: BucketWriter = { put: () => undefined, remove: () => undefined };
+/** Discards all writes: the membership is needed only in memory. */
+const NULL_WRITER: BucketWriter = { put: () => undefined, remove: () => undefined };
 const NO_VOTERS = { voters: [], learners: [], votersOutgoing: [], learnersNext: [] };
 
 export interface ReplayOptions extends ClusterOptions {
   readonly dropsV2Content?: boolean;
-  /** Takes in what clients have in the v2 store, which is no reason to refuse then. */
+  /** Collects the clients' v2 data. If it is set, such data does not prevent the start. */
   readonly tree?: FormerStore | undefined;
   /** The membership in the database at entry `index`. Needed if the snapshot has no .snap file. */
   readonly stored?: { readonly index: LogIndex; readonly membership: Membership } | undefined;
@@ -69,15 +68,15 @@ export class MembershipReplay {
   #term = 0;
 
   /**
-   * Begins at the snapshot `start`, or with the first entry of the log. Throws
-   * SERVER_START_REFUSED, also when clients have data in the v2 store, which they would lose, unless
-   * that is wanted.
+   * Starts at the snapshot `start`, or at the first entry of the raft log. Throws
+   * SERVER_START_REFUSED if the snapshot's v2 store is malformed, or has client data that is to be
+   * neither imported nor dropped.
    */
   constructor(
     { dropsV2Content = false, tree, stored, ...options }: ReplayOptions,
     start: Snapshot | undefined,
   ) {
-    this.cluster = new Cluster(options, NOWHERE);
+    this.cluster = new Cluster(options, NULL_WRITER);
     this.#voters = new Voters(stored === undefined ? start?.metadata.confState : votersOf(stored));
     this.#membershipIndex = stored?.index ?? 0;
     this.#tree = tree;
@@ -92,11 +91,14 @@ export class MembershipReplay {
     this.hasV2Content = hasUserContent;
     tree?.read(documentOf(start.data));
     if (hasUserContent && !dropsV2Content && tree === undefined)
-      throw refused(`custom content in v2store for stage ${V2_STAGE}`);
+      throw startupError(`custom content in v2store for stage ${V2_STAGE}`);
     this.cluster.assume(membership);
   }
 
-  /** Takes the next entry. Throws SERVER_START_REFUSED for a v2 request that wrote a client's data. */
+  /**
+   * Applies the next entry. Throws SERVER_START_REFUSED for a client's v2 write, unless `tree` is
+   * set.
+   */
   apply(entry: Entry): void {
     assert(entry.index === this.#index + 1, 'entries come without a gap');
     if (entry.type !== EntryType.EntryNormal) this.#confChange(entry);
@@ -105,12 +107,12 @@ export class MembershipReplay {
     this.#term = entry.term;
   }
 
-  /** The last entry, with the voters that there are behind it. */
+  /** The index and term of the last applied entry, and the ConfState after it. */
   get place(): SnapshotMetadata {
     return { index: this.#index, term: this.#term, confState: this.#voters.confState };
   }
 
-  /** The members that there are behind the last entry. */
+  /** The membership after the last applied entry. */
   get membership(): Membership {
     const { members, removed, version } = this.cluster;
     return { members, removed, version, downgradeTarget: undefined };
@@ -120,7 +122,7 @@ export class MembershipReplay {
     const request = decodedFrom(entry, requestOf);
     if (!('path' in request)) {
       const { clusterVersionSet, clusterMemberAttrSet } = request;
-      // The v2 store has such facts, too, and counts each change of them.
+      // etcd also writes these to the v2 store, which increments the v2 index.
       if (clusterVersionSet !== undefined || clusterMemberAttrSet !== undefined) {
         this.#tree?.skipIndex();
       }
@@ -132,7 +134,7 @@ export class MembershipReplay {
       this.#tree?.skipIndex();
       if (change !== undefined) this.#change(entry, change);
     } else if (this.#tree !== undefined) this.#tree.apply(request);
-    else if (V2_WRITES.has(request.method)) throw refused(`v2 WAL for stage ${V2_STAGE}`);
+    else if (V2_WRITES.has(request.method)) throw startupError(`v2 WAL for stage ${V2_STAGE}`);
   }
 
   #change({ index }: Entry, request: InternalRaftRequest): void {
@@ -183,7 +185,7 @@ class Voters implements ConfChangeTarget {
   }
 }
 
-/** An error in the words of etcd 3.6. */
-function refused(what: string): ServerError {
+/** An error with the text of etcd 3.6. */
+function startupError(what: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', `detected disallowed ${what}`);
 }

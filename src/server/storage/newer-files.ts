@@ -2,8 +2,8 @@
  * Handles files that are newer than the WAL. They remain when an earlier copy of the data directory
  * is put back over it without emptying it first.
  *
- * A state that is merely ahead of its WAL is still refused: the WAL may have lost acknowledged writes.
- * Files are moved only if the backend was rolled back too, and nothing is deleted.
+ * A backend that is merely ahead of its WAL is still rejected: the WAL may have lost acknowledged
+ * writes. Files are moved only if the backend was rolled back too, and nothing is deleted.
  */
 import { basename, dirname } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
@@ -26,7 +26,7 @@ export function setAsideNewerFiles(
 ): void {
   const aside = freePath(files, `${memberDir}/newer-than-wal`);
   mkdirDurable(files, aside);
-  // Newest first: after a crash in between, the first leftover log still marks the break.
+  // Newest first: if a crash interrupts this, the next start still detects the oldest leftover log.
   for (const path of paths.toReversed()) {
     files.rename(path, `${aside}/${basename(path)}`);
     files.syncDirectory(aside);

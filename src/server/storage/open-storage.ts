@@ -1,8 +1,8 @@
 /**
- * Opens what a member has on disk, in the one safe order: the backend first, whose lock is the
- * lock of the data directory, then the newest snapshot and the log behind it; checks that they
- * belong together; makes them when the member is new. Nothing is repaired that could lose
- * acknowledged writes: such a state is refused.
+ * Opens a member's storage in the only safe order: first the backend, whose lock is the lock of the
+ * data directory, then the newest snapshot and the WAL after it. Checks that they are consistent,
+ * or creates them for a new member. If a repair could lose acknowledged writes, the start fails
+ * instead.
  */
 import { dirname } from 'node:path';
 import type { ClusterId, LogIndex, MemberId } from '../../base/ids.ts';
@@ -38,29 +38,26 @@ import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
 import { mkdirDurable } from './durable-mkdir.ts';
 import { EtcdDbFiles } from './etcd-db-files.ts';
 import type { FileLocks } from './file-locks.ts';
-import { checkHistory, checkTogether, logIdentity } from './log-checks.ts';
 import { type LeftoverFiles, setAsideNewerFiles } from './newer-files.ts';
 import { loadPendingV2Rows } from './pending-v2-import.ts';
 import { type OpenState, type RecoverStatePorts, recoverState } from './recover-state.ts';
-import { advised, adviseOnMixedFiles, unfitDatabase } from './start-advice.ts';
+import { adviseOnMixedFiles, unfitDatabase, withRestoreAdvice } from './start-advice.ts';
 import { type TakeOverOptions, type TakeOverPorts, takeOver } from './take-over.ts';
+import { checkHistory, checkWalCoversBackend, walIdentity } from './wal-checks.ts';
 
 export interface StorageOptions {
   readonly dataDir: string;
-  /** Folder of the log; inside the data directory unless given. */
+  /** The WAL directory; by default inside the data directory. */
   readonly walDir: string | undefined;
-  /** Size of the log's segments; tests use a small one. */
+  /** The size of WAL segments. Tests use a small one. */
   readonly segmentBytes?: number;
-  /** Learners that the cluster may have; one unless given. */
+  /** Maximum number of learners; 1 by default. */
   readonly maxLearners?: number;
-  /** Whether to take over a directory of etcd in spite of clients' data in its v2 store. */
+  /** Whether to migrate an etcd data directory even if that drops client data in its v2 store. */
   readonly dropsV2Content?: boolean;
-  /** Keeps such data, to be imported into the replicated v2 store. */
+  /** Whether to keep that data, for import into the replicated v2 store. */
   readonly enableV2?: boolean;
-  /**
-   * Says who a new member is; not called when there is a log already. If it rejects, so does the
-   * start.
-   */
+  /** Provides the IDs of a new member. Not called if a WAL exists. A rejection fails the start. */
   identity(): Promise<StorageIdentity>;
 }
 
@@ -72,45 +69,47 @@ export interface StorageIdentity {
 export interface StoragePorts {
   readonly files: FileSystem;
   readonly logger: Logger;
-  /** Opens the backend under a folder, holding its lock. */
-  openBackend(folder: string): Promise<Backend>;
-  /** Begins a state beside the one that is open in that folder. */
-  stageBackend(folder: string): Promise<StagedState>;
-  /** The states beside that one which wait to be installed. */
-  keptStates(folder: string): KeptStates;
-  /** Finds files of the backend under a folder that are newer than the rest of it, before it is opened. */
-  readonly leftovers?: (folder: string) => LeftoverFiles | undefined;
+  /** Opens and locks the backend in `directory`. */
+  openBackend(directory: string): Promise<Backend>;
+  /** Creates a staged backend next to the open one in `directory`. */
+  stageBackend(directory: string): Promise<StagedState>;
+  /** The staged backends in `directory` that are waiting to be installed. */
+  keptStates(directory: string): KeptStates;
+  /**
+   * Finds files in `directory` that are newer than the rest of the backend, before it is opened.
+   */
+  readonly leftovers?: (directory: string) => LeftoverFiles | undefined;
   readonly locks: FileLocks;
   readonly yieldTurn: () => Promise<void>;
 }
 
-/** The storage of a member: found on disk, or made for a new one. */
+/** A member's storage, either existing or newly created. */
 export interface OpenedStorage {
   readonly backend: Backend;
   readonly meta: BackendMeta;
   readonly member: MemberId;
   readonly cluster: ClusterId;
-  /** True when the log holds nothing that counts: the member has to be bootstrapped. */
+  /** True if the WAL has no hard state or snapshot yet, so that the member must be bootstrapped. */
   readonly isNew: boolean;
   readonly hardState: HardState;
-  /** Entries behind `snapshot`. */
+  /** The entries after `snapshot`. */
   readonly entries: Entry[];
   readonly snapshot: SnapshotId;
   /** The voting configuration as of `meta.consistentIndex`. */
   readonly confState: ConfState;
   readonly position: WalPosition;
   readonly snapshotDirectory: string;
-  /** Snapshots that have come from other members. */
+  /** Snapshots received from other members. */
   readonly received: ReceivedSnapshots;
-  /** Begins a state beside this one. */
+  /** Creates a staged backend, into which a snapshot can be imported. */
   readonly stage: StageState;
-  /** The database of the real etcd that had the data directory before, until it is removed. */
+  /** etcd's database files in this data directory, until they are removed. */
   readonly former: EtcdDbFiles | undefined;
-  /** Keys of the v2 API that a real etcd had here, and that the cluster does not have yet. */
+  /** v2 keys from etcd's data directory that the cluster has not imported yet. */
   readonly pendingV2Rows: readonly Row[];
 }
 
-/** Opens the storage of a member, or makes it. When it rejects, nothing is left open. */
+/** Opens or creates a member's storage. If it rejects, nothing is left open. */
 export async function openStorage(
   options: StorageOptions,
   ports: StoragePorts,
@@ -128,8 +127,8 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
   const memberDir = `${options.dataDir}/member`;
   const snapshotDirectory = `${memberDir}/snap`;
   const walDirectory = options.walDir ?? `${memberDir}/wal`;
-  const former = EtcdDbFiles.find(snapshotDirectory, files, logger);
-  if (former !== undefined) refuseRunning(former, ports);
+  const etcdDb = EtcdDbFiles.find(snapshotDirectory, files, logger);
+  if (etcdDb !== undefined) checkEtcdNotRunning(etcdDb, ports);
   for (const folder of [options.dataDir, memberDir, snapshotDirectory, dirname(walDirectory)]) {
     mkdirDurable(files, folder);
   }
@@ -137,15 +136,15 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
   const paths = { memberDir, walDirectory, snapshotDirectory };
   setAsideLeftovers(ports.leftovers?.(kvDirectory), paths, ports);
   let backend = await ports.openBackend(kvDirectory);
-  let isEtcdsAlone = false;
+  let hasOnlyEtcdData = false;
   try {
     const found = await loadMeta(backend);
-    isEtcdsAlone = former !== undefined && found.consistentIndex === 0;
+    hasOnlyEtcdData = etcdDb !== undefined && found.consistentIndex === 0;
     const segments =
       options.segmentBytes === undefined ? {} : { segmentBytes: options.segmentBytes };
     const needsWal = !walExists(files, walDirectory);
     if (needsWal) {
-      refuseWithoutLog({ folder: kvDirectory, meta: found }, former, walDirectory);
+      checkNoDataWithoutWal({ folder: kvDirectory, meta: found }, etcdDb, walDirectory);
       const metadata = metadataOf(await options.identity());
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
@@ -158,26 +157,25 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       begins: snapshot?.metadata.index ?? 0,
       last: () => walEnd(walDirectory, snapshot, files),
     };
-    const choice = former === undefined ? undefined : chooseDatabase(current, former, wal);
-    const settling = { ...options, former, choice, walDirectory, snapshot };
-    const state = await settledState(current, settling, { ...ports, received, stage });
+    const choice = etcdDb === undefined ? undefined : chooseDatabase(current, etcdDb, wal);
+    const resolveOptions = { ...options, etcdDb, choice, walDirectory, snapshot };
+    const state = await resolveBackend(current, resolveOptions, { ...ports, received, stage });
     const { meta } = state;
     backend = state.backend;
-    const log = readLog(where, { snapshot, meta, former, choice }, ports);
+    const log = readLog(where, { snapshot, meta, etcdDb, choice }, ports);
     const last = log.snapshotId.index + log.opened.entries.length;
-    const kept = keptDatabase({ former, choice }, { memberDir, walEnd: last }, ports);
-    // Snapshots that an etcd has left may still be of use to it, and go with its database.
+    const kept = keepOrSetAsideDatabase({ etcdDb, choice }, { memberDir, walEnd: last }, ports);
+    // etcd may still need the snapshots that it received, so they are removed with its database.
     if (kept === undefined) received.removeFiles();
     received.states.removeThrough(Infinity);
-    const identity = logIdentity(log.opened.metadata);
+    const identity = walIdentity(log.opened.metadata);
     return {
       backend,
       meta,
       member: identity.nodeID,
       cluster: identity.clusterID,
-      // A new log gets its first entries and its first hard state in one write, the hard state
-      // last. Entries without one are what a power loss left of that write: it has to be done
-      // again.
+      // Bootstrap writes the initial entries and then the hard state, in one write. Entries without
+      // a hard state mean that a power loss tore that write, which must be repeated.
       isNew: log.opened.hardState.term === 0 && log.snapshotId.index === 0,
       hardState: log.opened.hardState,
       entries: log.opened.entries,
@@ -191,17 +189,22 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       pendingV2Rows: await loadPendingV2Rows(backend),
     };
   } catch (error) {
-    if (isEtcdsAlone) await withdraw(backend, kvDirectory, ports);
+    if (hasOnlyEtcdData) await discardBackend(backend, kvDirectory, ports);
     else await backend.close();
     throw error;
   }
 }
 
 /**
- * Closes and removes a state that has nothing but what etcd's database has, so that a refused start
- * leaves the directory as it was. It is renamed under its lock: no start finds half of it.
+ * Closes and removes a backend that has only the content of etcd's database, so that a failed start
+ * leaves the directory unchanged. It is renamed while locked, so that no start finds it half
+ * removed.
  */
-async function withdraw(backend: Backend, folder: string, ports: StoragePorts): Promise<void> {
+async function discardBackend(
+  backend: Backend,
+  folder: string,
+  ports: StoragePorts,
+): Promise<void> {
   const { files, logger } = ports;
   const aside = `${folder}.refused`;
   try {
@@ -218,8 +221,8 @@ async function withdraw(backend: Backend, folder: string, ports: StoragePorts): 
 }
 
 /**
- * Resolves when both have released their files; with an error when the log could not write
- * everything. `lastUse` of the backend is made when the log is whole and closed.
+ * Closes the WAL and then the backend. Resolves with an error if the WAL could not write
+ * everything. Otherwise `lastUse` runs between the two.
  */
 export async function closeStorage(
   log: LogWriter,
@@ -233,23 +236,24 @@ export async function closeStorage(
 }
 
 interface Database {
-  readonly former: EtcdDbFiles | undefined;
+  readonly etcdDb: EtcdDbFiles | undefined;
   readonly choice: DatabaseChoice | undefined;
 }
 
 /**
- * The state to go on with, after a crash in an installation or from the database of an etcd, too.
+ * The backend to start with, after finishing an interrupted snapshot install or importing etcd's
+ * database, if either is needed.
  */
-async function settledState(
+async function resolveBackend(
   current: OpenState,
-  { former, choice, ...options }: Omit<TakeOverOptions, 'former'> & Database,
+  { etcdDb, choice, ...options }: Omit<TakeOverOptions, 'etcdDb'> & Database,
   ports: TakeOverPorts & RecoverStatePorts,
 ): Promise<OpenState> {
-  if (former === undefined) return recoverState(current, options.snapshot, ports);
-  if (choice?.kind === 'take-over') return takeOver(current, { ...options, former }, ports);
-  if (choice?.kind === 'unfit') throw unfitDatabase(former.database, choice);
+  if (etcdDb === undefined) return recoverState(current, options.snapshot, ports);
+  if (choice?.kind === 'take-over') return takeOver(current, { ...options, etcdDb }, ports);
+  if (choice?.kind === 'unfit') throw unfitDatabase(etcdDb.database, choice);
   if (choice?.kind === 'known') {
-    const beside = { database: former.database, 'its-index': choice.index };
+    const beside = { database: etcdDb.database, 'its-index': choice.index };
     const index = current.meta.consistentIndex;
     ports.logger.info('using member/kv; ignoring member/snap/db', { index, ...beside });
   }
@@ -257,21 +261,21 @@ async function settledState(
 }
 
 /**
- * Sets a database aside that is of no use, and returns any other. To be called once the state has
- * proved to fit the WAL.
+ * Moves an unusable database aside, and returns a usable one. Call it only after the backend has
+ * been checked against the WAL.
  */
-function keptDatabase(
-  { former, choice }: Database,
+function keepOrSetAsideDatabase(
+  { etcdDb, choice }: Database,
   where: { readonly memberDir: string; readonly walEnd: LogIndex },
   ports: StoragePorts,
 ): EtcdDbFiles | undefined {
-  if (former === undefined) return undefined;
+  if (etcdDb === undefined) return undefined;
   if (choice?.kind === 'newer') {
-    setAsideNewerFiles({ paths: [former.database], index: choice.index }, where, ports);
+    setAsideNewerFiles({ paths: [etcdDb.database], index: choice.index }, where, ports);
   } else if (choice?.kind === 'unreadable') {
-    const fields = { error: choice.error, 'moved-to': former.setAside() };
+    const fields = { error: choice.error, 'moved-to': etcdDb.setAside() };
     ports.logger.warn('member/snap/db is corrupt; using member/kv and the WAL', fields);
-  } else return former;
+  } else return etcdDb;
   return undefined;
 }
 
@@ -291,23 +295,28 @@ function walEnd(directory: string, snapshot: Snapshot | undefined, files: FileSy
   return start.index + readWal({ files, directory, start }).entries.length;
 }
 
-/** Refuses the database of an etcd that runs. The caller locks the WAL (`platform/wal-lock.ts`). */
-function refuseRunning({ database }: EtcdDbFiles, { locks }: StoragePorts): void {
+/**
+ * Throws if a running etcd has locked the database. The caller locks the WAL
+ * (`platform/wal-lock.ts`).
+ */
+function checkEtcdNotRunning({ database }: EtcdDbFiles, { locks }: StoragePorts): void {
   if (locks.lockedByOthers([database]).length === 0) return;
-  throw refused(`${database} is in use by another process: is etcd running on this directory?`);
+  throw startupError(
+    `${database} is in use by another process: is etcd running on this directory?`,
+  );
 }
 
-/** Refuses state whose log is elsewhere, or lost: a new log would begin before it. */
-function refuseWithoutLog(
+/** Throws if there is data but no WAL. A new WAL would start before the data's consistent index. */
+function checkNoDataWithoutWal(
   state: { readonly folder: string; readonly meta: BackendMeta },
-  former: EtcdDbFiles | undefined,
+  etcdDb: EtcdDbFiles | undefined,
   walDirectory: string,
 ): void {
-  const isOurs = state.meta.consistentIndex > 0;
-  if (!isOurs && (former === undefined || former.print.index === 0)) return;
-  const holder = isOurs ? state.folder : former?.database;
+  const hasBackendData = state.meta.consistentIndex > 0;
+  if (!hasBackendData && (etcdDb === undefined || etcdDb.fingerprint.index === 0)) return;
+  const holder = hasBackendData ? state.folder : etcdDb?.database;
   const advice = 'if the WAL is stored elsewhere, set --wal-dir';
-  throw refused(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
+  throw startupError(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
 }
 
 function metadataOf({ member, cluster }: StorageIdentity): Uint8Array {
@@ -322,8 +331,8 @@ function newestSnapshot(
   const snapshotFiles = new SnapshotFiles({ files, logger, directory: where.snapshotDirectory });
   const wal = { files, directory: where.walDirectory };
   const newest = snapshotFiles.newestIndex() ?? Infinity;
-  // Until the next purge, older segments can be gigabytes. They are read only if something is amiss:
-  // a break between them tells that an earlier copy was put back over the directory.
+  // Until the next purge, older segments can be gigabytes. They are read only if something is
+  // wrong: a gap between them shows that an earlier copy was restored over the directory.
   if (newest <= consistentIndex) {
     const recent = validSnapshots(files, wal.directory, newest);
     const file = snapshotFiles.loadNewest(recent);
@@ -352,14 +361,14 @@ function readLog(
       files,
       logger,
       start: snapshotId,
-      accept: (last) => checkTogether(consistentIndex, { begins: index, last }),
+      accept: (last) => checkWalCoversBackend(consistentIndex, { begins: index, last }),
     });
     checkHistory(found.meta, opened.entries);
     return { snapshotId, opened };
   } catch (error) {
     if (found.choice?.kind === 'unreadable') throw found.choice.error;
-    if (found.former === undefined) throw error;
-    throw advised(error, { member: found.former.memberDirectory, wal: where.directory });
+    if (found.etcdDb === undefined) throw error;
+    throw withRestoreAdvice(error, { member: found.etcdDb.memberDirectory, wal: where.directory });
   }
 }
 
@@ -368,6 +377,6 @@ function confStateOf(meta: BackendMeta, snapshot: Snapshot | undefined): ConfSta
   return snapshot?.metadata.confState ?? ConfState.create({});
 }
 
-function refused(message: string): ServerError {
+function startupError(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
 }

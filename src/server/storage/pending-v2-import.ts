@@ -1,6 +1,6 @@
 /**
  * The v2 keys found during an in-place migration from etcd. Every member must get them, so they
- * cannot be written to the state directly. They are staged in the member-local bucket until the
+ * cannot be written to the keyspace directly. They are staged in the member-local bucket until the
  * cluster has imported them.
  */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
@@ -24,6 +24,6 @@ export async function loadPendingV2Rows(backend: Pick<Backend, 'scan'>): Promise
 }
 
 /** Removes staged rows that are no longer needed. */
-export function forget(writer: BucketWriter, rows: readonly Row[]): void {
+export function removePendingV2Rows(writer: BucketWriter, rows: readonly Row[]): void {
   for (const { key } of rows) writer.remove(Bucket.own, fromLatin1(PREFIX + key));
 }

@@ -1,6 +1,6 @@
 /**
- * Tells of promoted learners when a data directory of etcd is taken over, as etcd 3.6 does when it starts
- * on one: the database of 3.5 may have them as learners still. The log and the newest .snap are right.
+ * Logs promoted learners during an in-place migration, as etcd 3.6 does at startup. A 3.5 database
+ * may still list them as learners; the WAL and the newest .snap file are authoritative.
  */
 import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -11,12 +11,12 @@ import { MembershipError } from '../cluster/membership-error.ts';
 import { type Membership, rowText } from '../cluster/stored-membership.ts';
 import type { MembershipReplay } from './membership-replay.ts';
 
-/** Rows that are read at a time; few clusters have more members. */
+/** Maximum number of member rows to read. Few clusters have more members. */
 const ROWS = 256;
 
 export interface Promotions {
   /** The members at the newest .snap. */
-  readonly began: Membership;
+  readonly atSnapshot: Membership;
   /** The members at the last entry of the database. */
   readonly membership: Membership;
   /** The learners that entries in between have promoted. */
@@ -26,12 +26,12 @@ export interface Promotions {
 export function logPromotions(
   { cluster }: Pick<MembershipReplay, 'cluster'>,
   database: BboltFile,
-  { began, membership, promoted }: Promotions,
+  { atSnapshot, membership, promoted }: Promotions,
   logger: Logger,
 ): void {
   const stale = learnersIn(database);
   const ids = { 'cluster-id': hexId(cluster.id), 'local-member-id': hexId(cluster.localId) };
-  const votedBefore = new Set(began.members.filter(isVoter).map(({ id }) => id));
+  const votedBefore = new Set(atSnapshot.members.filter(isVoter).map(({ id }) => id));
   for (const member of membership.members.filter(isVoter)) {
     const fields = { member: memberText(member) };
     if (stale.has(member.id) && votedBefore.has(member.id)) {
@@ -50,7 +50,9 @@ function isVoter({ isLearner }: ClusterMember): boolean {
   return !isLearner;
 }
 
-/** Ids of the learners in the database. Rows that cannot be read count for nothing: the log decides. */
+/**
+ * IDs of the learners in the database. Malformed rows are skipped, since the WAL is authoritative.
+ */
 function learnersIn(database: BboltFile): ReadonlySet<MemberId> {
   const rows = database.bucket(utf8Bytes('members'))?.rows().next(ROWS) ?? [];
   const learners = new Set<MemberId>();

@@ -1,6 +1,6 @@
 /**
- * Finishes the installation of a snapshot that a crash interrupted. The snapshot is on disk before
- * the log says that it is this member's state, so that it can be imported (again) now.
+ * Finishes a snapshot install that a crash interrupted. A received snapshot is synced before the
+ * WAL records it, so it can be imported again at startup.
  */
 import type { Backend } from '../../base/ports/backend.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -10,7 +10,7 @@ import type { StageState } from '../snapshot/ports.ts';
 import type { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
 import { type StagedSnapshot, stageSnapshot } from '../snapshot/stage-snapshot.ts';
 
-/** An open backend and what is in it. */
+/** An open backend and its metadata. */
 export interface OpenState {
   readonly backend: Backend;
   readonly meta: BackendMeta;
@@ -24,9 +24,10 @@ export interface RecoverStatePorts {
 }
 
 /**
- * The state to go on with. That is `current`, unless the log begins behind it and the snapshot for
- * that place has been received: then that is imported, and `current` is closed. When it rejects,
- * with BboltError, SnapshotError, BackendError or FileError, `current` is still open.
+ * Returns the backend to start with. That is `current`, unless the WAL starts after its consistent
+ * index and the snapshot at that index has been received. In that case the snapshot is imported,
+ * and `current` is closed. On BboltError, SnapshotError, BackendError or FileError, `current` stays
+ * open.
  */
 export async function recoverState(
   current: OpenState,
@@ -38,11 +39,13 @@ export async function recoverState(
   if (!isBehind || !received.has(metadata.index)) return current;
   logger.info('installing a received snapshot', { 'snapshot-index': metadata.index });
   const staged = await stageSnapshot(metadata, { received, stage, yieldTurn });
-  return replaced(current, staged, yieldTurn);
+  return replaceBackend(current, staged, yieldTurn);
 }
 
-/** Puts a state that is on disk in the place of the current one, which is closed and removed. */
-export async function replaced(
+/**
+ * Switches to the staged backend, which must be durable, then closes and removes the current one.
+ */
+export async function replaceBackend(
   current: OpenState,
   staged: StagedSnapshot,
   yieldTurn: () => Promise<void>,

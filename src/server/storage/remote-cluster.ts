@@ -1,4 +1,4 @@
-/** Questions of a member that starts to members that run already, over the peer port. */
+/** The requests that a starting member sends to running members, on their peer URLs. */
 import type { ClusterId } from '../../base/ids.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { MemberVersions } from '../cluster/versions.ts';
@@ -9,22 +9,22 @@ export interface FoundCluster {
   readonly members: readonly ClusterMember[];
 }
 
-/** Questions to the member behind a peer URL. Each rejects when there is no proper answer in time. */
+/** Requests to the member at a peer URL. Each rejects unless it gets a valid response in time. */
 export interface RemoteCluster {
   cluster(peerURL: string, timeoutMs: number): Promise<FoundCluster>;
   versions(peerURL: string, timeoutMs: number): Promise<MemberVersions>;
 }
 
-/** Asks one URL after the other until there is a proper answer; undefined when there is none. */
-export async function firstAnswer<T>(
+/** Tries the URLs in order, and returns the first valid response; undefined if all fail. */
+export async function firstResponse<T>(
   peerURLs: readonly string[],
-  ask: (peerURL: string) => Promise<T>,
+  request: (peerURL: string) => Promise<T>,
 ): Promise<T | undefined> {
   for (const url of peerURLs) {
     try {
-      return await ask(url);
+      return await request(url);
     } catch {
-      // The next one may answer; the caller decides what it means that none does.
+      // Try the next URL. The caller handles the case that all of them fail.
     }
   }
   return undefined;

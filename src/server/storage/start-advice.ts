@@ -1,18 +1,22 @@
-/** Adds what the operator can do to the errors of a start whose files do not belong together. */
+/** Adds remedies for the operator to startup errors that are caused by inconsistent files. */
 import { BackendError } from '../../base/ports/backend.ts';
 import { WalError } from '../../wal/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { StateAheadError } from './log-checks.ts';
+import { StateAheadError } from './wal-checks.ts';
 
 /** etcd's error for a database that is older than the newest raft snapshot. */
 export const SNAPSHOT_FILE_MISSING =
   "failed to find database snapshot file (snap: snapshot file doesn't exist)";
 
 /**
- * For a state that does not fit the WAL while a database of etcd is beside it. Mostly the WAL came
- * with that database, from a restored snapshot, and the state is what was there before.
+ * Adds a remedy to the error for a backend that does not match the WAL while an etcd database is
+ * present. Usually the WAL and that database come from a restored snapshot, and the backend is left
+ * over from before.
  */
-export function advised(error: unknown, folders: { member: string; wal: string }): unknown {
+export function withRestoreAdvice(
+  error: unknown,
+  folders: { member: string; wal: string },
+): unknown {
   if (!(error instanceof ServerError)) return error;
   const { member, wal } = folders;
   const state = `${member}/kv`;
@@ -22,7 +26,7 @@ export function advised(error: unknown, folders: { member: string; wal: string }
   return new ServerError(error.code, `${error.message}. ${advice}`, error);
 }
 
-/** The error for a database that ends with entry `index` and does not fit the WAL. */
+/** The error for a database that ends with entry `index` and does not match the WAL. */
 export function unfitDatabase(
   database: string,
   { index, isTooOld }: { readonly index: number; readonly isTooOld: boolean },
@@ -36,7 +40,7 @@ export function unfitDatabase(
   return new ServerError('SERVER_START_REFUSED', text);
 }
 
-/** Extends the message of the errors that a mix of older and newer files causes, in place. */
+/** Appends a remedy to `error.message` if a mix of older and newer files can cause that error. */
 export function adviseOnMixedFiles(
   error: unknown,
   { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string | undefined },

@@ -1,7 +1,8 @@
 /**
- * Takes over the data directory of a real etcd: its database becomes our state, its log and its
- * .snap files go on as ours. Its files are only read here; they are removed when the member has a
- * state on disk that has all of theirs (`etcd-db-files.ts`). README.md has the order, and the crashes.
+ * In-place migration of an etcd data directory: the database is imported into the backend, and the
+ * WAL and .snap files stay in use. etcd's files are only read here, and are removed once all their
+ * content is durable in the backend (`etcd-db-files.ts`). README.md describes the steps and crash
+ * recovery.
  */
 
 import type { LogIndex, MemberId } from '../../base/ids.ts';
@@ -22,25 +23,25 @@ import type { StageState } from '../snapshot/ports.ts';
 import { namingFile, type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
 import { membershipIn } from '../snapshot/snapshot-membership.ts';
 import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
-import { type DbFingerprint, rememberDatabases } from './db-fingerprint.ts';
+import { type DbFingerprint, storeFingerprints } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
-import { checkTogether, logIdentity } from './log-checks.ts';
 import { MembershipReplay } from './membership-replay.ts';
 import { savePendingV2Rows } from './pending-v2-import.ts';
 import { logPromotions } from './promotions.ts';
-import { type OpenState, replaced } from './recover-state.ts';
+import { type OpenState, replaceBackend } from './recover-state.ts';
 import { SNAPSHOT_FILE_MISSING } from './start-advice.ts';
+import { checkWalCoversBackend, walIdentity } from './wal-checks.ts';
 
 export interface TakeOverOptions {
-  readonly former: EtcdDbFiles;
+  readonly etcdDb: EtcdDbFiles;
   readonly walDirectory: string;
   /** The snapshot that the WAL is read from; without `data` if its .snap file is missing. */
   readonly snapshot: Snapshot | undefined;
-  /** Learners that the cluster may have. */
+  /** Maximum number of learners. */
   readonly maxLearners?: number;
-  /** Whether data of clients in the v2 store is left behind, instead of a reason to refuse. */
+  /** Whether to drop client data in the v2 store, instead of failing the start. */
   readonly dropsV2Content?: boolean;
-  /** Keeps such data, to be imported into the replicated v2 store. */
+  /** Whether to keep that data, for import into the replicated v2 store. */
   readonly enableV2?: boolean;
 }
 
@@ -51,28 +52,28 @@ export interface TakeOverPorts {
   readonly yieldTurn: () => Promise<void>;
 }
 
-/** Rows and bytes between two lines of progress in the log. */
+/** Rows and bytes between two progress messages in the server log. */
 const ROWS_PER_REPORT = 500_000;
 const BYTES_PER_REPORT: number = 128 * 1024 * 1024;
 
 /**
- * The state to go on with, made of the database of etcd; `current` is closed then. If no entry is in
- * the database, that is `current`. When it rejects, with ServerError, WalError, BboltError, SnapshotError,
- * BackendError or FileError, `current` is still open, and nothing of etcd's has changed.
+ * Imports etcd's database, closes `current`, and returns the new backend. Returns `current` if the
+ * database has applied no entry. On ServerError, WalError, BboltError, SnapshotError, BackendError
+ * or FileError, `current` stays open and etcd's files are unchanged.
  */
 export async function takeOver(
   current: OpenState,
   options: TakeOverOptions,
   ports: TakeOverPorts,
 ): Promise<OpenState> {
-  const { former, snapshot } = options;
+  const { etcdDb, snapshot } = options;
   const { files, logger } = ports;
-  const found = newestSnapshot(former, snapshot?.metadata.index ?? 0, files);
+  const found = newestSnapshot(etcdDb, snapshot?.metadata.index ?? 0, files);
   if (found === undefined) return current;
   const { path, state } = found;
   try {
     const { index } = state.facts;
-    const replay = replayedTo(index, state, options, ports);
+    const replay = replayWalTo(index, state, options, ports);
     if (index === 0) return current;
     logger.info('migrating an etcd data directory in place', {
       database: path,
@@ -81,34 +82,38 @@ export async function takeOver(
       'cluster-version': replay.membership.version,
       'former-index': current.meta.consistentIndex,
     });
-    const staged = await imported(found, { ...replay, print: former.print }, ports);
-    return await replaced(current, staged, ports.yieldTurn);
+    const staged = await importDatabase(
+      found,
+      { ...replay, fingerprint: etcdDb.fingerprint },
+      ports,
+    );
+    return await replaceBackend(current, staged, ports.yieldTurn);
   } finally {
     state.close();
   }
 }
 
 /**
- * The database of etcd, or a newer snapshot that etcd had received and not yet put in its place, as
- * it does at its start. Undefined when there is nothing yet.
+ * Opens the database or, as etcd does at startup, a newer snapshot that etcd had received but not
+ * yet installed. Undefined if there is no data yet.
  */
 function newestSnapshot(
-  former: EtcdDbFiles,
+  etcdDb: EtcdDbFiles,
   snapshotIndex: LogIndex,
   files: FileSystem,
 ): { path: string; state: OpenedSnapshot } | undefined {
-  const { database } = former;
-  const state = former.open();
+  const { database } = etcdDb;
+  const state = etcdDb.open();
   const index = state?.facts.index ?? 0;
   if (index >= snapshotIndex) return state === undefined ? undefined : { path: database, state };
   state?.close();
-  const path = former.snapshotAt(snapshotIndex);
-  if (path !== undefined) return openedWithSnapshot(path, snapshotIndex, files);
+  const path = etcdDb.snapshotAt(snapshotIndex);
+  if (path !== undefined) return openReceivedSnapshot(path, snapshotIndex, files);
   const text = `${database} ends with entry ${index}, but the WAL starts after entry ${snapshotIndex}`;
-  throw refused(`${text}: ${SNAPSHOT_FILE_MISSING}`);
+  throw startupError(`${text}: ${SNAPSHOT_FILE_MISSING}`);
 }
 
-function openedWithSnapshot(
+function openReceivedSnapshot(
   path: string,
   index: LogIndex,
   files: FileSystem,
@@ -117,7 +122,7 @@ function openedWithSnapshot(
   if (state.facts.index >= index) return { path, state };
   state.close();
   const ends = `database file (${path} index ${state.facts.index})`;
-  throw refused(`${ends} does not match with snapshot (index ${index})`);
+  throw startupError(`${ends} does not match with snapshot (index ${index})`);
 }
 
 /** The voters and members at some entry. */
@@ -127,10 +132,10 @@ interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
 }
 
 /**
- * The voters and members at entry `index`, by the log. Throws SERVER_START_REFUSED when this server
- * must not, or cannot, go on with log and state.
+ * Replays the WAL to find the voters and members at entry `index`. Throws SERVER_START_REFUSED if
+ * the WAL and the database are inconsistent, or are not supported by this server.
  */
-function replayedTo(
+function replayWalTo(
   index: LogIndex,
   state: OpenedSnapshot,
   { walDirectory, snapshot, maxLearners, ...wanted }: TakeOverOptions,
@@ -139,8 +144,8 @@ function replayedTo(
   checkStorageVersion(state.facts.storageVersion);
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
-  checkTogether(index, { begins, last: begins + log.entries.length });
-  const { nodeID: local, clusterID: cluster } = logIdentity(log.metadata);
+  checkWalCoversBackend(index, { begins, last: begins + log.entries.length });
+  const { nodeID: local, clusterID: cluster } = walIdentity(log.metadata);
   const tree = wanted.enableV2 === true ? new FormerStore() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
   const stored = hasNoFile ? { index, membership: storedMembers(state) } : undefined;
@@ -154,28 +159,28 @@ function replayedTo(
     const danger = 'v2 content detected, but validation check is being bypassed';
     logger.warn(`WARNING: --v2-deprecation=write-only-skip-check is enabled; ${danger}`);
   }
-  const began = replay.membership;
+  const atSnapshot = replay.membership;
   const { place, membership, promoted } = replayAll(replay, log.entries, index);
   checkCluster(replay);
-  logPromotions(replay, state.file, { began, membership, promoted }, logger);
-  const version = membership.version ?? kept(state);
+  logPromotions(replay, state.file, { atSnapshot, membership, promoted }, logger);
+  const version = membership.version ?? storedClusterVersion(state);
   return { place, membership: { ...membership, version }, tree };
 }
 
-/** Throws SERVER_START_REFUSED if the database names no member, and MembershipError. */
+/** Throws SERVER_START_REFUSED if the database lists no member, or MembershipError. */
 function storedMembers({ file }: OpenedSnapshot): Membership {
   const membership = membershipIn(file);
   if (membership.members.length === 0)
-    throw refused('there is no .snap file, and the database has no members');
+    throw startupError('there is no .snap file, and the database has no members');
   return membership;
 }
 
 /**
- * The cluster version in the database, for a cluster that began with a restored snapshot: its log
- * does not tell one, while its other members may be of etcd and hold it for decided. Undefined for
- * a version that is too low for us: the cluster decides again.
+ * The cluster version in the database. A cluster restored from a snapshot has none in its raft log,
+ * but its etcd members consider the stored one decided. Undefined if that version is too old for
+ * etcd-ts, in which case the cluster decides again.
  */
-function kept({ file }: OpenedSnapshot): string | undefined {
+function storedClusterVersion({ file }: OpenedSnapshot): string | undefined {
   const row = file.bucket(utf8Bytes('cluster'))?.get(CLUSTER_VERSION_KEY);
   const version = row === undefined ? undefined : rowText(row);
   return isTooOld(version, false) ? undefined : version;
@@ -199,9 +204,7 @@ function replayAll(
   return found;
 }
 
-/**
- * Checks the cluster version at the end of the log, since all that is in the log will be applied.
- */
+/** Checks the cluster version at the end of the WAL, since all of its entries will be applied. */
 function checkCluster({ cluster }: MembershipReplay): void {
   const { version, isAlone, members } = cluster;
   if (isAlone || !isTooOld(version, isAlone)) {
@@ -209,12 +212,12 @@ function checkCluster({ cluster }: MembershipReplay): void {
     return;
   }
   const found = `the cluster has ${members.length} members and is at version ${version}`;
-  throw refused(`${found}: upgrade all of them to etcd 3.5 first`);
+  throw startupError(`${found}: upgrade all of them to etcd 3.5 first`);
 }
 
-async function imported(
+async function importDatabase(
   { path, state }: { path: string; state: OpenedSnapshot },
-  { place, membership, print, tree }: Replayed & { readonly print: DbFingerprint },
+  { place, membership, fingerprint, tree }: Replayed & { readonly fingerprint: DbFingerprint },
   { stage, logger, yieldTurn }: TakeOverPorts,
 ): Promise<StagedSnapshot> {
   const staged = await stage();
@@ -224,7 +227,7 @@ async function imported(
     const onProgress = (progress: ImportProgress): void => report.progress(progress);
     await importSnapshot(state.file, place, { backend, yieldTurn, membership, onProgress });
     report.end();
-    await remember(print, tree, backend);
+    await storeMigrationRows(fingerprint, tree, backend);
     return { ...staged, place, meta: await loadMeta(backend) };
   } catch (error) {
     await staged.discard();
@@ -232,9 +235,9 @@ async function imported(
   }
 }
 
-/** Has a state know the database that it was made of, and keep the tree that was beside it. */
-async function remember(
-  print: DbFingerprint,
+/** Stores the source database's fingerprint and the pending v2 keys in the new backend. */
+async function storeMigrationRows(
+  fingerprint: DbFingerprint,
   tree: FormerStore | undefined,
   backend: Backend,
 ): Promise<void> {
@@ -245,11 +248,11 @@ async function remember(
       if (buffer.isFull) await buffer.flush();
     }
   }
-  rememberDatabases(buffer, [print]);
+  storeFingerprints(buffer, [fingerprint]);
   await buffer.flush();
 }
 
-/** Logs how far an import has come. */
+/** Logs the progress of an import. */
 class Reporter {
   readonly #logger: Logger;
   #last: ImportProgress = { rows: 0, bytes: 0 };
@@ -272,6 +275,6 @@ class Reporter {
   }
 }
 
-function refused(message: string): ServerError {
+function startupError(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
 }

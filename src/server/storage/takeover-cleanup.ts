@@ -1,24 +1,24 @@
-/** The last step of taking over a data directory: the database of etcd goes. */
+/** The last step of an in-place migration: removing etcd's database files. */
 import { FileError } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
 
 export interface TakeoverCleanupPorts {
-  /** The database of etcd; undefined in a data directory that was ours from the beginning. */
+  /** etcd's database files; undefined if the data directory has none. */
   readonly former?: EtcdDbFiles | undefined;
   /**
-   * Resolves when the cluster knows this member, and all that was applied by then is on disk. That
-   * includes everything that the log held at the start.
+   * Resolves when this member has published itself, and everything applied by then is on disk. That
+   * includes all entries that were in the WAL at startup.
    */
   readonly checkpointed: () => Promise<void>;
-  /** Called when nothing of that etcd is left, or nothing was. */
+  /** Called after etcd's database files are removed, or immediately if there are none. */
   readonly onTakenOver: () => void;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
 
-/** Removes the database of etcd once the member has come far enough not to need it any more. */
+/** Removes etcd's database files once the member no longer needs them. */
 export class TakeoverCleanup {
   readonly #ports: TakeoverCleanupPorts;
   #isStopped = false;
@@ -34,8 +34,8 @@ export class TakeoverCleanup {
       return;
     }
     checkpointed().then(
-      () => scheduler.defer(() => this.#end(former)),
-      // A disk that fails ends the member elsewhere.
+      () => scheduler.defer(() => this.#removeFiles(former)),
+      // A disk failure is fatal to the member, and is handled elsewhere.
       (error: unknown) =>
         logger.warn(
           "failed to remove etcd's database file after importing it; the next start removes it",
@@ -49,7 +49,7 @@ export class TakeoverCleanup {
     this.#isStopped = true;
   }
 
-  #end(former: EtcdDbFiles): void {
+  #removeFiles(former: EtcdDbFiles): void {
     if (this.#isStopped) return;
     try {
       former.remove();

@@ -16,7 +16,7 @@ export interface V2Store {
   readonly hasUserContent: boolean;
 }
 
-/** A node of the store: a folder if it has children, else a value. */
+/** A node of the store: a directory if it has children, else a value. */
 interface Node {
   readonly value: string;
   readonly children: ReadonlyMap<string, Node>;
@@ -39,7 +39,7 @@ export function readV2Store(data: Uint8Array): V2Store {
   };
 }
 
-/** The whole document. Throws SERVER_START_REFUSED for anything that is none. */
+/** The whole document. Throws SERVER_START_REFUSED if it is malformed. */
 export function documentOf(data: Uint8Array | undefined): StoreDocument {
   const document = parsed(utf8Text(data ?? EMPTY_BYTES) ?? '');
   nodeOf(fieldOf(document, 'Root'));
@@ -47,19 +47,19 @@ export function documentOf(data: Uint8Array | undefined): StoreDocument {
 }
 
 /**
- * Whether a top folder holds data of clients, as etcd 3.6 sees it: empty folders that it has made
- * itself do not count.
+ * Whether a top-level directory has client data. As in etcd 3.6, empty directories that etcd itself
+ * created are ignored.
  */
 function isUserContent(name: string, { children }: Node): boolean {
   if (name === '0') return false;
-  // Where v2 users and roles were removed, two empty folders and a flag stay behind.
+  // Removing all v2 users and roles leaves two empty directories and a flag.
   if (name === '2') return [...children.values()].some((child) => child.children.size > 0);
   return children.size > 0;
 }
 
 function memberOf(id: MemberId, { children }: Node): ClusterMember {
   const raft = parsed(children.get('raftAttributes')?.value ?? '');
-  // Missing until the member has told its name.
+  // Missing until the member has published its attributes.
   const attributes = parsed(children.get('attributes')?.value ?? '{}');
   const name = fieldOf(attributes, 'name');
   return {
@@ -74,15 +74,15 @@ function memberOf(id: MemberId, { children }: Node): ClusterMember {
 const NO_NODES: ReadonlyMap<string, Node> = new Map();
 
 /**
- * Levels below the root that are read: `0`, `members`, an id, its attributes. Folders of clients
- * may go deeper than any stack.
+ * Levels below the root that are read: `0`, `members`, an ID, its attributes. Clients' directories
+ * may be nested deeply enough to overflow the stack.
  */
 const DEPTH_MAX = 4;
 
 function nodeOf(raw: unknown, depth = 0): Node {
   const value = fieldOf(raw, 'Value');
   const children = fieldOf(raw, 'Children') ?? {};
-  if (typeof value !== 'string' || typeof children !== 'object') throw bad();
+  if (typeof value !== 'string' || typeof children !== 'object') throw malformed();
   if (depth === DEPTH_MAX) return { value, children: NO_NODES };
   const nodes = Object.entries(children).map(
     ([name, child]) => [name, nodeOf(child, depth + 1)] as const,
@@ -91,19 +91,19 @@ function nodeOf(raw: unknown, depth = 0): Node {
 }
 
 function idOf(hex: string): MemberId {
-  if (!/^[0-9a-f]{1,16}$/.test(hex)) throw bad();
+  if (!/^[0-9a-f]{1,16}$/.test(hex)) throw malformed();
   return BigInt(`0x${hex}`);
 }
 
 function textsOf(raw: unknown): string[] {
   const texts = raw ?? [];
-  if (!Array.isArray(texts) || !texts.every((text) => typeof text === 'string')) throw bad();
+  if (!Array.isArray(texts) || !texts.every((text) => typeof text === 'string')) throw malformed();
   return texts;
 }
 
 /** A field of a JSON object; undefined when it is missing or null. */
 function fieldOf(raw: unknown, name: string): unknown {
-  if (typeof raw !== 'object' || raw === null) throw bad();
+  if (typeof raw !== 'object' || raw === null) throw malformed();
   return (raw as Record<string, unknown>)[name] ?? undefined;
 }
 
@@ -111,11 +111,11 @@ function parsed(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch (cause) {
-    throw bad(cause);
+    throw malformed(cause);
   }
 }
 
-function bad(cause?: unknown): ServerError {
+function malformed(cause?: unknown): ServerError {
   const text = 'failed to read the cluster membership from the newest .snap file';
   return new ServerError('SERVER_START_REFUSED', text, cause);
 }

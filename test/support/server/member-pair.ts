@@ -202,8 +202,8 @@ export class PairMember {
       random,
       onPowerLoss: () => this.#pair.powerLost(this),
     });
-    const founders = this.identity === LEADER ? [LEADER] : undefined;
-    const begun = opened.isNew ? bootstrap(opened, { ...identity, founders }, log) : opened;
+    const initialMembers = this.identity === LEADER ? [LEADER] : undefined;
+    const begun = opened.isNew ? bootstrap(opened, { ...identity, initialMembers }, log) : opened;
     const storage = await this.#pair.settled(Promise.resolve(begun));
     const { name, clientURLs } = this.identity;
     this.#member = await this.#pair.settled(

@@ -8,7 +8,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
 import { minorText, nextClusterVersion } from '../../cluster/versions.ts';
-import { firstAnswer, type RemoteCluster } from '../../storage/remote-cluster.ts';
+import { firstResponse, type RemoteCluster } from '../../storage/remote-cluster.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
@@ -33,7 +33,7 @@ export function askVersionsOf(remote: RemoteCluster, timeoutMs: number): AskVers
       return;
     }
     const asked = members.map(async ({ peerURLs }) => {
-      const versions = await firstAnswer(peerURLs, (url) => remote.versions(url, timeoutMs));
+      const versions = await firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs));
       return versions?.server;
     });
     // None of these promises rejects.

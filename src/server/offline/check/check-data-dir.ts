@@ -15,8 +15,8 @@ import { hexId } from '../../cluster/member.ts';
 import { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
 import { chooseDatabase } from '../../storage/database-choice.ts';
 import { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
-import { checkTogether } from '../../storage/log-checks.ts';
 import { unfitDatabase } from '../../storage/start-advice.ts';
+import { checkWalCoversBackend } from '../../storage/wal-checks.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';
 import type { StoppedPorts } from '../ports.ts';
@@ -163,7 +163,7 @@ async function checkFit(
     await checkReceived(received, snapshot.index, context);
   } else {
     const text = 'meta/consistent_index';
-    await findings.of(text, () => checkTogether(index, { begins: snapshot.index, last }));
+    await findings.of(text, () => checkWalCoversBackend(index, { begins: snapshot.index, last }));
   }
   const logTerm = log.termAt(index);
   if (term !== 0 && logTerm !== undefined && logTerm !== term) {

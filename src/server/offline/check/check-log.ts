@@ -23,7 +23,7 @@ import {
   type WalContents,
 } from '../../../wal/index.ts';
 import { decodeEntry } from '../../apply/entry-data.ts';
-import { logIdentity } from '../../storage/log-checks.ts';
+import { walIdentity } from '../../storage/wal-checks.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import type { Findings } from './findings.ts';
 
@@ -123,7 +123,7 @@ function checkEntry({ index, type, data }: Entry, findings: Findings, wal: strin
 }
 
 function factsOf({ metadata, hardState, entries }: WalContents, snapshot: SnapshotId): LogFacts {
-  const { nodeID: member, clusterID: cluster } = logIdentity(metadata);
+  const { nodeID: member, clusterID: cluster } = walIdentity(metadata);
   return {
     member,
     cluster,

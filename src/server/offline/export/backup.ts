@@ -12,7 +12,7 @@ import { type ClusterMember, goJson } from '../../cluster/member.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 import type { DatabaseSource } from '../../snapshot/backend-source.ts';
 import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
-import { logIdentity } from '../../storage/log-checks.ts';
+import { walIdentity } from '../../storage/wal-checks.ts';
 import { foundingEdits, placeRows } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
@@ -40,7 +40,7 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
   const state = await openStoppedState(paths, ports);
   try {
     const log = readStoppedLog(paths, ports.files);
-    const { nodeID: member, clusterID: cluster } = logIdentity(log.metadata);
+    const { nodeID: member, clusterID: cluster } = walIdentity(log.metadata);
     const stranger = strangerOf(options.wallMs);
     if (!withV3) {
       ports.logger.warn(

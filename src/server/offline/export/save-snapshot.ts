@@ -9,7 +9,7 @@ import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts'
 import { loadMeta } from '../../../mvcc/index.ts';
 import { backendSource } from '../../snapshot/backend-source.ts';
 import { writeDatabase } from '../../snapshot/write-database.ts';
-import { StateAheadError } from '../../storage/log-checks.ts';
+import { StateAheadError } from '../../storage/wal-checks.ts';
 import { OfflineError } from '../errors.ts';
 import { layoutOf, openOwnState } from '../open-data-dir.ts';
 import { catchUp } from './catch-up.ts';

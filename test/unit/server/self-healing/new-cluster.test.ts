@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { isIdOf, NewCluster } from '../../../../src/server/self-healing/new-cluster.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
-const founders = ['c', 'a', 'b'].map((name) => ({
+const initialMembers = ['c', 'a', 'b'].map((name) => ({
   id: BigInt(`0x${name}`),
   name,
   peerURLs: [],
   clientURLs: [],
   isLearner: false,
 }));
-const others = founders.filter(({ name }) => name !== 'a');
-const PLAN = { member: 0xan, cluster: 0x1122334455667788n, founders, others };
+const others = initialMembers.filter(({ name }) => name !== 'a');
+const PLAN = { member: 0xan, cluster: 0x1122334455667788n, initialMembers, others };
 
 function creator(seed: number) {
   const newCluster = new NewCluster(PLAN, new SeededRandom(seed));

@@ -72,7 +72,12 @@ describe('bootstrap plan: a new cluster', () => {
     assert.equal(found.member, idOf(A));
     assert.equal(found.cluster, clusterId([A, B, C].map(idOf)));
     assert.deepEqual(
-      found.founders?.map(({ id, name, peerURLs, clientURLs }) => [id, name, peerURLs, clientURLs]),
+      found.initialMembers?.map(({ id, name, peerURLs, clientURLs }) => [
+        id,
+        name,
+        peerURLs,
+        clientURLs,
+      ]),
       [
         [idOf(A), 'a', [A], []],
         [idOf(B), 'b', [B], []],
@@ -112,8 +117,8 @@ describe('bootstrap plan: a new cluster', () => {
       message: `member ${idOf(A).toString(16)} has already been bootstrapped`,
     });
     // The cluster lists this member, but without client URLs: it has never started.
-    const { founders } = await plan(new FakeRemote({ [C]: cluster([]) }), NEW);
-    assert.equal(founders?.length, 3);
+    const { initialMembers } = await plan(new FakeRemote({ [C]: cluster([]) }), NEW);
+    assert.equal(initialMembers?.length, 3);
   });
 });
 
@@ -180,7 +185,7 @@ describe('bootstrap plan: an existing cluster', () => {
   it('URLs match -> the ids that the cluster has given, no founders', async () => {
     const remote = remoteOf(versions('3.6.0'));
     const found = await plan(remote, ...JOIN);
-    assert.deepEqual([found.member, found.cluster, found.founders], [2n, 7n, undefined]);
+    assert.deepEqual([found.member, found.cluster, found.initialMembers], [2n, 7n, undefined]);
     assert.deepEqual(
       found.others.map(({ id }) => id),
       [1n],

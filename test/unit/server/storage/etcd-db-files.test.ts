@@ -25,20 +25,20 @@ describe('former files', () => {
   });
 
   it('an empty database -> there, ends with no entry', () => {
-    const former = find(folderWith('db', OURS));
-    assert.equal(former?.database, `${SNAP}/db`);
-    assert.equal(former.print.index, 0);
-    assert.equal(former.snapshotAt(10), undefined);
+    const etcdDb = find(folderWith('db', OURS));
+    assert.equal(etcdDb?.database, `${SNAP}/db`);
+    assert.equal(etcdDb.fingerprint.index, 0);
+    assert.equal(etcdDb.snapshotAt(10), undefined);
   });
 
   it('removed -> the database last; what came later, and .snap files, stay', () => {
     const files = folderWith('db', IMAGE, 'db.tmp.123', OURS);
-    const former = find(files);
-    assert.equal(former?.snapshotAt(10), `${SNAP}/${IMAGE}`);
+    const etcdDb = find(files);
+    assert.equal(etcdDb?.snapshotAt(10), `${SNAP}/${IMAGE}`);
     const later = '000000000000000b.snap.db';
     files.open(`${SNAP}/${later}`, 'create').close();
     const before = files.calls;
-    former.remove();
+    etcdDb.remove();
     assert.deepEqual(files.list(SNAP), [OURS, later]);
     const removed = files.trace.slice(before).filter((call) => call.startsWith('remove'));
     assert.equal(removed.at(-1), `remove ${SNAP}/db`);
@@ -47,20 +47,20 @@ describe('former files', () => {
 
   it('a snapshot that somebody else has removed meanwhile -> the others go', () => {
     const files = folderWith('db', IMAGE);
-    const former = find(files);
+    const etcdDb = find(files);
     files.remove(`${SNAP}/${IMAGE}`);
-    former?.remove();
+    etcdDb?.remove();
     assert.deepEqual(files.list(SNAP), []);
   });
 
   it('the disk refuses -> logged, and the database is still there; no power -> thrown', () => {
     const files = folderWith('db', IMAGE);
-    const former = find(files);
+    const etcdDb = find(files);
     files.failCall(1, 'FILE_IO');
-    former?.remove();
+    etcdDb?.remove();
     assert.deepEqual(files.list(SNAP), [IMAGE, 'db']);
     assert.equal(logger.lines.at(-1)?.level, 'error');
     files.losePowerAfter(1);
-    assert.throws(() => former?.remove(), PowerLossError);
+    assert.throws(() => etcdDb?.remove(), PowerLossError);
   });
 });

@@ -113,7 +113,7 @@ describe('open storage', () => {
   it('STORAGE-I2: founders that do not hold the member of the log -> refused', async () => {
     const opened = await new Machine().open();
     const log = { pending: 0 } as never;
-    const plan = { member: FOUNDER.id, cluster: 2n, founders: [FOUNDER] };
+    const plan = { member: FOUNDER.id, cluster: 2n, initialMembers: [FOUNDER] };
     await assert.rejects(bootstrap(opened, plan, log), { code: 'SERVER_START_REFUSED' });
   });
 

@@ -13,13 +13,13 @@ function member(id: bigint, isLearner: boolean): ClusterMember {
 }
 
 /** What is logged when `began` are the members of the .snap, and `rows` those of the database. */
-function logged(began: ClusterMember, rows: Readonly<Record<string, string>>) {
+function logged(atSnapshot: ClusterMember, rows: Readonly<Record<string, string>>) {
   const logger = new RecordingLogger();
   const membership = { removed: [], version: '3.5.0', downgradeTarget: undefined };
   const promotions = {
-    began: { ...membership, members: [began] },
+    atSnapshot: { ...membership, members: [atSnapshot] },
     membership: { ...membership, members: [member(10n, false)] },
-    promoted: began.isLearner ? [10n] : [],
+    promoted: atSnapshot.isLearner ? [10n] : [],
   };
   logPromotions(replay, open(streamed({ members: rows })), promotions, logger);
   return logger.lines.map(({ level, message, fields }) => [level, message, fields]);

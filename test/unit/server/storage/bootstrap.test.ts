@@ -26,9 +26,9 @@ const founder = (id: bigint, name: string): ClusterMember => ({
  * to.
  */
 const planned =
-  (founders: readonly ClusterMember[] | undefined): BeginLog =>
+  (initialMembers: readonly ClusterMember[] | undefined): BeginLog =>
   (opened, log) =>
-    bootstrap(opened, { member: opened.member, cluster: opened.cluster, founders }, log);
+    bootstrap(opened, { member: opened.member, cluster: opened.cluster, initialMembers }, log);
 
 const forced: BeginLog = (opened, log) => forceNewCluster(opened, ['http://own:1'], log);
 

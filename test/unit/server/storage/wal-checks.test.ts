@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Entry } from '../../../../src/pb/index.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { checkHistory } from '../../../../src/server/storage/log-checks.ts';
-import { advised } from '../../../../src/server/storage/start-advice.ts';
+import { withRestoreAdvice } from '../../../../src/server/storage/start-advice.ts';
+import { checkHistory } from '../../../../src/server/storage/wal-checks.ts';
 
 describe('log-checks: the last entry of the state in the log', () => {
   const entries = [4, 5, 6].map((index) => Entry.create({ index, term: 2 }));
@@ -32,7 +32,7 @@ describe('log-checks: what to do about our state beside a restored log', () => {
     ["/my d's/member", "mv '/my d'\\''s/member/kv' '/my d'\\''s/member/kv.before'"],
   ] as const) {
     it(command, () => {
-      const found = advised(error, { member, wal: '/w' });
+      const found = withRestoreAdvice(error, { member, wal: '/w' });
       assert.ok(found instanceof ServerError);
       assert.ok(found.message.startsWith('it does not fit. If '), found.message);
       assert.ok(found.message.endsWith(`start again: ${command}`), found.message);
@@ -41,6 +41,6 @@ describe('log-checks: what to do about our state beside a restored log', () => {
 
   it('other errors stay as they are', () => {
     const other = new TypeError('x');
-    assert.equal(advised(other, { member: '/m', wal: '/w' }), other);
+    assert.equal(withRestoreAdvice(other, { member: '/m', wal: '/w' }), other);
   });
 });

@@ -1,18 +1,19 @@
-/** Checks of a log before a member goes on with it: whose it is, and whether the state fits it. */
+/** Startup checks of the WAL: which member it belongs to, and whether the backend matches it. */
 import type { LogIndex } from '../../base/ids.ts';
 import type { BackendMeta } from '../../mvcc/index.ts';
 import { type Entry, WalMetadata, WireError } from '../../pb/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 
-/** The state has entries that the WAL lacks. It is intact, but no member can continue from it. */
+/**
+ * The backend has applied entries that the WAL lacks. It is intact, but no member can start on it.
+ */
 export class StateAheadError extends ServerError {}
 
 /**
- * The member and the cluster that a log belongs to, by the metadata at the head of each segment.
- * Throws SERVER_START_REFUSED when that cannot be decoded. It was written like that, since its
- * checksum is right.
+ * Decodes the member and cluster ID from the metadata record of a WAL segment. Throws
+ * SERVER_START_REFUSED if that fails: the checksum was valid, so the record was written that way.
  */
-export function logIdentity(metadata: Uint8Array): WalMetadata {
+export function walIdentity(metadata: Uint8Array): WalMetadata {
   try {
     return WalMetadata.decode(metadata);
   } catch (error) {
@@ -23,10 +24,10 @@ export function logIdentity(metadata: Uint8Array): WalMetadata {
 }
 
 /**
- * Throws SERVER_START_REFUSED unless the log fits a state that ends with entry `applied`: a state
- * ahead of the log, or a gap between them, means that acknowledged writes are gone.
+ * Throws SERVER_START_REFUSED unless the WAL covers the backend's consistent index, `applied`. A
+ * backend ahead of the WAL, or a gap between them, means that acknowledged writes are lost.
  */
-export function checkTogether(
+export function checkWalCoversBackend(
   applied: LogIndex,
   log: { readonly begins: LogIndex; readonly last: LogIndex },
 ): void {
@@ -35,15 +36,15 @@ export function checkTogether(
     throw new StateAheadError('SERVER_START_REFUSED', text);
   }
   if (applied < log.begins) {
-    throw refused(
+    throw startupError(
       `the WAL starts after entry ${log.begins}, but the backend ends at entry ${applied}`,
     );
   }
 }
 
 /**
- * Throws SERVER_START_REFUSED when the last entry that the state has is another one in the log: the
- * two are of different clusters, or of different lives of one.
+ * Throws SERVER_START_REFUSED if the backend's last entry has a different term in the WAL. The two
+ * then come from different clusters, or from different histories of one.
  */
 export function checkHistory(
   { consistentIndex, term }: Pick<BackendMeta, 'consistentIndex' | 'term'>,
@@ -52,9 +53,11 @@ export function checkHistory(
   const entry = entries.find(({ index }) => index === consistentIndex);
   if (entry === undefined || term === 0 || entry.term === term) return;
   const ofLog = `that entry has term ${entry.term} in the WAL`;
-  throw refused(`the backend ends with entry ${consistentIndex} of term ${term}, but ${ofLog}`);
+  throw startupError(
+    `the backend ends with entry ${consistentIndex} of term ${term}, but ${ofLog}`,
+  );
 }
 
-function refused(message: string): ServerError {
+function startupError(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
 }
