@@ -10,11 +10,8 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
 
-let isLimited = false;
-
 /** `bytes` is for both halves of the young generation together. To be called once. */
 export function limitYoungGeneration(bytes: number): void {
-  isLimited = true;
   let mayGrow = true;
   const check = (): void => {
     // V8 doubles the size, and shrinks it again in an idle process.
@@ -29,11 +26,10 @@ export function limitYoungGeneration(bytes: number): void {
 
 /**
  * Gives threads that start from now on a young generation of `bytes` from the beginning. V8's flags
- * hold for all threads, so theirs could not grow while the main thread's is at its limit. Does
- * nothing without that limit: the library must not change the flags of its host.
+ * hold for all threads, so theirs could not grow while the main thread's is at its limit.
  */
 export function presizeYoungGenerations(bytes: number): void {
-  if (isLimited) setFlagsFromString(`--min-semi-space-size=${Math.ceil(bytes / 2 / MIB)}`);
+  setFlagsFromString(`--min-semi-space-size=${Math.ceil(bytes / 2 / MIB)}`);
 }
 
 function semiSpaceBytes(): number {

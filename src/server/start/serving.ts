@@ -92,13 +92,14 @@ export class Serving implements Reloadable {
   #statusHandler: MemberStatusHandler | undefined;
   #console: WebConsole | undefined;
 
-  /** Throws the system's error when the file of the audit log cannot be opened. */
+  /** Throws the system's error if the audit log cannot be opened; nothing else has been by then. */
   constructor(settings: LiveSettings, parts: ServingParts) {
     const { config } = settings;
     const { member } = parts;
     const { meters } = member;
     const logger = parts.logger.named('rpc');
     const writeAudit = (lines: string): void => this.#audit?.write(lines);
+    this.#audit = openAuditFile(config, logger);
     this.settings = settings;
     this.#config = config;
     this.#parts = parts;
@@ -135,7 +136,7 @@ export class Serving implements Reloadable {
       onHandlerError: this.#onHandlerError,
       fatal: (error) => member.fatal(error),
     });
-    this.use(settings);
+    this.#apply(settings);
     this.#leaderWatch = new LeaderWatch(
       { electionTimeoutMs: electionTimeoutMs(config) },
       { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
@@ -147,13 +148,15 @@ export class Serving implements Reloadable {
   }
 
   use(settings: LiveSettings): void {
+    const previous = this.#audit;
+    this.#audit = openAuditFile(settings.config, this.#parts.logger.named('rpc'));
+    void previous?.close();
+    this.#apply(settings);
+  }
+
+  #apply(settings: LiveSettings): void {
     const { member, logger } = this.#parts;
     const { config, limits } = settings;
-    const former = this.#audit;
-    this.#audit =
-      config.auditLog &&
-      new AuditFile(config.auditLog.path, config.auditLog.rotation, logger.named('rpc'));
-    void former?.close();
     this.settings = settings;
     logger.setLevel(config.logLevel);
     member.quota.bytes = config.quotaBackendBytes;
@@ -357,6 +360,10 @@ export class Serving implements Reloadable {
     this.#parts.logger.error('a request handler failed', { path, error });
     if (error instanceof InvariantError || isCorruption(error)) this.#parts.member.fatal(error);
   };
+}
+
+function openAuditFile({ auditLog }: Config, logger: NamedLogger): AuditFile | undefined {
+  return auditLog && new AuditFile(auditLog.path, auditLog.rotation, logger);
 }
 
 function readsFilesAgain({ autoReload, limitsFile }: Config): boolean {
