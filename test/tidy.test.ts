@@ -86,7 +86,7 @@ const RANKS: readonly (readonly string[])[] = [
   ['src/grpc', 'src/console'],
   ...SERVER_PACKAGES.map((name) => [name]),
   ['src/server'],
-  ['bin'],
+  ['src/library', 'bin'],
 ];
 
 /** Folders of the deterministic core: no clock, randomness, files, network or process. */
@@ -222,6 +222,8 @@ const VAGUE_NAMES = /(^|\/)(utils?|helpers?|common|types|misc)\.ts$/;
 /** Modules that are built before what uses them: no longer to be listed once something does. */
 const AWAITED: readonly string[] = [];
 
+const ENTRY_POINTS = ['src/console/main.tsx', 'src/library/index.ts'];
+
 /** Files that no other file of the product imports, entry points aside. */
 function deadFiles(files: readonly SourceFile[]): string[] {
   const used = new Set(files.flatMap((file) => importsOf(file).map((t) => resolved(file, t))));
@@ -233,9 +235,7 @@ function deadFiles(files: readonly SourceFile[]): string[] {
   for (const worker of workers) used.add(worker);
   return files
     .map((file) => file.path)
-    .filter(
-      (path) => !path.startsWith('bin/') && path !== 'src/console/main.tsx' && !used.has(path),
-    );
+    .filter((path) => !path.startsWith('bin/') && !ENTRY_POINTS.includes(path) && !used.has(path));
 }
 
 /** Invariant ids such as `WAL-I3` that stand on one side only. */

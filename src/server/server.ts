@@ -54,6 +54,11 @@ export class Server {
     return this.#served.member.raft.id;
   }
 
+  /** As far as this member knows; see {@link confirmedLeader}. */
+  get isLeader(): boolean {
+    return this.#served.member.raft.isLeader;
+  }
+
   get access(): BoundPoints & { readonly isAuthEnabled: boolean } {
     const { listeners, member } = this.#served;
     return { ...listeners.bound, isAuthEnabled: member.auth.isEnabled };

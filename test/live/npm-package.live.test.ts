@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
@@ -39,6 +39,51 @@ async function health(url: string): Promise<unknown> {
   return response.json();
 }
 
+/** What users install beside the package. Later versions of Vitest do not run on Node.js 20. */
+const USERS = ['etcd3@1.1.2', 'vitest@3.2.4'];
+const INSTALL = ['install', '--no-audit', '--no-fund', '--prefer-offline'];
+
+const COMMON_JS = `const { startEtcd } = require('etcd-ts');
+const { Etcd3 } = require('etcd3');
+startEtcd().then(async (etcd) => {
+  const client = new Etcd3({ hosts: etcd.endpoints });
+  await client.put('k').value('from CommonJS');
+  console.log(await client.get('k'));
+  client.close();
+  await etcd.stop();
+});`;
+
+const TYPED = `import { type EtcdMember, startCluster, startEtcd } from 'etcd-ts';
+export async function use(): Promise<EtcdMember> {
+  await using _one = await startEtcd({ maxTxnOps: 1, initialClusterState: 'new', cipherSuites: ['a'] });
+  // @ts-expect-error a duration has a unit
+  await startEtcd({ scrubInterval: 5 });
+  // @ts-expect-error each member has its own directory
+  return (await startCluster(3, { dataDir: 'x' })).leader();
+}`;
+
+/** Uses the library that is installed in `folder`: as its guide does, from CommonJS, and with types. */
+async function useLibrary(folder: string): Promise<void> {
+  const guide = readFileSync(join(ROOT, 'docs/library.md'), 'utf8');
+  const files = { 'user.cjs': COMMON_JS, 'typed.mts': TYPED, 'typed.cts': TYPED };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  for (const [, text = '', name = ''] of guide.matchAll(/```[jt]s\n(\/\/ (\S+),[^]*?)```/g))
+    writeFileSync(join(folder, name), text);
+  const node = async (...args: readonly string[]): Promise<string> => {
+    // Without the variable by which Node's test runner recognizes its own child processes.
+    const command = ['-C', folder, '-u', 'NODE_TEST_CONTEXT', process.execPath, ...args];
+    const { code, stdout, stderr } = await run('env', command, { timeoutMs: 120_000 });
+    assert.equal(code, 0, stdout + stderr);
+    return stdout;
+  };
+  assert.equal(await node('user.cjs'), 'from CommonJS\n');
+  assert.match(await node('--test', '--test-reporter=tap', 'failover.test.mjs'), /^# pass 1$/m);
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', '--no-color'];
+  assert.match(await node(...vitest, 'greeting.test.ts'), /Tests +1 passed/);
+  const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
+  await node(compiler, '--noEmit', '--strict', '--module', 'nodenext', 'typed.mts', 'typed.cts');
+}
+
 describe('the npm package', () => {
   const folder = temporaryFolder();
   let packed: Packed;
@@ -60,7 +105,7 @@ describe('the npm package', () => {
 
   it('has what runs and what operators need, and nothing else', () => {
     const known =
-      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.js|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE)$/;
+      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],
@@ -70,8 +115,7 @@ describe('the npm package', () => {
   });
 
   it('installs into an empty folder, and `npx etcd-ts` serves', async () => {
-    const options = ['--no-audit', '--no-fund', '--prefer-offline'];
-    const installed = await npm('install', ...options, join(folder, packed.filename));
+    const installed = await npm(...INSTALL, ...USERS, join(folder, packed.filename));
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
     const version = await npm('exec', '--', 'etcdutl-ts', 'version');
@@ -92,6 +136,18 @@ describe('the npm package', () => {
       await ended;
     }
     assert.ok(readdirSync(folder).includes('default.etcd'));
+  });
+
+  it('provides the library to ES modules, CommonJS, Vitest and TypeScript', () =>
+    useLibrary(folder));
+
+  it('provides the same when it is installed from a git URL', async (t) => {
+    const other = temporaryFolder();
+    t.after(() => rmSync(other, { recursive: true }));
+    const args = ['--prefix', other, ...INSTALL, ...USERS, `git+file://${ROOT}`];
+    const installed = await run('npm', args, { timeoutMs: 600_000 });
+    assert.equal(installed.code, 0, installed.stderr);
+    await useLibrary(other);
   });
 });
 
@@ -116,9 +172,9 @@ describe('scripts that start members', () => {
     // Its ports are always the same: in a network of its own. What is left there ends with it, and shows before.
     const script = `
       ip link set lo up; cd ${folder}
-      ${join(ROOT, 'tools/local-cluster.sh')} & cluster=$!
+      node ${join(ROOT, 'dist/tools/local-cluster.js')} & cluster=$!
       until grep -qs 'ready to serve' b.log; do sleep 0.1; done
-      kill -9 $(pgrep -f '^etcd-ts .* b.etcd')
+      kill -9 $(pgrep -f '^etcd-ts .*=b.etcd')
       wait $cluster; echo "status $?"
       pgrep -a 'node|etcd-ts' || echo 'none left'`;
     const place = ['--net', '--pid', '--mount', '--fork', '--kill-child', '--mount-proc'];

@@ -6,6 +6,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BuildOptions, build } from 'rolldown';
+import { bundleLibrary } from './library.ts';
 
 /** One folder for all: a module finds the program of its thread beside itself. */
 const OUT = 'dist/program';
@@ -24,6 +25,7 @@ export async function bundleProgram(): Promise<void> {
       }),
     ),
   );
+  await bundleLibrary(OUT);
   await Promise.all(['etcd-ts', 'etcdutl-ts'].map(bundleLauncher));
   writeFileSync(join(OUT, 'package.json'), '{ "type": "commonjs" }\n');
 }

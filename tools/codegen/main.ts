@@ -1,11 +1,12 @@
 /**
- * Writes src/pb/generated from proto/, and docs/flags.md from the flag table. With `--check` it
- * writes nothing, and fails when what is there is not what it would write.
+ * Writes src/pb/generated from proto/, and docs/flags.md and the library's options from the flag
+ * table. With `--check` it writes nothing, and fails when what is there is not what it would write.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { emitDescriptors } from './emit-descriptors.ts';
 import { emitIndex, emitModule, moduleName } from './emit-module.ts';
+import { FLAG_OPTIONS, flagOptions } from './flag-options.ts';
 import { FLAGS_PAGE, flagsPage } from './flags-page.ts';
 import { readSchemas } from './schema.ts';
 
@@ -51,17 +52,19 @@ function differences(modules: ReadonlyMap<string, string>): string[] {
 }
 
 const modules = generate();
+const fromFlags = Object.entries({ [FLAGS_PAGE]: flagsPage(), [FLAG_OPTIONS]: flagOptions() });
 if (process.argv.includes('--check')) {
   const different = differences(modules);
   if (different.length > 0) {
     console.error(`not as proto/ says: ${different.join(', ')}; run npm run generate`);
     process.exitCode = 1;
   }
-  if (readFileSync(FLAGS_PAGE, 'utf8') !== flagsPage()) {
-    console.error(`${FLAGS_PAGE} does not match the flag table; run npm run generate`);
+  for (const [path, text] of fromFlags) {
+    if (readFileSync(path, 'utf8') === text) continue;
+    console.error(`${path} does not match the flag table; run npm run generate`);
     process.exitCode = 1;
   }
 } else {
   write(modules);
-  writeFileSync(FLAGS_PAGE, flagsPage());
+  for (const [path, text] of fromFlags) writeFileSync(path, text);
 }

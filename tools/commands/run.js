@@ -19,7 +19,7 @@ export async function run(command) {
     await import(built.href);
     return;
   }
-  const step = existsSync(new URL('../build', import.meta.url))
+  const step = existsSync(new URL('../build.js', import.meta.url))
     ? 'run `npm run build`'
     : 'install it again without --ignore-scripts';
   fail(`${command} is not built yet: ${step}`);

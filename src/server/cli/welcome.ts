@@ -57,7 +57,7 @@ function simplest(points: readonly ListenPoint[]): ListenPoint | undefined {
 }
 
 /** A URL that a client on this machine can connect to, from any working directory. */
-function endpointOf(point: ListenPoint, { advertiseClientUrls }: Config): string {
+export function endpointOf(point: ListenPoint, { advertiseClientUrls }: Config): string {
   const { url, plain } = point;
   if ('path' in url) return `${plain ? 'unix' : 'unixs'}://${resolve(url.path)}`;
   const host = isWildcard(point) ? 'localhost' : url.host;

@@ -25,6 +25,8 @@ import {
 export interface Kind<T> {
   /** The type that `--help` shows. */
   readonly label: 'boolean' | 'number' | 'string';
+  /** The TypeScript type of the library's option, where `label` does not say enough. */
+  readonly optionType?: string;
   /** Whether the flag may stand alone on the command line and then means true. */
   readonly standsAlone: boolean;
   parse(text: string): T;
@@ -155,7 +157,8 @@ export function autoOrCount(max: number): Kind<number | 'auto'> {
     return isCount ? Number(given) : fail(`must be auto, or a number from 0 to ${max}`);
   };
   const fromYaml = (value: unknown) => parse(String(yamlInteger(value) ?? yamlString(value)));
-  return { label: 'string', standsAlone: false, parse, fromYaml, format: String };
+  const optionType = "number | 'auto'";
+  return { label: 'string', optionType, standsAlone: false, parse, fromYaml, format: String };
 }
 
 /** A size in bytes, such as `512MiB`: 0, or at least `minBytes`. */
@@ -166,7 +169,8 @@ export function byteSize(minBytes: number): Kind<number> {
     return fail(`must be at least ${minBytes / 2 ** 20}MiB; a number without a unit means bytes`);
   };
   const fromYaml = (value: unknown) => parse(String(yamlInteger(value) ?? yamlString(value)));
-  return { label: 'string', standsAlone: false, parse, fromYaml, format: String };
+  const optionType = 'number | string';
+  return { label: 'string', optionType, standsAlone: false, parse, fromYaml, format: String };
 }
 
 /** A text that must be one of `valid`. */
@@ -175,6 +179,7 @@ export function choice<const Value extends string>(valid: readonly Value[]): Kin
     valid.find((value) => value === given) ?? fail('invalid value');
   return {
     label: 'string',
+    optionType: valid.map((value) => `'${value}'`).join(' | '),
     standsAlone: false,
     parse,
     fromYaml: (value) => parse(yamlString(value)),

@@ -1,44 +1,34 @@
 /** The consoles of `npm run cluster` and of the Compose files. The live tests start the members. */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { openUrls } from '../../../src/server/console/open-urls.ts';
+import { clusterPlan } from '../../../tools/local-cluster-plan.ts';
 import { load } from '../../support/config-sources.ts';
-import { ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/processes.ts';
 
-/** Runs the script with a `node` that only logs its arguments. */
-async function runScript(...args: readonly string[]) {
-  const folder = temporaryFolder();
-  try {
-    writeFileSync(join(folder, 'node'), '#!/bin/sh\necho "$@" >&2\nsleep 0.1\n', { mode: 0o755 });
-    const line = ['-c', 'cd "$0" && exec "$@"', folder, join(ROOT, 'tools/local-cluster.sh')];
-    const env = { PATH: `${folder}:${process.env['PATH']}` };
-    const { stdout } = await run('sh', [...line, ...args], { env });
-    const consoles = ['a', 'b', 'c'].map(
-      (name) => /-console-urls (\S+)/.exec(readFileSync(join(folder, `${name}.log`), 'utf8'))?.[1],
-    );
-    return { stdout, consoles };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+function planWith(...args: readonly string[]) {
+  const { members, advice } = clusterPlan(args);
+  const consoles = members.map(({ flags }) => /-console-urls=(\S+)/.exec(flags.join(' '))?.[1]);
+  return { members, advice, consoles };
 }
 
 describe('npm run cluster', () => {
-  it('--console -> a console for each member, on loopback ports that differ', async () => {
-    const { stdout, consoles } = await runScript('--console');
+  it('--console -> a console for each member, on loopback ports that differ', () => {
+    const { members, consoles } = planWith('--console');
     assert.deepEqual(
       consoles,
       [2382, 2482, 2582].map((port) => `http://localhost:${port}`),
     );
-    assert.match(stdout, /^member b: .* console http:\/\/localhost:2482,/m);
+    assert.equal(members[1]?.urls, 'http://127.0.0.1:2479, console http://localhost:2482');
   });
 
-  it('without it -> no console, and a line that offers it', async () => {
-    const { stdout, consoles } = await runScript();
+  it('without it -> no console, and a line that offers it', () => {
+    const { advice, consoles } = planWith();
     assert.deepEqual(consoles, [undefined, undefined, undefined]);
-    assert.match(stdout, /npm run cluster -- --console\n/);
+    assert.match(advice, /npm run cluster -- --console$/);
   });
 });
 

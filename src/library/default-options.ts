@@ -1,0 +1,48 @@
+/** The defaults in which the library differs from the command line. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { CloseStack } from '../server/start/close-stack.ts';
+import type { FlagOptions } from './flag-options.ts';
+import { LOOPBACK, releasePort, reservePort } from './free-ports.ts';
+
+/**
+ * Adds free ports and a temporary directory, unless `options` names others. `stack` releases them.
+ * If only one of a listen URL and its advertised URL is given, it serves as both.
+ */
+export async function withDefaults(options: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
+  const freeUrl = async (certFile = '', autoTls = false): Promise<string> => {
+    const port = await reservePort();
+    stack.push(() => releasePort(port));
+    return `${certFile !== '' || autoTls ? 'https' : 'http'}://${LOOPBACK}:${port}`;
+  };
+  const listenClientUrls =
+    options.listenClientUrls ??
+    options.advertiseClientUrls ??
+    (await freeUrl(options.certFile, options.autoTls));
+  const listenPeerUrls =
+    options.listenPeerUrls ??
+    options.initialAdvertisePeerUrls ??
+    (await freeUrl(options.peerCertFile, options.peerAutoTls));
+  return {
+    ...options,
+    ...(options.dataDir === undefined && (await temporaryData(options, stack))),
+    // With any other name than etcd's default, the default initial cluster is this member alone.
+    name: options.name ?? 'etcd-ts',
+    listenClientUrls,
+    listenPeerUrls,
+    advertiseClientUrls: options.advertiseClientUrls ?? listenClientUrls,
+    initialAdvertisePeerUrls: options.initialAdvertisePeerUrls ?? listenPeerUrls,
+  };
+}
+
+/** Data that is removed at the stop need not survive a power loss, nor be left to an etcd. */
+async function temporaryData(options: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
+  const dataDir = await mkdtemp(join(tmpdir(), 'etcd-ts-'));
+  stack.push(() => rm(dataDir, { recursive: true, force: true }));
+  return {
+    dataDir,
+    unsafeNoFsync: options.unsafeNoFsync ?? true,
+    writeDbAtStopTimeout: options.writeDbAtStopTimeout ?? '0s',
+  };
+}

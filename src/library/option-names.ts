@@ -1,0 +1,13 @@
+import { FLAG_NAMES, type FlagName } from '../server/config/flag-table.ts';
+
+/** Flags that concern the process and not the member, or that would make it a proxy. */
+const COMMAND_LINE_ONLY =
+  /^(config-file|version|connection-threads|logger|log-outputs|enable-log-rotation|proxy.*|discovery-fallback)$/;
+
+/** The flag of each option. `npm run generate` writes `flag-options.ts` from this. */
+export const OPTION_FLAGS: ReadonlyMap<string, FlagName> = new Map(
+  FLAG_NAMES.filter((flag) => !COMMAND_LINE_ONLY.test(flag)).map((flag) => [
+    flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+    flag,
+  ]),
+);

@@ -1,0 +1,240 @@
+/** `startEtcd` and `startCluster` from the bundle, in this process and in hosts of their own. */
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import type * as Library from '../../src/library/index.ts';
+import { CLUSTER_SIZE_MAX } from '../../src/library/launch.ts';
+import { ROOT, run, temporaryFolder } from '../support/processes.ts';
+import { until } from '../support/until.ts';
+
+const { startEtcd, startCluster } = createRequire(import.meta.url)('etcd-ts') as typeof Library;
+
+const root = temporaryFolder();
+const temporary = temporaryFolder();
+process.env['TMPDIR'] = temporary;
+after(() => {
+  for (const directory of [root, temporary]) rmSync(directory, { recursive: true });
+});
+
+type Reachable = Pick<Library.Etcd, 'endpoints'>;
+
+async function post({ endpoints }: Reachable, path: string, body: object) {
+  const response = await fetch(`${endpoints[0]}/v3/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(body),
+    headers: { connection: 'close' },
+  });
+  // oxlint-disable-next-line typescript/no-explicit-any -- the assertions check what they read
+  return (await response.json()) as Record<string, any>;
+}
+
+async function put(to: Reachable, value: string): Promise<void> {
+  const response = await post(to, 'kv/put', { key: btoa('k'), value: btoa(value) });
+  assert.ok('header' in response, JSON.stringify(response));
+}
+
+async function get(from: Reachable): Promise<string> {
+  return atob((await post(from, 'kv/range', { key: btoa('k') }))['kvs']?.[0].value ?? '');
+}
+
+/** Runs an ES module with the library in scope. The host has to exit by itself. */
+function runHost(script: string, options: { flags?: string[]; env?: Record<string, string> } = {}) {
+  const library = JSON.stringify(join(ROOT, 'dist/program/library.js'));
+  const text = `const { startEtcd, startCluster } = await import(${library});\n${script}`;
+  const args = [...(options.flags ?? []), '--input-type=module', '--eval', text];
+  return run(process.execPath, args, { env: options.env ?? {}, timeoutMs: 300_000 });
+}
+
+describe('startEtcd', () => {
+  it('LIBRARY-I3 runs members side by side, and removes their temporary directories', async () => {
+    const [a, b] = await Promise.all([startEtcd(), startEtcd()]);
+    await Promise.all([put(a, 'a'), put(b, 'b')]);
+    assert.equal(readdirSync(temporary).length, 2);
+    await a.stop();
+    assert.equal(await get(b), 'b');
+    await assert.rejects(get(a));
+    await Promise.all([b[Symbol.asyncDispose](), b.stop(), a.stop(), a.closed]);
+    assert.deepEqual(readdirSync(temporary), []);
+  });
+
+  it('LIBRARY-I3 keeps a directory that it was given, and does not open it twice', async () => {
+    const dataDir = join(root, 'kept');
+    const first = await startEtcd({ dataDir });
+    await put(first, 'kept');
+    await assert.rejects(startEtcd({ dataDir }), /in use by another process/);
+    await first.stop();
+    assert.ok(existsSync(join(dataDir, 'member/snap/db')));
+    const second = await startEtcd({ dataDir });
+    assert.equal(await get(second), 'kept');
+    await second.stop();
+  });
+
+  it('passes options on as flags, and the log to `log`', async () => {
+    const lines: string[] = [];
+    const etcd = await startEtcd({
+      maxRequestBytes: 1000,
+      listenClientUrls: ['http://127.0.0.1:0'],
+      dataDir: undefined,
+      log: (line) => lines.push(line),
+    });
+    await put(etcd, 'short');
+    await assert.rejects(put(etcd, 'x'.repeat(2000)), /request is too large/);
+    await etcd.stop();
+    assert.ok(lines.some((line) => JSON.parse(line).msg === 'ready to serve client requests'));
+  });
+
+  it('rejects invalid options as the command line does, and leaves no directory', async () => {
+    const cases: readonly [object, RegExp][] = [
+      [{ electionTimeout: 200 }, /--election-timeout\[200ms\] should be at least as 5 times/],
+      [
+        { compactionSleepInterval: 5 },
+        /invalid value "5" for flag -compaction-sleep-interval.*with a unit/,
+      ],
+      [{ 'data-dir': 'x' }, /unknown option data-dir \(did you mean dataDir\?\)/],
+      [{ configFile: 'x' }, /unknown option configFile/],
+      [{ walDir: null }, /option walDir must be a string/],
+    ];
+    for (const [options, error] of cases) await assert.rejects(startEtcd(options), error);
+    assert.deepEqual(readdirSync(temporary), []);
+  });
+
+  it('rejects `closed` and `stop` after a fatal error, and releases the directory', async () => {
+    const dataDir = join(root, 'failing');
+    const etcd = await startEtcd({ dataDir, snapshotCount: 20 });
+    // The next raft snapshot cannot be saved.
+    rmSync(join(dataDir, 'member/snap'), { recursive: true });
+    writeFileSync(join(dataDir, 'member/snap'), '');
+    await until('the member fails', () =>
+      put(etcd, 'x').then(
+        () => false,
+        () => true,
+      ),
+    );
+    await assert.rejects(etcd.closed, /member\/snap/);
+    await assert.rejects(etcd.stop(), /member\/snap/);
+    assert.ok(statSync(join(dataDir, 'member/snap')).isFile());
+    rmSync(join(dataDir, 'member/snap'));
+    const again = await startEtcd({ dataDir });
+    assert.equal(await get(again), 'x');
+    await again.stop();
+  });
+});
+
+describe('startCluster', () => {
+  it('names the leader, and restarts members on their ports and data', async (t) => {
+    const cluster = await startCluster(3);
+    t.after(() => cluster.stop());
+    const endpoints = [...cluster.endpoints];
+    const first = await cluster.leader();
+    const status = await post(first, 'maintenance/status', {});
+    assert.equal(status['leader'], status['header'].member_id);
+    await first.stop();
+    const second = await cluster.leader();
+    assert.notEqual(second, first);
+    await put(second, 'while one was down');
+
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    await assert.rejects(cluster.leader(), /no running member is the leader/);
+    await Promise.all(cluster.members.map((member) => member.start()));
+    assert.equal(await get(first), 'while one was down');
+    assert.deepEqual(
+      cluster.members.flatMap((member) => member.endpoints),
+      endpoints,
+    );
+  });
+
+  it('has no leader without a quorum, and a stop ends a start that waits for one', async () => {
+    const cluster = await startCluster(3);
+    const leader = await cluster.leader();
+    for (const member of cluster.members) if (member !== leader) await member.stop();
+    await assert.rejects(cluster.leader());
+    await leader.stop();
+    const waiting = assert.rejects(leader.start(), /was stopped while it was starting/);
+    await until('the member listens', () =>
+      fetch(leader.endpoints[0] ?? '', { signal: AbortSignal.timeout(200) }).catch(
+        (error: Error) => error.name === 'TimeoutError',
+      ),
+    );
+    await cluster.stop();
+    await waiting;
+    await assert.rejects(leader.start(), /its cluster has been stopped/);
+    assert.deepEqual(readdirSync(temporary), []);
+  });
+
+  it('keeps running when a member is removed', async (t) => {
+    const cluster = await startCluster(3, { strictReconfigCheck: false });
+    t.after(() => cluster.stop());
+    const leader = await cluster.leader();
+    const removed = cluster.members.find((member) => member !== leader) ?? assert.fail();
+    const { header } = await post(removed, 'maintenance/status', {});
+    await post(leader, 'cluster/member/remove', { ID: header.member_id });
+    await until('the member stops', () =>
+      get(removed).then(
+        () => false,
+        () => true,
+      ),
+    );
+    await put(await cluster.leader(), 'still served');
+  });
+
+  it('rejects a size or an option that makes no cluster', async () => {
+    for (const size of [0, 1.5, CLUSTER_SIZE_MAX + 1])
+      await assert.rejects(startCluster(size), /size of a cluster/);
+    await assert.rejects(startCluster(3, { dataDir: root } as object), /dataDir cannot be set/);
+  });
+});
+
+describe('the host program', () => {
+  it('LIBRARY-I1 sees no change of its process, and exits by itself', async () => {
+    const script = `
+      const { cachedDataVersionTag: v8Flags } = await import('node:v8');
+      const listeners = () => process.eventNames().map((name) => [name, process.listenerCount(name)]);
+      const state = () => JSON.stringify([process.title, process.env, listeners(), v8Flags()]);
+      const before = state();
+      const etcd = await startEtcd();
+      const cluster = await startCluster(3);
+      const during = state();
+      const response = await fetch(etcd.endpoints[0] + '/v3/cluster/member/list', { method: 'POST', body: '{}' });
+      const { members } = await response.json();
+      await Promise.all([etcd.stop(), cluster.stop()]);
+      console.log(members[0].name, during === before || during + before);`;
+    const env = { ETCD_NAME: 'from-the-environment', ETCD_HEARTBEAT_INTERVAL: 'invalid' };
+    assert.deepEqual(await runHost(script, { env }), {
+      code: 0,
+      stdout: 'etcd-ts true\n',
+      stderr: '',
+    });
+  });
+
+  it('LIBRARY-I2 leaks no descriptors, threads or memory in 200 starts', async () => {
+    const support = JSON.stringify(join(ROOT, 'dist/test/support/process-resources.js'));
+    const script = `
+      const { assertReleased, processResources } = await import(${support});
+      const { setTimeout: sleep } = await import('node:timers/promises');
+      const { get } = await import('node:http');
+      const cycle = async (times) => {
+        for (let done = 0; done < times; done++) {
+          const etcd = await startEtcd();
+          await new Promise((end) => get(etcd.endpoints[0] + '/metrics', { agent: false }, (response) => response.resume().on('end', end)));
+          await etcd.stop();
+        }
+        // Timers that do not keep the process alive still hold their member until they are due.
+        await sleep(2000);
+        gc();
+        await sleep(100);
+        gc();
+        const { heapUsed, external } = process.memoryUsage();
+        return heapUsed + external;
+      };
+      const bytes = await cycle(40);
+      const resources = processResources();
+      console.log(((await cycle(160)) - bytes) / 160);
+      await assertReleased(resources);`;
+    const { code, stdout, stderr } = await runHost(script, { flags: ['--expose-gc'] });
+    assert.equal(code, 0, stderr);
+    // A member that stays reachable takes more than a megabyte. Compiled code still grows a little.
+    assert.ok(Number.parseFloat(stdout) < 20_000, `${stdout} bytes for each start`);
+  });
+});
