@@ -1,4 +1,4 @@
-/** The contract of the backend port; run on the fake and on LevelDB. */
+/** The contract of the `Backend` interface, run against the fake and against LevelDB. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { LevelBackend } from '../../src/server/backend/level-backend.ts';
 import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../sim/memory-backend.ts';
 
-/** Opens the same place each time it is called. */
+/** Opens the same backend each time it is called. */
 type Open = () => Promise<Backend>;
 
 const b = utf8Bytes;
@@ -35,7 +35,7 @@ async function write(backend: Backend, rows: Record<string, string | undefined>)
   await batch.commit();
 }
 
-/** Bytes in which no compression finds anything. */
+/** Incompressible bytes. */
 function incompressible(length: number): Uint8Array {
   let state = 1;
   return Uint8Array.from({ length }, () => {
@@ -77,7 +77,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.equal(backend.getSync(Bucket.key, b('a')), undefined);
     });
 
-    test('answers: plain Uint8Arrays that the caller owns', async (t) => {
+    test('results: plain Uint8Arrays that the caller owns', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1' });
       const value = backend.getSync(Bucket.key, b('a'));
@@ -166,7 +166,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       await assert.rejects(batch.commit(), hasCode('BACKEND_CLOSED'));
     });
 
-    test('getMany: answers in the order of the keys, absent ones as undefined', async (t) => {
+    test('getMany: returns values in the order of the keys, and undefined for missing ones', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2' });
       const values = await backend.getMany(Bucket.key, [b('b'), b('x'), b('a'), b('b')]);
@@ -187,7 +187,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await scanned({ from: b('d'), to: b('b') }), []);
     });
 
-    test('scan: large rows may come in several answers, and all come', async (t) => {
+    test('scan: large rows may take several calls, and all are returned', async (t) => {
       const { backend } = await opened(t);
       const batch = backend.batch();
       const value = new Uint8Array(1_500_000).fill(1);
@@ -223,7 +223,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       }
     });
 
-    test('scan: what is committed after it began does not show', async (t) => {
+    test('scan: does not see later commits', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2' });
       const cursor = backend.scan({ bucket: Bucket.key });
@@ -231,7 +231,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await drain(cursor), ['a=1', 'b=2']);
     });
 
-    test('scan: closed early -> further calls end with BACKEND_CLOSED', async (t) => {
+    test('scan: closed early -> further calls fail with BACKEND_CLOSED', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2' });
       const cursor = backend.scan({ bucket: Bucket.key });
@@ -270,7 +270,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.ok((await backend.sizeBytes()) >= before + 100_000);
     });
 
-    test('compact: the rows stay, the space of removed ones in the span is given back', async (t) => {
+    test('compact: keeps the rows, and reclaims the space of removed ones in the span', async (t) => {
       const { backend } = await opened(t);
       const value = incompressible(50_000);
       const batch = backend.batch();
@@ -292,7 +292,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await drain(backend.scan({ bucket: Bucket.meta })), ['m=1']);
     });
 
-    test('compact: reads and writes go on meanwhile', async (t) => {
+    test('compact: reads and writes continue meanwhile', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2' });
       const view = backend.view();
@@ -305,7 +305,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       await view.close();
     });
 
-    test('close: operations afterwards end with BACKEND_CLOSED, a second close is fine', async (t) => {
+    test('close: later operations fail with BACKEND_CLOSED, and a second close succeeds', async (t) => {
       const { backend } = await opened(t);
       const view = backend.view();
       const batch = backend.batch();
@@ -324,7 +324,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       await backend.close();
     });
 
-    test('open: committed batches are there again, others are not', async (t) => {
+    test('open: only committed batches survive a reopen', async (t) => {
       const { backend, open } = await opened(t);
       await write(backend, { a: '1' });
       const batch = backend.batch();
@@ -347,7 +347,7 @@ backendContract('memory', async () => {
   return () => MemoryBackend.open(disk);
 });
 
-/** The backend as members have it, and the one below it, without packed rows. */
+/** The backend that members use, and the underlying one without packed rows. */
 const ON_DISK = { LevelDB: LevelBackend.open, 'packed rows': PackedBackend.open };
 
 for (const [name, openIn] of Object.entries(ON_DISK)) {

@@ -1,6 +1,6 @@
 /**
- * A member that loses power, or whose disk fails, at any call of taking over a real etcd's data
- * directory: the next start finds etcd's files, whole, or the state made of them, and loses nothing.
+ * Injects a power loss or a disk failure at every call of an in-place migration. The next start
+ * must find either etcd's files, intact, or the imported backend, and lose nothing.
  */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
@@ -22,9 +22,9 @@ import {
 import { written } from '../support/server/requests.ts';
 
 const SEED = 5;
-const BETWEEN_LIVES_MS = 3_600_000;
+const RESTART_GAP_MS = 3_600_000;
 
-/** Starts, writes once, and goes on until nothing of etcd's is left; the revision of the write. */
+/** Starts, writes once, and runs until etcd's files are removed. Returns the write's revision. */
 async function life(disks: SimDisks): Promise<SimMember> {
   const sim = new SimMember(SEED, {}, disks);
   await sim.start();
@@ -33,15 +33,24 @@ async function life(disks: SimDisks): Promise<SimMember> {
   return sim;
 }
 
-/** Whether a write was answered in the life that `disks` have behind them, as they are now. */
-async function assertWhole(disks: SimDisks, left: EtcdLeft, answered: boolean): Promise<void> {
+/**
+ * Restarts on `disks`, and checks that no data is lost, including the write if it was acknowledged.
+ */
+async function assertNothingLost(
+  disks: SimDisks,
+  left: EtcdLeft,
+  acknowledged: boolean,
+): Promise<void> {
   const sim = new SimMember(SEED + 1, {}, disks);
-  // Request ids are made from the time: no two lives may have the same ones.
-  sim.scheduler.skip(BETWEEN_LIVES_MS);
+  // Request IDs are derived from the time, and must not repeat after a restart.
+  sim.scheduler.skip(RESTART_GAP_MS);
   await sim.start();
   const { currentRevision } = sim.member.store;
   const hasWrite = currentRevision === left.revision + 1;
-  assert.ok(hasWrite || (!answered && currentRevision === left.revision), String(currentRevision));
+  assert.ok(
+    hasWrite || (!acknowledged && currentRevision === left.revision),
+    String(currentRevision),
+  );
   if (!hasWrite) assert.equal(await hashKv(sim), left.hash);
   await sim.until(() => disks.files.stat(DATABASE) === undefined);
   assert.deepEqual(sim.fatals, []);
@@ -52,19 +61,19 @@ async function assertWhole(disks: SimDisks, left: EtcdLeft, answered: boolean): 
   assert.equal(disks.files.list(KV).length, 2, 'one state and its pointer');
 }
 
-describe('crash: a data directory of etcd is taken over', () => {
+describe('crash: in-place migration of an etcd data directory', () => {
   let left: EtcdLeft;
   let calls: readonly string[];
 
   before(async () => {
     left = await etcdLeft({ database: asOf34 });
-    // Of an installation that ended before it could remove it.
+    // Left over from a snapshot install that was interrupted.
     writeFile(left.disks, `${SNAP}/0000000000000003.snap.db`, new Uint8Array(9));
     const probe = left.disks.afterProcessDeath();
     const sim = await life(probe);
     calls = [...probe.files.trace];
     await sim.stop();
-    await assertWhole(probe, left, true);
+    await assertNothingLost(probe, left, true);
   });
 
   it('STORAGE-I14: power loss at any call -> the next start repeats or resumes the takeover', async (t) => {
@@ -73,48 +82,48 @@ describe('crash: a data directory of etcd is taken over', () => {
       for (const seed of [count, count + 1_000_000]) {
         const disks = left.disks.afterProcessDeath();
         disks.files.losePowerAfter(count);
-        let answered = false;
+        let acknowledged = false;
         const sim = new SimMember(SEED, {}, disks);
         await assert.rejects(async () => {
           await sim.start();
           await written(sim, 'acknowledged', 'v');
-          answered = true;
+          acknowledged = true;
           await sim.until(() => sim.fatals.length > 0);
           throw sim.fatals[0];
         }, PowerLossError);
         const after = disks.afterPowerLoss(new SeededRandom(seed));
         const hasOld = after.files.stat(DATABASE) !== undefined;
         found.add(`${hasOld} ${after.files.list('/data/member').join()}`);
-        await assertWhole(after, left, answered);
+        await assertNothingLost(after, left, acknowledged);
       }
     }
     t.diagnostic(`${calls.length} calls: ${calls.length * 2} losses`);
     assert.ok(found.size >= 3, [...found].join('\n'));
   });
 
-  it('STORAGE-I14: any call fails -> the start or the member ends, or it goes on; nothing is lost', async (t) => {
+  it('STORAGE-I14: any call fails -> the start fails, or the member exits or continues; nothing is lost', async (t) => {
     let ends = 0;
     for (let nth = 1; nth <= calls.length; nth++) {
       const disks = left.disks.afterProcessDeath();
       disks.files.failCall(nth, 'FILE_IO');
       const sim = new SimMember(SEED, {}, disks);
-      let answered = false;
+      let acknowledged = false;
       try {
         await sim.start();
         await written(sim, 'acknowledged', 'v');
-        answered = true;
+        acknowledged = true;
         await sim.pass(1000);
       } catch {
         ends++;
       }
-      // After a failed sync the machine is not to be trusted with what was not synced.
-      await assertWhole(disks.afterPowerLoss(new SeededRandom(nth)), left, answered);
+      // After a failed sync, unsynced data must be assumed lost.
+      await assertNothingLost(disks.afterPowerLoss(new SeededRandom(nth)), left, acknowledged);
     }
     t.diagnostic(`${calls.length} calls, ${ends} of which end the start`);
     assert.ok(ends > 10, String(ends));
   });
 
-  it('STORAGE-I14: any reading call fails -> refused; the next start works', async () => {
+  it('STORAGE-I14: any read fails -> the start fails, and the next one succeeds', async () => {
     const probe = left.disks.afterProcessDeath();
     const opened = await new SimMember(SEED, {}, probe).open();
     await opened.backend.close();
@@ -129,7 +138,7 @@ describe('crash: a data directory of etcd is taken over', () => {
     }
   });
 
-  it('its database is damaged -> refused, and all of it is as it was', async () => {
+  it("etcd's database is corrupt -> rejected, and no file is changed", async () => {
     const disks = left.disks.afterProcessDeath();
     disks.files.open(DATABASE, 'write').truncate(4096 * 3);
     const before = disks.files.readFile(DATABASE);

@@ -1,6 +1,6 @@
 /**
- * HashKV against a list of all rows ever written: whatever is written, flushed, compacted or
- * lost in a crash while a hash is taken slice by slice, it is that of the revision (MVCC-I8).
+ * Compares HashKV with a reference model of all rows ever written. A hash computed in slices equals
+ * that of its revision, despite concurrent writes, flushes, compactions and crashes (MVCC-I8).
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
@@ -44,16 +44,22 @@ const bytesOf = ({ main, sub, key: name, kv }: ModelChange): Uint8Array =>
     KeyValue.encode(kv ?? KeyValue.create({ key: fromLatin1(name) })),
   ]);
 
-/** etcd's rule on the rows that a settled compaction at `floor` leaves, with the keep set as a set. */
-function expectedHash(changes: readonly ModelChange[], floor: number, revision: number): number {
+/**
+ * etcd's algorithm, with an explicit keep set, on the rows left by a compaction at `compactRev`.
+ */
+function expectedHash(
+  changes: readonly ModelChange[],
+  compactRev: number,
+  revision: number,
+): number {
   const newestAt = (bound: number): Map<string, ModelChange> =>
     new Map(changes.filter(({ main }) => main <= bound).map((row) => [row.key, row]));
-  const left = new Set(newestAt(floor).values());
+  const left = new Set(newestAt(compactRev).values());
   const kept = new Set([...newestAt(revision).values()].filter(({ kv }) => kv !== undefined));
   const counted = changes.filter((row) => {
     const isTombstone = row.kv === undefined;
     if (row.main > revision) return false;
-    if (row.main > floor) return true;
+    if (row.main > compactRev) return true;
     if (isTombstone || !left.has(row)) return false;
     return kept.size === 0 || kept.has(row);
   });
@@ -63,7 +69,7 @@ function expectedHash(changes: readonly ModelChange[], floor: number, revision: 
 class Run {
   readonly #harness: StoreHarness;
   readonly #model = new StoreModel();
-  #answers: Promise<void>[] = [];
+  #results: Promise<void>[] = [];
   readonly seen: Map<string, number>;
 
   constructor(harness: StoreHarness, seen: Map<string, number>) {
@@ -93,7 +99,7 @@ class Run {
   #hash(revision: number): void {
     const { store } = this.#harness;
     const { changes } = this.#model;
-    this.#answers.push(
+    this.#results.push(
       store.hashKv(revision).then((outcome) => this.#check(outcome, changes, revision)),
     );
   }
@@ -101,17 +107,17 @@ class Run {
   #check(outcome: OrMvccError<StoreHash>, changes: readonly ModelChange[], asked: number): void {
     if (outcome instanceof MvccError) {
       assert.equal(outcome.code, 'MVCC_COMPACTED');
-      this.#saw('refused');
+      this.#saw('rejected');
       return;
     }
     if (asked > 0) assert.equal(outcome.revision, asked);
-    const { compactRevision: floor, revision } = outcome;
+    const { compactRevision: compactRev, revision } = outcome;
     const isLive = this.#model.stateAt(revision).length > 0;
-    // While rows are being removed below the floor, those that are still there count if none is
-    // kept: as in etcd, members may differ then.
-    if (!isLive && floor > 0) return this.#saw('nothing kept');
-    assert.equal(outcome.hash, expectedHash(changes, floor, revision));
-    this.#saw(floor > 0 ? 'above a floor' : 'without a floor');
+    // If no row is kept, the hash includes the rows that a running compaction has not deleted yet.
+    // As in etcd, members may then differ.
+    if (!isLive && compactRev > 0) return this.#saw('nothing kept');
+    assert.equal(outcome.hash, expectedHash(changes, compactRev, revision));
+    this.#saw(compactRev > 0 ? 'after a compaction' : 'before any compaction');
   }
 
   #saw(path: string): void {
@@ -124,7 +130,7 @@ class Run {
     if (event === 'step') await turns.step();
     if (event === 'settle') await this.#settle();
     if (event === 'restart') {
-      this.#answers = [];
+      this.#results = [];
       await this.#harness.restart();
       this.#harness.now.turns.hold();
     }
@@ -133,8 +139,8 @@ class Run {
   async #settle(): Promise<void> {
     const { turns, store } = this.#harness.now;
     turns.release();
-    await Promise.all(this.#answers);
-    this.#answers = [];
+    await Promise.all(this.#results);
+    this.#results = [];
     await store.compactionsSettled();
     store.checkInvariants();
     turns.hold();
@@ -153,7 +159,7 @@ class Run {
     await this.#harness.close();
   }
 
-  /** Checks that the size that the store tells is that of its rows on disk, flushed or not. */
+  /** Checks that the size that the store reports equals that of its rows, flushed or not. */
   #checkBytes(): void {
     const { compactRev, changes } = this.#model;
     const newest = new Map<string, ModelChange>();
@@ -169,7 +175,7 @@ class Run {
   }
 }
 
-it('HashKV: random writes, compactions and crashes around it -> the model agrees (MVCC-I8)', async () => {
+it('HashKV matches the model under random writes, compactions and crashes (MVCC-I8)', async () => {
   const seen = new Map<string, number>();
   await fc.assert(
     fc.asyncProperty(
@@ -187,9 +193,9 @@ it('HashKV: random writes, compactions and crashes around it -> the model agrees
     { seed: SEED, numRuns: 150 },
   );
   assert.deepEqual([...seen.keys()].sort(), [
-    'above a floor',
+    'after a compaction',
     'nothing kept',
-    'refused',
-    'without a floor',
+    'rejected',
+    'before any compaction',
   ]);
 });

@@ -13,13 +13,13 @@ const orders: Record<string, (i: number) => number> = {
   ascending: (i) => i,
   descending: (i) => KEYS - i,
   scattered: (i) => (Math.imul(i, 0x9e37_79b1) >>> 0) % 1_000_003,
-  // Two runs that meet in the middle: splits at the end of nodes that are not the last.
+  // Two sequences that meet in the middle, so that nodes other than the last split at their end.
   inward: (i) => (i % 2 === 0 ? i : 2 * KEYS - i),
 };
 
-function compactAll(index: KeyIndex, floor: number, keysMax: number): void {
+function compactAll(index: KeyIndex, compactRev: number, keysMax: number): void {
   let from: Uint8Array | undefined = EMPTY_BYTES;
-  while (from !== undefined) from = index.compact(floor, { from, keysMax }, SILENT);
+  while (from !== undefined) from = index.compact(compactRev, { from, keysMax }, SILENT);
 }
 
 /** Checks that exactly `names`, ascending, are live, by count, by rank and by limit. */
@@ -41,7 +41,7 @@ function checkLive(index: KeyIndex, names: readonly string[]): void {
 
 describe('key index: trees of several levels', () => {
   for (const [order, numberOf] of Object.entries(orders)) {
-    it(`IDX-I1, IDX-I2, IDX-I3 ${order} puts, then deletes of shares of the keys`, () => {
+    it(`IDX-I1, IDX-I2, IDX-I3 ${order} puts, then partial deletes -> the tree stays valid`, () => {
       const share = fc.record({
         modulus: fc.integer({ min: 2, max: 9 }),
         runs: fc.boolean(),
@@ -58,7 +58,8 @@ describe('key index: trees of several levels', () => {
           names.sort();
           checkLive(index, names);
           for (const { modulus, runs, keysMax } of shares) {
-            // Every n-th key thins all nodes out; runs of keys empty whole nodes.
+            // Deleting every n-th key thins all nodes; deleting consecutive keys empties whole
+            // nodes.
             const stays = (at: number): boolean =>
               (runs ? Math.floor(at / 1500) : at) % modulus === 0;
             for (const name of names.filter((_, at) => !stays(at))) {
@@ -82,7 +83,7 @@ describe('key index: trees of several levels', () => {
     });
   }
 
-  it('IDX-I2 deletes in key order, with puts and removals beside -> each finds its key', () => {
+  it('IDX-I2 deletes in key order, interleaved with puts and removals -> each finds its key', () => {
     const index = new KeyIndex({ slabBytes: 4096 });
     const nameOf = (i: number): string => String(i).padStart(6, '0');
     let main = 1;
@@ -90,7 +91,7 @@ describe('key index: trees of several levels', () => {
     const added: string[] = [];
     for (let i = 0; i < KEYS; i++) {
       index.tombstone(index.find(fromLatin1(nameOf(i))), ++main, 0);
-      // Many in one place, so that nodes of all levels split there.
+      // Many adjacent keys, so that nodes split on all levels.
       const count = i % 1000 < 5 ? 300 : Number(i % 7 === 0);
       for (let n = 0; n < count; n++) {
         added.push(`${nameOf(i)}.${nameOf(n)}`);
@@ -101,7 +102,7 @@ describe('key index: trees of several levels', () => {
     checkLive(index, added);
   });
 
-  it('IDX-I4 new keys of new lengths come as old ones go -> memory does not grow', () => {
+  it('IDX-I4 old keys are replaced by keys of other lengths -> memory does not grow', () => {
     const index = new KeyIndex({ slabBytes: 4096 });
     let main = 1;
     const used: number[] = [];
@@ -111,7 +112,7 @@ describe('key index: trees of several levels', () => {
         index.put(fromLatin1(`${round}/${i}/`.padEnd(length, 'x')), ++main, 0);
       }
       const live = index.liveSlots({ start: EMPTY_BYTES, end: undefined }, 0);
-      // One key in a hundred stays, so that hardly a slab becomes quite empty.
+      // One key in a hundred stays, so that few slabs become completely empty.
       for (const [at, slot] of live.entries()) if (at % 100 !== 0) index.tombstone(slot, ++main, 0);
       compactAll(index, main + 1, 300);
       index.checkInvariants();

@@ -75,7 +75,7 @@ describe('key index: loading', () => {
     });
   }
 
-  it('IDX-I7 more keys than one step takes', () => {
+  it('IDX-I7 more keys than fit in one step', () => {
     const keyOf = (i: number): string => `/registry/pods/${Math.imul(i, 0x9e37_79b1) >>> 0}`;
     assert.ok(compareLoad(changesOf(2 * STEP_KEYS + 100, keyOf)) > 3);
   });

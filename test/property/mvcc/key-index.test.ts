@@ -15,7 +15,7 @@ class Pair {
   readonly index = new KeyIndex({ slabBytes: SLAB_BYTES });
   readonly model = new IndexModel();
   main = 1;
-  floor = 0;
+  compactRev = 0;
 
   put(keys: readonly Uint8Array[]): void {
     this.main++;
@@ -36,10 +36,10 @@ class Pair {
     }
   }
 
-  /** Compacts in slices, with puts of `between` after each. */
-  compact(floor: number, keysMax: number, between: readonly Uint8Array[]): void {
-    const expected = this.model.compact(floor);
-    this.floor = floor;
+  /** Compacts in slices, and puts the keys `between` after each slice. */
+  compact(compactRev: number, keysMax: number, between: readonly Uint8Array[]): void {
+    const expected = this.model.compact(compactRev);
+    this.compactRev = compactRev;
     const removedRevisions: string[] = [];
     let from: Uint8Array | undefined = EMPTY_BYTES;
     let left = [...between];
@@ -47,7 +47,7 @@ class Pair {
       const before: number = removedRevisions.length;
       let freed = 0;
       from = this.index.compact(
-        floor,
+        compactRev,
         { from, keysMax },
         {
           removed: (revision) => removedRevisions.push(revisionText(revision)),
@@ -67,7 +67,7 @@ class Pair {
     assert.equal(this.index.heldRevisions, this.model.revisions);
   }
 
-  /** Compares everything the index tells about the span. */
+  /** Compares all index queries on the span with the model. */
   check(span: KeySpan, limit: number): void {
     const live = this.model.live(span).map(latin1);
     assert.equal(this.index.countLive(span), live.length);
@@ -94,13 +94,13 @@ class Pair {
     for (const key of this.model.held(ALL)) this.#checkColumns(key);
   }
 
-  /** Compares values at the floor and above, for some keys from `from` on. */
+  /** Compares values at and above the compact revision, for some keys from `from` on. */
   checkHistory(from: Uint8Array): void {
     const hot = [fromLatin1('hot'), fromLatin1('k/01200')];
     const some = this.model.held({ start: from, end: undefined }).slice(0, 20);
     for (const key of [...hot, ...some]) {
       const slot = this.index.find(key);
-      for (let revision = Math.max(this.floor, 1); revision <= this.main; revision++) {
+      for (let revision = Math.max(this.compactRev, 1); revision <= this.main; revision++) {
         const pair = slot === NO_SLOT ? undefined : this.index.at(slot, revision);
         assert.deepEqual(pair, this.model.at(key, revision));
       }
@@ -153,7 +153,7 @@ const burst = fc
     ),
   );
 
-/** One key put and deleted again and again, so that floors fall on its tombstones. */
+/** One key is put and deleted repeatedly, so that compact revisions fall on its tombstones. */
 const churn = fc
   .record({
     key: fc.constantFrom('hot', 'k/01200'),
@@ -185,8 +185,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc
       .record({ back: fc.nat(30), keysMax: fc.integer({ min: 1, max: 100 }), between: burst })
       .map(({ back, keysMax, between }) => (pair: Pair) => {
-        const floor = pair.main - back;
-        if (floor > pair.floor) pair.compact(floor, keysMax, between.slice(0, 10));
+        const compactRev = pair.main - back;
+        if (compactRev > pair.compactRev) pair.compact(compactRev, keysMax, between.slice(0, 10));
       }),
   },
   {
@@ -206,7 +206,7 @@ function puts(keys: readonly Uint8Array[]): Step {
 }
 
 describe('key index against a map of arrays', () => {
-  it('IDX-I1 to IDX-I6: any puts, deletes, compactions in slices, ranges -> same answers', () => {
+  it('IDX-I1 to IDX-I6: random puts, deletes, sliced compactions and ranges -> same results as the model', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), (steps) => {
         const pair = new Pair();

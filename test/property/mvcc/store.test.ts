@@ -179,7 +179,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   },
 );
 
-/** The outcome as a client gets it: answers of ranges hold their rows in another form. */
+/** The outcome as a client receives it, with range responses converted to plain messages. */
 function asSent(outcome: unknown): unknown {
   if (outcome instanceof EncodedRangeResponse)
     return RangeResponse.decode(joinUnspooled(outcome.encode()));
@@ -193,7 +193,7 @@ function asSent(outcome: unknown): unknown {
 class Run {
   readonly #harness: StoreHarness;
   readonly #model = new StoreModel();
-  /** Reads that are not answered yet, each with a check of its answer. */
+  /** Reads in flight, each with a check of its response. */
   #reads: Promise<void>[] = [];
   /** The paths that the run has taken, to show that the property exercises them. */
   readonly seen: Set<string>;
@@ -239,11 +239,11 @@ class Run {
     assert.deepEqual(outcome instanceof MvccError ? outcome.code : asSent(outcome), expected);
   }
 
-  /** Checks an answer against what the model says now, whenever it comes. */
-  #read(answer: unknown, expected: unknown): void {
-    if (!(answer instanceof Promise)) return this.#compare(answer, expected);
+  /** Checks the response, whenever it arrives, against the model's current result. */
+  #read(result: unknown, expected: unknown): void {
+    if (!(result instanceof Promise)) return this.#compare(result, expected);
     this.seen.add('read from disk');
-    this.#reads.push(answer.then((outcome) => this.#compare(outcome, expected)));
+    this.#reads.push(result.then((outcome) => this.#compare(outcome, expected)));
   }
 
   #readTxn(request: TxnRequest): void {
@@ -255,9 +255,9 @@ class Run {
   async #changes(back: number, bytesMax: number): Promise<void> {
     const { current, compactRev, changes } = this.#model;
     const from = Math.max(2, compactRev + 1, current - back);
-    const answer = this.#harness.store.changes(from, current, bytesMax);
-    if (answer instanceof Promise) this.seen.add('changes from disk');
-    const rows = (await answer).map((row) => ({ ...row, kv: KeyValue.decode(row.kv) }));
+    const result = this.#harness.store.changes(from, current, bytesMax);
+    if (result instanceof Promise) this.seen.add('changes from disk');
+    const rows = (await result).map((row) => ({ ...row, kv: KeyValue.decode(row.kv) }));
     const expected: typeof rows = [];
     let bytes = 0;
     for (const { main, sub, kv: value, key } of changes) {
@@ -275,14 +275,14 @@ class Run {
     const lookups = backs.flatMap((back) =>
       ['a', 'b', 'd'].map((name) => ({ key: fromLatin1(name), revision: current - back })),
     );
-    const answer = this.#harness.store.valuesAt(lookups);
-    if (answer instanceof Promise) this.seen.add('values from disk');
+    const result = this.#harness.store.valuesAt(lookups);
+    if (result instanceof Promise) this.seen.add('values from disk');
     const expected = lookups.map((lookup) => {
       if (lookup.revision < compactRev) return undefined;
       const kv = this.#model.valueAt(latin1(lookup.key), lookup.revision);
       return kv === undefined ? undefined : KeyValue.encode(kv);
     });
-    assert.deepEqual(await answer, expected);
+    assert.deepEqual(await result, expected);
   }
 
   async #event(event: string): Promise<void> {
@@ -302,7 +302,7 @@ class Run {
     await turn();
   }
 
-  /** Lets everything come to its end: commits, reads, compactions. */
+  /** Waits until all commits, reads and compactions have completed. */
   async #settle(): Promise<void> {
     const { backend, turns, store } = this.#harness.now;
     backend.holdCommits = false;
@@ -326,27 +326,27 @@ class Run {
     assert.deepEqual(this.#harness.now.lessor.attached, expected);
   }
 
-  /** Events hold the value from before the txn as the former one. */
+  /** An event's `prev_kv` is the value from before the txn. */
   #checkEvents(): void {
     for (const { revision, changes } of this.#harness.now.sink.commits) {
       const expected = this.#model.changes
         .filter(({ main }) => main === revision)
         .map(({ key: name, kv }) => {
           const isCreate = kv?.createRevision === revision;
-          const former = isCreate ? undefined : this.#model.valueAt(name, revision - 1);
+          const previous = isCreate ? undefined : this.#model.valueAt(name, revision - 1);
           const deleted = KeyValue.create({ key: fromLatin1(name), modRevision: revision });
           return {
             type: kv === undefined ? 'delete' : 'put',
             key: fromLatin1(name),
             kv: KeyValue.encode(kv ?? deleted),
-            prevKv: former === undefined ? undefined : KeyValue.encode(former),
+            prevKv: previous === undefined ? undefined : KeyValue.encode(previous),
           };
         });
       assert.deepEqual(changes, expected);
     }
   }
 
-  /** Ends the run: everything settles, and the whole state is what the model says. */
+  /** Lets all work complete, then compares the whole state with the model. */
   async finish(): Promise<void> {
     await this.#settle();
     this.#checkLeases();
@@ -362,7 +362,7 @@ class Run {
     await this.#harness.close();
   }
 
-  /** Compaction leaves all above the floor, and of each key what can be read at the floor. */
+  /** Compaction keeps all rows above the compact revision, and each key's row visible at it. */
   async #checkDisk(): Promise<void> {
     const { backend, buffer } = this.#harness.now;
     await buffer.flush();
@@ -403,7 +403,7 @@ class Run {
   }
 }
 
-/** Byte strings of any kind as plain ones, for deep equality. */
+/** Converts all byte strings to plain Uint8Arrays, for deep equality. */
 function normal(value: unknown): unknown {
   return JSON.parse(
     JSON.stringify(value, (_, part: unknown) => {

@@ -7,7 +7,7 @@ import { ValueCache } from '../../../src/mvcc/value-cache.ts';
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const SLAB_BYTES = 1024;
 const BYTES_MAX = 10 * SLAB_BYTES;
-/** Longer values are never kept: two slabs of the bound are in reserve. */
+/** Longer values are never cached, because two slabs of the limit are reserved. */
 const KEPT_MAX = BYTES_MAX - 2 * SLAB_BYTES - 8;
 
 const slot = fc.oneof(fc.nat(20), fc.nat(5000));
@@ -32,7 +32,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** Runs the steps against a model; returns what a look at the cache showed after each. */
+/** Runs the steps against a model, and returns the cache's content after each. */
 function run(steps: readonly Step[]): string[] {
   const cache = new ValueCache({ bytesMax: BYTES_MAX, slabBytes: SLAB_BYTES });
   const model = new Map<number, Uint8Array>();
@@ -65,7 +65,7 @@ function run(steps: readonly Step[]): string[] {
 }
 
 describe('value cache against a map', () => {
-  it('VAL-I1, VAL-I2, VAL-I4 any sets, views, removes -> last value or a miss, in bounds', () => {
+  it('VAL-I1, VAL-I2, VAL-I4 random sets, views and removes -> the last value or a miss, within the limit', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const seen = run(steps);

@@ -1,8 +1,7 @@
 /**
- * The watch hub against a dumb model: a list of all events ever, from which each watcher's due
- * events are filtered. Clients are fast or slow, reads of the store are answered at once or
- * later, compactions, cancels and new watchers come at any time, and so do stores that have gone
- * further and take the place of the one there is.
+ * Compares the watch hub with a reference model: a list of all events, filtered for each watcher.
+ * Clients are fast or slow, and store reads are synchronous or delayed. Compactions, cancels, new
+ * watchers, and replacements of the store by a newer one happen at any time.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -13,8 +12,8 @@ import { type Client, WatchBench } from '../../support/watch/watch-bench.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const KEYS = ['a', 'ab', 'b', 'c'];
-/** Room of each client's sink: slow ones fill up, the last one never does. */
-const ROOMS = [1, 2, 5, Number.POSITIVE_INFINITY];
+/** Capacity of each client's sink. The slow ones fill up; the last one never does. */
+const CAPACITIES = [1, 2, 5, Number.POSITIVE_INFINITY];
 
 type Step =
   | { readonly do: 'write'; readonly keys: readonly string[]; readonly isDelete: boolean }
@@ -55,7 +54,7 @@ interface Watched {
   lastRevision: number;
 }
 
-const client = fc.nat(ROOMS.length - 1);
+const client = fc.nat(CAPACITIES.length - 1);
 const watch = fc.record<Watch>({
   key: fc.constantFrom(...KEYS, ''),
   rangeEnd: fc.constantFrom('', '', 'b', 'c', '\0'),
@@ -107,12 +106,12 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 class Run {
   readonly #bench = new WatchBench();
-  readonly #clients: Client[] = ROOMS.map((room) => this.#bench.client(room));
-  readonly #watched: Map<number, Watched>[] = ROOMS.map(() => new Map());
+  readonly #clients: Client[] = CAPACITIES.map((capacity) => this.#bench.client(capacity));
+  readonly #watched: Map<number, Watched>[] = CAPACITIES.map(() => new Map());
   readonly #log: LoggedEvent[] = [];
   readonly #values = new Map<string, string>();
   #nextId = 1;
-  /** Whether those in sync have had to be read for: the store was replaced. */
+  /** Whether the store was replaced, so that synced watchers had to catch up. */
   #wasReplaced = false;
   readonly #passes: Promise<void>[] = [];
 
@@ -167,11 +166,11 @@ class Run {
         this.#passes.push(this.#bench.hub.catchUp());
         break;
       case 'answer':
-        await this.#bench.answerReads();
+        await this.#bench.resolveReads();
     }
   }
 
-  /** A store takes the place of the one there is that has `missed` revisions more. */
+  /** Replaces the store with one that is `missed` revisions ahead. */
   #replace(missed: number, back: number | undefined): void {
     this.#wasReplaced = true;
     this.#bench.replace((store) => {
@@ -180,8 +179,8 @@ class Run {
           this.#logged(KEYS.slice(n % 3, (n % 3) + 2), n === 2, store.currentRevision + 1),
         );
       }
-      const floor = store.currentRevision - (back ?? Number.POSITIVE_INFINITY);
-      if (floor > store.compactRevision) store.compact(floor);
+      const compactRev = store.currentRevision - (back ?? Number.POSITIVE_INFINITY);
+      if (compactRev > store.compactRevision) store.compact(compactRev);
     });
   }
 
@@ -190,7 +189,7 @@ class Run {
     if (writes.length > 0) this.#bench.commit(...writes);
   }
 
-  /** Notes the changes of `revision` as events that watchers are to see. */
+  /** Records the changes of `revision` as events that watchers must receive. */
   #logged(keys: readonly string[], isDelete: boolean, revision: number): Write[] {
     const writes: Write[] = [];
     for (const key of keys) {
@@ -215,7 +214,7 @@ class Run {
     if (asked.rangeEnd > '\0' && key >= asked.rangeEnd) return;
     const watched = { id, watch: { ...asked, key }, from, received: [], lastRevision: 0 };
     const flags = { isCreated: false, isCanceled: false };
-    // Known before the request, which may be answered at once; forgotten if it is refused.
+    // Recorded before the request, whose response may be immediate, and removed if it is rejected.
     this.#watched[c]?.set(id, { ...watched, ...flags });
     const taken = this.#clients[c]?.create({ ...rest, startRevision, watchId: BigInt(id) });
     if (taken !== true) this.#watched[c]?.delete(id);
@@ -245,7 +244,8 @@ class Run {
     if (response.compactRevision !== undefined) {
       assert.equal(response.compactRevision, this.#bench.store.compactRevision);
       assert.ok(watched.from < response.compactRevision, 'compaction cancels only the past');
-      const neverBehind = ROOMS[c] === Number.POSITIVE_INFINITY && (watched.watch.ahead ?? 1) > 0;
+      const neverBehind =
+        CAPACITIES[c] === Number.POSITIVE_INFINITY && (watched.watch.ahead ?? 1) > 0;
       assert.ok(!neverBehind || this.#wasReplaced, 'compaction cancels no synced watcher');
     }
     const events = response.events ?? [];
@@ -260,9 +260,7 @@ class Run {
     this.#checkPrefix(watched);
   }
 
-  /**
-   * Checks that a watcher has received what was due, from the first on, each once and in order.
-   */
+  /** Checks that a watcher has received a prefix of its expected events, each once and in order. */
   #checkPrefix(watched: Watched): void {
     const due = this.#due(watched);
     const { compactRevision } = this.#bench.store;
@@ -292,10 +290,10 @@ class Run {
     }
   }
 
-  /** Everybody reads, and nothing else happens, until there is nothing to do. */
+  /** Drains all clients, without new writes, until no work is left. */
   async #settle(): Promise<void> {
     for (let busy = true; busy; ) {
-      while (this.#bench.readsWaiting > 0) await this.#bench.answerReads();
+      while (this.#bench.readsWaiting > 0) await this.#bench.resolveReads();
       await Promise.all(this.#passes.splice(0));
       for (const one of this.#clients) one.drained();
       await this.#bench.catchUp();

@@ -14,7 +14,7 @@ import type { HistoryRow } from '../../../src/mvcc/ports.ts';
 import { type PinnedState, WriteBuffer } from '../../../src/mvcc/write-buffer.ts';
 import { MemoryBackend } from '../../sim/memory-backend.ts';
 
-/** Small, so that kept runs are dropped in most runs. */
+/** Small, so that most test runs drop retained generations. */
 const KEPT_BYTES = 6_000;
 
 const command = fc.oneof(
@@ -33,7 +33,7 @@ type Command = { kind: string; rows?: number; pick?: number };
 interface ModelRow {
   readonly index: number;
   readonly row: HistoryRow;
-  /** Removed by compaction: reads may see it still, or not. */
+  /** Removed by compaction: reads may or may not still see it. */
   isRemoved: boolean;
 }
 
@@ -114,7 +114,7 @@ class Run {
     };
   }
 
-  /** All rows by way of a pin, as a scan reads them. */
+  /** All rows, read through a pin as a scan does. */
   async #readAll(pin: PinnedState): Promise<string[]> {
     const to = revisionKey(pin.unflushedFrom, 0);
     const cursor = this.#backend.scan({ bucket: Bucket.key, to, view: pin.view });
@@ -151,7 +151,7 @@ class Run {
     this.#index = appliedIndex;
     this.#rows = this.#rows.filter((each) => each.index <= appliedIndex);
     this.#main = this.#rows.at(-1)?.row.main ?? 1;
-    // The disk says which removals were in the batches that survived.
+    // The disk shows which removals were in the batches that survived.
     this.#rows = this.#rows.filter(({ row, isRemoved }) => !isRemoved || this.#isStored(row));
     for (const each of this.#rows) each.isRemoved = false;
   }
@@ -186,7 +186,7 @@ test('write buffer: any order of writes, flushes, pins and crashes -> each row e
   );
 });
 
-test('write buffer: any batch lost but the last ones -> the start refuses', async () => {
+test('write buffer: a lost batch, other than the last ones -> startup fails', async () => {
   const entries = fc.array(fc.record({ rows: fc.nat(2), flush: fc.boolean() }), {
     minLength: 1,
     size: '+1',

@@ -60,14 +60,14 @@ export class IndexModel {
     return [...this.#keys.values()].reduce((sum, held) => sum + held.length, 0);
   }
 
-  /** Compacts everything at once; returns what was forgotten as sorted text. */
-  compact(floor: number): string[] {
+  /** Compacts everything at once; returns the removed revisions as sorted text. */
+  compact(compactRev: number): string[] {
     const forgotten: string[] = [];
     for (const [key, held] of this.#keys) {
-      const old = held.filter((revision) => revision.main <= floor);
-      const kept = held.filter((revision) => revision.main > floor);
+      const old = held.filter((revision) => revision.main <= compactRev);
+      const kept = held.filter((revision) => revision.main > compactRev);
       const last = old.at(-1);
-      if (last !== undefined && (!last.tombstone || last.main === floor)) {
+      if (last !== undefined && (!last.tombstone || last.main === compactRev)) {
         old.pop();
         kept.unshift(last);
       }

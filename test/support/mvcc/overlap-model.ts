@@ -2,11 +2,11 @@
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { RequestOp } from '../../../src/pb/index.ts';
 
-/** One step on the way to a write: the operation's place, and which branch of a nested txn. */
+/** One step of the path to a write: the operation's index, or a branch of a nested txn. */
 type Step = { readonly at: number } | { readonly isSuccess: boolean };
 
 interface Write {
-  /** Steps alternate: place, branch, place, branch … place. */
+  /** Steps alternate: index, branch, index, branch … index. */
   readonly path: readonly Step[];
   readonly put: string | undefined;
   /** [from, to), empty for a delete to the end of the keyspace. */
@@ -37,10 +37,10 @@ function writesOf(branch: readonly RequestOp[], prefix: readonly Step[]): Write[
   });
 }
 
-/** `a` stands before `b`. */
+/** `a` precedes `b`. */
 function overlap(a: Write, b: Write): boolean {
   const fork = a.path.findIndex((step, i) => JSON.stringify(step) !== JSON.stringify(b.path[i]));
-  // The paths part at a nested txn: its branches exclude each other.
+  // The paths diverge at a nested txn: its branches exclude each other.
   if (fork % 2 === 1) return false;
   if (a.put !== undefined && b.put !== undefined) return a.put === b.put;
   const put = a.put ?? b.put;

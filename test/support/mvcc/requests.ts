@@ -1,4 +1,4 @@
-/** Short forms of KV requests and answers, with text for bytes. */
+/** Shorthands for KV requests and responses, with strings for bytes. */
 import { assert } from '../../../src/base/assert.ts';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { MvccError, type OrMvccError } from '../../../src/mvcc/errors.ts';
@@ -60,7 +60,7 @@ export function compareOf(key: string, fields: Partial<Compare>): Compare {
   return Compare.create({ key: b(key), ...fields });
 }
 
-/** The answer of a request that is expected to succeed. */
+/** The response of a request that is expected to succeed. */
 export function ok<T>(outcome: OrMvccError<T>): T {
   assert(!(outcome instanceof MvccError), `refused: ${String(outcome)}`);
   return outcome;

@@ -68,7 +68,7 @@ export class FakeLessor implements LeaseAttacher {
 }
 
 export class RecordingSink implements ChangeSink {
-  /** Answers by key; `event-with-prev` for any other. */
+  /** The interest for each key; `event-with-prev` by default. */
   readonly interests = new Map<string, Interest>();
   readonly commits: { revision: number; changes: readonly Change[] }[] = [];
   readonly floors: number[] = [];
@@ -91,7 +91,7 @@ export class RecordingSink implements ChangeSink {
   }
 }
 
-/** Pauses that a test ends one by one, or that end by themselves after a turn of the event loop. */
+/** Pauses that a test releases one by one, or that complete after a turn of the event loop. */
 export class Turns {
   readonly #waiting: (() => void)[] = [];
   #isManual = false;
@@ -104,19 +104,19 @@ export class Turns {
     this.#isManual = true;
   }
 
-  /** Lets everything go on, from now on without a stop. */
+  /** Releases all waiters, and stops holding new ones. */
   release(): void {
     this.#isManual = false;
     for (const resume of this.#waiting.splice(0)) resume();
   }
 
-  /** Lets the one that waits longest go on, as far as it comes. */
+  /** Releases the oldest waiter, and lets it run until it blocks again. */
   async step(): Promise<void> {
     this.#waiting.shift()?.();
     await turn();
   }
 
-  /** Lets the one that came last go on, so that those before it do not. */
+  /** Releases only the newest waiter. */
   async stepNewest(): Promise<void> {
     this.#waiting.pop()?.();
     await turn();
@@ -173,7 +173,7 @@ export class StoreHarness {
   readonly log: Entry[] = [];
   readonly fatal: unknown[] = [];
   readonly #options: HarnessOptions;
-  /** What a store does on a backend that crashed is of no interest. */
+  /** Backends that have crashed. Whatever a store still does on them is ignored. */
   readonly #crashed = new Set<MemoryBackend>();
   #now: Incarnation | undefined;
 
@@ -268,14 +268,14 @@ export class StoreHarness {
     return this.apply({ compact }) as OrMvccError<CompactionResponse>;
   }
 
-  /** Dies without a word, whatever is going on, and starts again with the disk and the log. */
+  /** Crashes immediately, then restarts from the disk and replays the applied entries. */
   async restart(): Promise<void> {
     const { backend } = this.now;
     this.#crashed.add(backend);
     await this.#start(backend.crash());
   }
 
-  /** Ends a test: closes the store and checks that it was sound to the end. */
+  /** Closes the store at the end of a test, and checks that it stayed consistent. */
   async close(): Promise<void> {
     this.now.turns.release();
     this.store.checkInvariants();

@@ -102,8 +102,8 @@ export class StoreModel {
   }
 
   put(request: PutRequest): ModelOutcome<PutResponse> {
-    const mistake = this.#missingLease(request) ?? this.#missingKey(request);
-    if (mistake !== undefined) return mistake;
+    const error = this.#missingLease(request) ?? this.#missingKey(request);
+    if (error !== undefined) return error;
     return this.#inTxn((txn) => txn.put(request));
   }
 
@@ -124,8 +124,8 @@ export class StoreModel {
   txn(request: TxnRequest): ModelOutcome<TxnResponse> {
     const path: boolean[] = [];
     this.#decide(request, path);
-    const mistake = this.#checkTxn(request, [...path]);
-    if (mistake !== undefined) return mistake;
+    const error = this.#checkTxn(request, [...path]);
+    if (error !== undefined) return error;
     const response = this.#inTxn((txn) => txn.run(request, path));
     response.header = ResponseHeader.create({ revision: this.current });
     return response;
@@ -143,14 +143,14 @@ export class StoreModel {
 
   #checkTxn(request: TxnRequest, path: boolean[]): string | undefined {
     for (const op of path.shift() === true ? request.success : request.failure) {
-      let mistake: string | undefined;
-      if (op.requestTxn !== undefined) mistake = this.#checkTxn(op.requestTxn, path);
+      let error: string | undefined;
+      if (op.requestTxn !== undefined) error = this.#checkTxn(op.requestTxn, path);
       if (op.requestPut !== undefined) {
-        mistake = this.#missingLease(op.requestPut) ?? this.#missingKey(op.requestPut);
+        error = this.#missingLease(op.requestPut) ?? this.#missingKey(op.requestPut);
       }
       const revision = op.requestRange?.revision ?? 0;
-      if (revision !== 0) mistake = this.#unreadable(revision);
-      if (mistake !== undefined) return mistake;
+      if (revision !== 0) error = this.#unreadable(revision);
+      if (error !== undefined) return error;
     }
     return undefined;
   }
@@ -201,18 +201,18 @@ class ModelTxn {
 
   put(request: PutRequest): PutResponse {
     const key = latin1(request.key);
-    const former = this.#model.valueAt(key, this.#main);
+    const previous = this.#model.valueAt(key, this.#main);
     const kv = KeyValue.create({
       key: request.key,
-      createRevision: former?.createRevision ?? this.#main,
+      createRevision: previous?.createRevision ?? this.#main,
       modRevision: this.#main,
-      version: (former?.version ?? 0) + 1,
-      value: request.ignoreValue ? (former?.value ?? new Uint8Array(0)) : request.value,
-      lease: request.ignoreLease ? (former?.lease ?? 0n) : request.lease,
+      version: (previous?.version ?? 0) + 1,
+      value: request.ignoreValue ? (previous?.value ?? new Uint8Array(0)) : request.value,
+      lease: request.ignoreLease ? (previous?.lease ?? 0n) : request.lease,
     });
     this.#model.changes.push({ main: this.#main, sub: this.subs++, key, kv });
     const header = ResponseHeader.create({ revision: this.revision });
-    const prevKv = request.prevKv && former !== undefined ? KeyValue.encode(former) : undefined;
+    const prevKv = request.prevKv && previous !== undefined ? KeyValue.encode(previous) : undefined;
     return PutResponse.create({ header, prevKv });
   }
 

@@ -10,7 +10,7 @@ import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.t
 import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
 import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
 
-/** An event in short: `put k=v @5`, `delete k @6`, with ` was v` when it has a former value. */
+/** An event in short: `put k=v @5`, `delete k @6`, with ` was v` when it has a `prev_kv`. */
 export type EventText = string;
 
 /** A response in short: fields that are not zero, events as text. */
@@ -25,9 +25,9 @@ export interface ResponseText {
   readonly events?: readonly EventText[];
 }
 
-/** Holds up to `room` responses, then says that it is full, until they are taken. */
+/** Buffers up to `capacity` responses, then applies backpressure until they are taken. */
 export class FakeSink implements ResponseSink {
-  room: number;
+  capacity: number;
   readsEvents = false;
   readonly responses: Uint8Array[] = [];
   /** Those of `responses` that came in chunks. */
@@ -37,8 +37,8 @@ export class FakeSink implements ResponseSink {
   readonly runs: MessageBatch[] = [];
   #held = 0;
 
-  constructor(room: number = Number.POSITIVE_INFINITY) {
-    this.room = room;
+  constructor(capacity: number = Number.POSITIVE_INFINITY) {
+    this.capacity = capacity;
   }
 
   send(response: SpoolableMessage): boolean {
@@ -46,7 +46,7 @@ export class FakeSink implements ResponseSink {
       (isInMemory(response) ? this.chunked : this.spooled).push(response);
     if (isInMemory(response)) this.responses.push(joinUnspooled(response));
     else response.find((part) => part instanceof SpooledBytes)?.spool.retain();
-    return ++this.#held < this.room;
+    return ++this.#held < this.capacity;
   }
 
   sendMany(run: MessageBatch): boolean {
@@ -54,17 +54,17 @@ export class FakeSink implements ResponseSink {
     return [...messagesOf(run)].map((response) => this.send(response)).every(Boolean);
   }
 
-  /** There is room again. */
+  /** Releases the backpressure. */
   free(): void {
     this.#held = 0;
   }
 
-  /** Responses since they were last read or taken; they still take up room. */
+  /** The responses since the last `read` or `take`. They still count towards the capacity. */
   read(): ResponseText[] {
     return this.responses.splice(0).map(responseText);
   }
 
-  /** Reads the responses and makes room. */
+  /** Reads the responses, and frees the capacity. */
   take(): ResponseText[] {
     this.free();
     return this.read();
@@ -88,8 +88,8 @@ export function responseText(bytes: Uint8Array): ResponseText {
 function eventText(bytes: Uint8Array): EventText {
   const event = Event.decode(bytes);
   const kv = KeyValue.decode(event.kv ?? new Uint8Array());
-  const former = event.prevKv === undefined ? undefined : KeyValue.decode(event.prevKv);
-  const was = former === undefined ? '' : ` was ${latin1(former.value)}`;
+  const previous = event.prevKv === undefined ? undefined : KeyValue.decode(event.prevKv);
+  const was = previous === undefined ? '' : ` was ${latin1(previous.value)}`;
   if (event.type === EventType.DELETE) return `delete ${latin1(kv.key)} @${kv.modRevision}${was}`;
   return `put ${latin1(kv.key)}=${latin1(kv.value)} @${kv.modRevision}${was}`;
 }

@@ -21,21 +21,21 @@ interface Row extends HistoryRow {
 }
 
 /**
- * A store of a few arrays that drives a watch hub as the real one does. Reads of revisions
- * below `memoryFrom` answer later, when {@link answerReads} is called, and from what the store
- * holds at that time: the least that the port promises.
+ * A minimal store that drives a watch hub like the real one. Reads of revisions below `memoryFrom`
+ * complete only when {@link resolveReads} is called, with the store's content at that time. That is
+ * the weakest behaviour that `History` allows.
  */
 export class FakeStore implements History {
   currentRevision: Revision = 1;
   compactRevision: Revision = -1;
-  /** Reads from here on answer at once. */
+  /** Reads at or above this revision are synchronous. */
   memoryFrom: Revision = 0;
   /** Thrown by the next reads, when set. */
   failure: Error | undefined;
   #rows: Row[] = [];
   readonly #waiting: (() => void)[] = [];
 
-  /** Another store that holds the same, all of it on disk. */
+  /** A copy of this store, with all rows on disk. */
   copy(): FakeStore {
     const copy = new FakeStore();
     copy.currentRevision = this.currentRevision;
@@ -49,7 +49,7 @@ export class FakeStore implements History {
     return this.#waiting.length;
   }
 
-  /** Writes in one transaction and tells `sink`, as the store does. */
+  /** Writes in one transaction and notifies `sink`, as the store does. */
   commit(writes: readonly Write[], sink?: ChangeSink): Revision {
     const main = this.currentRevision + 1;
     const changes: Change[] = [];
@@ -57,8 +57,8 @@ export class FakeStore implements History {
       const { key } = write;
       const keyBytes = fromLatin1(key);
       const interest = sink?.interest(keyBytes) ?? 'none';
-      const former = this.valueAt(key, main);
-      const row = newRow(write, { main, sub }, former);
+      const previous = this.valueAt(key, main);
+      const row = newRow(write, { main, sub }, previous);
       this.#rows.push(row);
       if (interest === 'none') continue;
       changes.push({
@@ -67,7 +67,7 @@ export class FakeStore implements History {
         kv: row.tombstone
           ? KeyValue.encode(KeyValue.create({ key: keyBytes, modRevision: main }))
           : row.kv,
-        prevKv: interest === 'event-with-prev' ? former : undefined,
+        prevKv: interest === 'event-with-prev' ? previous : undefined,
       });
     }
     this.currentRevision = main;
@@ -125,8 +125,8 @@ export class FakeStore implements History {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Answers the reads that wait, and lets what waits for them run. */
-  async answerReads(): Promise<void> {
+  /** Completes the pending reads, and lets their callers run. */
+  async resolveReads(): Promise<void> {
     for (const answer of this.#waiting.splice(0)) answer();
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -149,14 +149,14 @@ export class FakeStore implements History {
 function newRow(
   { key, value }: Write,
   { main, sub }: { main: Revision; sub: number },
-  former: Uint8Array | undefined,
+  previous: Uint8Array | undefined,
 ): Row {
   const keyBytes = fromLatin1(key);
   if (value === undefined) {
     const kv = KeyValue.encode(KeyValue.create({ key: keyBytes }));
     return { key, main, sub, tombstone: true, kv };
   }
-  const before = former === undefined ? undefined : KeyValue.decode(former);
+  const before = previous === undefined ? undefined : KeyValue.decode(previous);
   const kv = KeyValue.create({
     key: keyBytes,
     value: fromLatin1(value),

@@ -18,13 +18,13 @@ export function createRequest(create: CreateText): WatchRequest {
   return WatchRequest.create({ createRequest: WatchCreateRequest.create({ ...rest, ...keys }) });
 }
 
-/** One client: a stream of the hub and what came out of it. */
+/** One client: its watch stream, and the responses it has received. */
 export class Client {
   readonly sink: FakeSink;
   readonly stream: WatchStream;
 
-  constructor(hub: WatchHub, room?: number) {
-    this.sink = new FakeSink(room);
+  constructor(hub: WatchHub, capacity?: number) {
+    this.sink = new FakeSink(capacity);
     this.stream = hub.openStream(this.sink);
   }
 
@@ -44,7 +44,7 @@ export class Client {
     return this.sink.take();
   }
 
-  /** Takes what is there and tells the stream that there is room. */
+  /** Takes the buffered responses, and notifies the stream that the sink has drained. */
   drain(): ResponseText[] {
     const responses = this.sink.read();
     this.drained();
@@ -60,8 +60,8 @@ export class Client {
 /** A hub on a fake store. */
 export class WatchBench {
   store: FakeStore = new FakeStore();
-  /** Stores whose place others have taken; they still answer what was asked of them. */
-  readonly #formers: FakeStore[] = [];
+  /** Replaced stores, which still complete their pending reads. */
+  readonly #replacedStores: FakeStore[] = [];
   readonly hub: WatchHub;
   raftTerm = 3;
 
@@ -79,8 +79,8 @@ export class WatchBench {
     this.hub.attach(this.store);
   }
 
-  client(room?: number): Client {
-    return new Client(this.hub, room);
+  client(capacity?: number): Client {
+    return new Client(this.hub, capacity);
   }
 
   put(key: string, value: string): number {
@@ -102,30 +102,33 @@ export class WatchBench {
     this.hub.checkInvariants();
   }
 
-  /** A copy of the store that has gone further, unseen by the hub, takes its place. */
-  replace(goOn: (store: FakeStore) => void): void {
-    this.#formers.push(this.store);
+  /** Replaces the store with a copy that has advanced without the hub's knowledge. */
+  replace(advance: (store: FakeStore) => void): void {
+    this.#replacedStores.push(this.store);
     this.store = this.store.copy();
-    goOn(this.store);
+    advance(this.store);
     this.hub.restored(this.store);
     this.hub.checkInvariants();
   }
 
   get readsWaiting(): number {
-    return [...this.#formers, this.store].reduce((sum, store) => sum + store.readsWaiting, 0);
+    return [...this.#replacedStores, this.store].reduce(
+      (sum, store) => sum + store.readsWaiting,
+      0,
+    );
   }
 
-  async answerReads(): Promise<void> {
-    for (const store of [...this.#formers, this.store]) await store.answerReads();
+  async resolveReads(): Promise<void> {
+    for (const store of [...this.#replacedStores, this.store]) await store.resolveReads();
   }
 
-  /** Runs passes until none is needed, answering reads; returns how many. */
+  /** Runs passes until none is needed, completing their reads. Returns the number of passes. */
   async catchUp(): Promise<number> {
     let passes = 0;
     while (this.hub.needsCatchUp) {
       passes++;
       const pass = this.hub.catchUp();
-      while (this.readsWaiting > 0) await this.answerReads();
+      while (this.readsWaiting > 0) await this.resolveReads();
       await pass;
       this.hub.checkInvariants();
     }

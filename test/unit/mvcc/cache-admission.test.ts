@@ -105,7 +105,7 @@ describe('MVCC-I12 prefetch', () => {
     assert.equal(blocking.callCount(), 1);
   });
 
-  it('nobody needs the old value -> nothing is read', async (t) => {
+  it('the previous value is not needed -> nothing is read', async (t) => {
     const { harness, store } = await restarted(t);
     harness.now.sink.interests.set(key(100), 'event');
     const update = (revision: number) => (needed: NeededValues) => {

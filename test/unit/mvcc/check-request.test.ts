@@ -44,7 +44,7 @@ describe('request checks: range as a stream', () => {
   const codeOf = (fields: Parameters<typeof rangeOf>[2]): string | undefined =>
     checkRangeStreamRequest(rangeOf('a', 'z', fields))?.code;
 
-  it('in key order, with everything that needs no other one -> passes', () => {
+  it('key order, with any option that does not reorder -> passes', () => {
     assert.equal(codeOf({ limit: 3, revision: 7, keysOnly: true, countOnly: true }), undefined);
     assert.equal(codeOf({ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.KEY }), undefined);
   });
@@ -56,7 +56,7 @@ describe('request checks: range as a stream', () => {
     assert.equal(codeOf({ sortTarget }), undefined, 'etcd accepts a target without an order');
   });
 
-  it('a bound on revisions -> MVCC_STREAM_FILTERED, when the order is good', () => {
+  it('a revision filter -> MVCC_STREAM_FILTERED, if the sort order is valid', () => {
     for (const name of [
       'minModRevision',
       'maxModRevision',
@@ -68,7 +68,7 @@ describe('request checks: range as a stream', () => {
     }
   });
 
-  it('what no range may have -> the same as there', () => {
+  it('an invalid range -> the same error as for Range', () => {
     assert.equal(checkRangeStreamRequest(rangeOf('', 'z'))?.code, 'MVCC_EMPTY_KEY');
     assert.equal(codeOf({ sortOrder: 7, minModRevision: 1 }), 'MVCC_INVALID_SORT_OPTION');
   });
@@ -80,7 +80,7 @@ describe('request checks: put and delete', () => {
     assert.equal(checkDeleteRangeRequest(deleteOf('', 'b'))?.code, 'MVCC_EMPTY_KEY');
   });
 
-  it('ignore_value with a value -> MVCC_VALUE_PROVIDED, before the lease is looked at', () => {
+  it('ignore_value with a value -> MVCC_VALUE_PROVIDED, before the lease is checked', () => {
     const put = putOf('a', 'v', { ignoreValue: true, ignoreLease: true, lease: 1n });
     assert.equal(checkPutRequest(put)?.code, 'MVCC_VALUE_PROVIDED');
   });
@@ -90,7 +90,7 @@ describe('request checks: put and delete', () => {
     assert.equal(checkPutRequest(put)?.code, 'MVCC_LEASE_PROVIDED');
   });
 
-  it('good ones pass', () => {
+  it('valid requests pass', () => {
     assert.equal(checkPutRequest(putOf('a', '', { ignoreValue: true, lease: 1n })), undefined);
     assert.equal(checkPutRequest(putOf('a', 'v', { ignoreLease: true })), undefined);
     assert.equal(checkDeleteRangeRequest(deleteOf('b', 'a')), undefined);
@@ -101,7 +101,7 @@ describe('request checks: txn', () => {
   const puts = (count: number, prefix = 'k'): RequestOp[] =>
     Array.from({ length: count }, (_, i) => putOp(`${prefix}${i}`));
 
-  it('the longest of the three lists counts, not their sum', () => {
+  it('the operation limit applies to the longest of the three lists, not their sum', () => {
     const compare = Array.from({ length: 128 }, (_, i) => compareOf(`c${i}`, {}));
     assert.equal(checkTxnRequest(txnOf(puts(128), puts(128), compare), 128), undefined);
     for (const txn of [
@@ -113,7 +113,7 @@ describe('request checks: txn', () => {
     }
   });
 
-  it('a nested txn gets what the longest list of its parent leaves', () => {
+  it("a nested txn's limit is reduced by the longest list of its parent", () => {
     const nested = (count: number) => txnOf([txnOp(puts(count))], puts(3, 'f'));
     assert.equal(checkTxnRequest(nested(7), 10), undefined);
     assert.equal(checkTxnRequest(nested(8), 10)?.code, 'MVCC_TOO_MANY_OPS');
@@ -126,7 +126,7 @@ describe('request checks: txn', () => {
     assert.equal(checkTxnRequest(nested, 128)?.code, 'MVCC_EMPTY_KEY');
   });
 
-  it('an operation that is none -> MVCC_KEY_NOT_FOUND', () => {
+  it('an empty operation -> MVCC_KEY_NOT_FOUND', () => {
     assert.equal(checkTxnRequest(txnOf([RequestOp.create()]), 128)?.code, 'MVCC_KEY_NOT_FOUND');
   });
 
@@ -145,7 +145,7 @@ describe('request checks: txn', () => {
     ]);
   });
 
-  it('sizes and keys come first, depth first, then duplicates', () => {
+  it('sizes and keys are checked first, depth first, then duplicate keys', () => {
     const duplicate = [putOp('a'), putOp('a')];
     const late = txnOf([...duplicate, txnOp([putOp('')])]);
     assert.equal(checkTxnRequest(late, 128)?.code, 'MVCC_EMPTY_KEY');
@@ -154,7 +154,7 @@ describe('request checks: txn', () => {
     assert.equal(checkTxnRequest(txnOf([], duplicate), 128)?.code, 'MVCC_DUPLICATE_KEY');
   });
 
-  it('success and failure do not see each other', () => {
+  it('the same key in both branches is not a duplicate', () => {
     assert.equal(checkTxnRequest(txnOf([putOp('a')], [putOp('a'), deleteOp('b')]), 128), undefined);
   });
 });

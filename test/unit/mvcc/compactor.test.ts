@@ -8,7 +8,7 @@ import { SCAN_ROWS } from '../../../src/mvcc/hash/row-scan.ts';
 import { codeOf, ok, putOp, rangeOf, rowsOf, txnOf } from '../../support/mvcc/requests.ts';
 import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
 
-/** Main revisions on disk; a tombstone has a t behind it. */
+/** Main revisions on disk; a tombstone has a trailing `t`. */
 async function onDisk({ now }: StoreHarness): Promise<string[]> {
   await now.buffer.flush();
   const rows = await now.backend.scan({ bucket: Bucket.key }).next(10_000);
@@ -23,8 +23,8 @@ async function finished({ now }: StoreHarness): Promise<number | undefined> {
   return (await loadMeta(now.backend)).finishedCompactRev;
 }
 
-describe('compaction: the answer', () => {
-  it('header.revision is the current one, which stays', async () => {
+describe('compaction: the response', () => {
+  it('header.revision is the current revision, which does not change', async () => {
     const harness = await StoreHarness.open();
     for (const value of ['1', '2', '3']) harness.put('a', value);
     assert.equal(ok(harness.compact(3)).header?.revision, 4);
@@ -32,7 +32,7 @@ describe('compaction: the answer', () => {
     await harness.close();
   });
 
-  it('at or below the floor -> MVCC_COMPACTED; above the current -> MVCC_FUTURE_REVISION', async () => {
+  it('at or below the compact revision -> MVCC_COMPACTED; above the current one -> MVCC_FUTURE_REVISION', async () => {
     const harness = await StoreHarness.open();
     for (const value of ['1', '2', '3']) harness.put('a', value);
     assert.equal(codeOf(harness.compact(5)), 'MVCC_FUTURE_REVISION');
@@ -44,7 +44,7 @@ describe('compaction: the answer', () => {
     await harness.close();
   });
 
-  it('revision 0 of a store never compacted -> accepted once, nothing goes', async () => {
+  it('revision 0 of a store that was never compacted -> accepted once, removes nothing', async () => {
     const harness = await StoreHarness.open();
     assert.equal(codeOf(harness.compact(-1)), 'MVCC_COMPACTED');
     harness.put('a', '1');
@@ -57,8 +57,8 @@ describe('compaction: the answer', () => {
   });
 });
 
-describe('compaction: what goes', () => {
-  it('of each key all before its newest revision at the floor, and that if deleted before', async () => {
+describe('compaction: which rows are removed', () => {
+  it('all revisions of a key before its newest at the compact revision, and that too if it is an earlier tombstone', async () => {
     const harness = await StoreHarness.open();
     for (const key of ['a', 'b', 'c', 'a']) harness.put(key, ''); // 2 to 5
     harness.delete('b'); // 6
@@ -67,7 +67,7 @@ describe('compaction: what goes', () => {
     harness.put('c', ''); // 9
     ok(harness.compact(8));
     await harness.store.compactionsSettled();
-    // The tombstone at exactly the floor stays, and goes with the next compaction.
+    // A tombstone at exactly the compact revision is kept until the next compaction.
     assert.deepEqual(await onDisk(harness), ['7', '8t', '9']);
     ok(harness.compact(9));
     await harness.store.compactionsSettled();
@@ -76,7 +76,7 @@ describe('compaction: what goes', () => {
     await harness.close();
   });
 
-  it('the floor moves at once, history goes slice by slice with pauses (MVCC-I4)', async () => {
+  it('the compact revision advances immediately, and history is removed in slices with pauses (MVCC-I4)', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 10, sliceKeysMax: 7 },
     });
@@ -103,7 +103,7 @@ describe('compaction: what goes', () => {
     await harness.close();
   });
 
-  it('large rows -> it rests between them, but only under writes and while no client waits', async () => {
+  it('large rows -> long pauses, but only under writes and while no client waits', async () => {
     async function pauses({ writes = false, isAwaited = false }): Promise<number> {
       const harness = await StoreHarness.open();
       for (let i = 0; i < 2000; i++) harness.put(`k${i % 50}`, 'v'.repeat(2000));
@@ -126,7 +126,7 @@ describe('compaction: what goes', () => {
     assert.ok((await pauses({ writes: true })) > idle + 15);
   });
 
-  it('after 500 batches -> each pause runs alongside its batch', async () => {
+  it('after 500 batches -> each pause overlaps its batch', async () => {
     const harness = await StoreHarness.open({ store: { compactionBatchLimit: 1 } });
     for (let i = 0; i < 510; i++) harness.put('k', '');
     const { turns, buffer } = harness.now;
@@ -141,7 +141,7 @@ describe('compaction: what goes', () => {
     await harness.close();
   });
 
-  it('removals fill batches: at the bound of the write buffer it waits for a flush', async () => {
+  it('deletes fill the write buffer -> the compaction waits for a flush', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 5 },
       buffer: { backendBatchLimit: 20, batchBytesMax: 1 << 20, keptBytesMax: 1 },
@@ -163,8 +163,8 @@ describe('compaction: what goes', () => {
   });
 });
 
-describe('compaction: several', () => {
-  it('they queue, and are settled in order', async () => {
+describe('compaction: several at a time', () => {
+  it('are queued, and finish in order', async () => {
     const harness = await StoreHarness.open();
     for (let i = 0; i < 20; i++) harness.put('a', '');
     const { turns } = harness.now;
@@ -185,7 +185,7 @@ describe('compaction: several', () => {
     await harness.close();
   });
 
-  it('more than COMPACTIONS_QUEUED_MAX -> the last waiting takes the higher floor', async () => {
+  it('more than COMPACTIONS_QUEUED_MAX -> the last queued one is raised to the new revision', async () => {
     const harness = await StoreHarness.open();
     const count = COMPACTIONS_QUEUED_MAX + 10;
     for (let i = 0; i < count; i++) harness.put('a', '');
@@ -202,7 +202,7 @@ describe('compaction: several', () => {
 });
 
 describe('compaction: interrupted', () => {
-  it('a crash half way -> goes on after the restart, with the floor where it was', async () => {
+  it('a crash halfway -> resumes after the restart, at the same compact revision', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 3, sliceKeysMax: 2 },
     });
@@ -228,7 +228,7 @@ describe('compaction: interrupted', () => {
     await harness.close();
   });
 
-  it('close -> stops between two slices, who waits gets MVCC_CLOSED', async () => {
+  it('close -> stops between two slices, and waiters get MVCC_CLOSED', async () => {
     const harness = await StoreHarness.open({ store: { sliceKeysMax: 1 } });
     for (let i = 0; i < 40; i++) harness.put(`k${i % 10}`, '');
     const { turns } = harness.now;
@@ -244,7 +244,7 @@ describe('compaction: interrupted', () => {
     await harness.now.backend.close();
   });
 
-  it('a failing disk -> reported as fatal, who waits gets an error', async () => {
+  it('a disk failure -> reported as fatal, and waiters get an error', async () => {
     const harness = await StoreHarness.open({
       store: { compactionBatchLimit: 1 },
       buffer: { backendBatchLimit: 2, batchBytesMax: 1 << 20, keptBytesMax: 1 },
@@ -262,7 +262,7 @@ describe('compaction: interrupted', () => {
 });
 
 describe('compaction: on a full disk', () => {
-  it('pauses, and who waits gets BACKEND_NO_SPACE; resumes when there is space for one slice', async () => {
+  it('pauses, and waiters get BACKEND_NO_SPACE; resumes when there is space for one slice', async () => {
     const harness = await StoreHarness.open();
     for (const value of ['1', '2', '3']) harness.put('a', value);
     harness.now.backend.removalsMax = 0;
@@ -291,7 +291,7 @@ describe('compaction: on a full disk', () => {
 });
 
 describe('compaction: while a txn changes one key several times', () => {
-  it('the last change at the floor is the one that stays', async () => {
+  it('keeps the last change at the compact revision', async () => {
     const harness = await StoreHarness.open();
     ok(harness.txn(txnOf([putOp('a', '1'), putOp('a', '2'), putOp('a', '3')])));
     ok(harness.compact(2));
@@ -302,17 +302,17 @@ describe('compaction: while a txn changes one key several times', () => {
   });
 });
 
-describe('compaction: who measures it', () => {
-  it('is told of each begin, slice and end, with the floor and the rows removed in between', async () => {
-    const told: string[] = [];
+describe('compaction: the observer', () => {
+  it('is notified of each start, slice and end, with the revision and the number of removed rows', async () => {
+    const observed: string[] = [];
     const harness = await StoreHarness.open({
       compactionObserver: {
-        began: () => told.push('began'),
+        began: () => observed.push('began'),
         slice: (part, work) => {
-          told.push(part);
+          observed.push(part);
           work();
         },
-        ended: ({ revision, removedRows }) => told.push(`${revision}: ${removedRows}`),
+        ended: ({ revision, removedRows }) => observed.push(`${revision}: ${removedRows}`),
       },
     });
     for (const value of ['1', '2', '3', '4']) harness.put('a', value);
@@ -320,7 +320,16 @@ describe('compaction: who measures it', () => {
     await harness.store.compactionsSettled();
     ok(harness.compact(5));
     await harness.store.compactionsSettled();
-    assert.deepEqual(told, ['began', 'index', 'rows', '4: 2', 'began', 'index', 'rows', '5: 1']);
+    assert.deepEqual(observed, [
+      'began',
+      'index',
+      'rows',
+      '4: 2',
+      'began',
+      'index',
+      'rows',
+      '5: 1',
+    ]);
     await harness.close();
   });
 });

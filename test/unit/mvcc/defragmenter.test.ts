@@ -6,7 +6,7 @@ import { DEFRAGMENT_STEP_BYTES, Defragmenter } from '../../../src/mvcc/defragmen
 import { ok } from '../../support/mvcc/requests.ts';
 import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
 
-/** A backend that only compacts: each step waits until it is ended. */
+/** A fake backend whose `compact` calls block until the test completes them. */
 class Steps {
   readonly spans: BackendSpan[] = [];
   readonly #ends: (() => void)[] = [];
@@ -20,7 +20,7 @@ class Steps {
     return this.#ends.length;
   }
 
-  /** Ends the step that is running. */
+  /** Completes the running step. */
   async end(): Promise<void> {
     this.#ends.shift()?.();
     await turn();
@@ -37,7 +37,7 @@ class Steps {
   }
 }
 
-/** First and last revision of a step; undefined at the ends of the state. */
+/** First and last revision of a step; undefined if that side is unbounded. */
 function shown({ from, to }: BackendSpan): (number | undefined)[] {
   return [from, to].map((place) => {
     if (place?.key === undefined) return undefined;
@@ -56,7 +56,7 @@ describe('defragment: steps', () => {
     assert.deepEqual(steps.spans.map(shown), [[undefined, undefined]]);
   });
 
-  it('more -> one after the other, along the revisions', async () => {
+  it('more than DEFRAGMENT_STEP_BYTES -> sequential steps in revision order', async () => {
     const steps = new Steps(2.5 * DEFRAGMENT_STEP_BYTES);
     const run = steps.defragmenter(1000).run();
     await turn();
@@ -84,7 +84,7 @@ describe('defragment: steps', () => {
 });
 
 describe('defragment: several callers', () => {
-  it('at once -> one run; while it goes on -> all share the next', async () => {
+  it('simultaneous calls share one defragmentation; calls made during it share the next', async () => {
     const steps = new Steps(1);
     const defragmenter = steps.defragmenter(5);
     const first = [defragmenter.run(), defragmenter.run()];
@@ -101,7 +101,7 @@ describe('defragment: several callers', () => {
     assert.equal(steps.spans.length, 2);
   });
 
-  it('close -> ends after the step, MVCC_CLOSED for who waits', async () => {
+  it('close -> stops after the current step, and waiters get MVCC_CLOSED', async () => {
     const steps = new Steps(3 * DEFRAGMENT_STEP_BYTES);
     const defragmenter = steps.defragmenter(50);
     const runs = [defragmenter.run()];
@@ -122,7 +122,7 @@ describe('defragment: several callers', () => {
   });
 });
 
-it('defragment: what a compaction has removed is given back, unflushed removals included', async () => {
+it('defragment: reclaims the space of compacted rows, including unflushed deletes', async () => {
   const harness = await StoreHarness.open();
   for (let i = 0; i < 50; i++) harness.put('a', 'x'.repeat(1000));
   ok(harness.compact(51));

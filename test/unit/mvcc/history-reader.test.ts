@@ -4,7 +4,7 @@ import type { HistoryRow } from '../../../src/mvcc/ports.ts';
 import { b, deleteOp, ok, putOp, texts, txnOf } from '../../support/mvcc/requests.ts';
 import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
 
-/** A store that forgets what it has flushed. */
+/** A store that retains no flushed rows in memory. */
 function forgetful(): Promise<StoreHarness> {
   return StoreHarness.open({
     valueBytesMax: VALUE_BYTES_TINY,
@@ -12,7 +12,7 @@ function forgetful(): Promise<StoreHarness> {
   });
 }
 
-function told(rows: readonly HistoryRow[]): string[] {
+function summaries(rows: readonly HistoryRow[]): string[] {
   return rows.map(
     ({ main, sub, tombstone, kv }) =>
       `${main}/${sub}${tombstone ? ' -' : ' '}${texts([kv]).join()}`,
@@ -20,34 +20,34 @@ function told(rows: readonly HistoryRow[]): string[] {
 }
 
 describe('history: changes', () => {
-  it('in memory -> at once, cut after whole revisions', async () => {
+  it('in memory -> synchronous, and cut only between revisions', async () => {
     const harness = await forgetful();
     harness.put('a', '1');
     ok(harness.txn(txnOf([putOp('b', '2'), deleteOp('a')])));
     harness.put('c', '3');
     const all = harness.store.changes(2, 4, 1000);
     assert.ok(!(all instanceof Promise));
-    assert.deepEqual(told(all), ['2/0 a=1', '3/0 b=2', '3/1 -a', '4/0 c=3']);
+    assert.deepEqual(summaries(all), ['2/0 a=1', '3/0 b=2', '3/1 -a', '4/0 c=3']);
     const firstBytes = all[0]?.kv.length ?? 0;
     const cut = harness.store.changes(2, 4, firstBytes + 1);
     assert.ok(!(cut instanceof Promise));
-    assert.deepEqual(told(cut), ['2/0 a=1', '3/0 b=2', '3/1 -a']);
-    assert.deepEqual(told(await harness.store.changes(2, 4, firstBytes)), ['2/0 a=1']);
+    assert.deepEqual(summaries(cut), ['2/0 a=1', '3/0 b=2', '3/1 -a']);
+    assert.deepEqual(summaries(await harness.store.changes(2, 4, firstBytes)), ['2/0 a=1']);
     assert.deepEqual(harness.store.changes(5, 4, 10), []);
     await harness.close();
   });
 
-  it('on disk, the rest in memory -> all of it, whatever is flushed meanwhile', async () => {
+  it('partly on disk -> returns all changes, despite concurrent flushes', async () => {
     const harness = await forgetful();
     const { buffer } = harness.now;
     for (let i = 0; i < 300; i++) harness.put('a', `${i}`);
     await buffer.flush();
     for (let i = 0; i < 300; i++) harness.put('b', `${i}`);
-    const answer = harness.store.changes(2, 601, 1 << 20);
-    assert.ok(answer instanceof Promise);
+    const result = harness.store.changes(2, 601, 1 << 20);
+    assert.ok(result instanceof Promise);
     const flushed = buffer.flush();
     for (let i = 0; i < 10; i++) harness.put('c', `${i}`);
-    const rows = await answer;
+    const rows = await result;
     await flushed;
     assert.deepEqual(
       rows.map(({ main }) => main),
@@ -83,19 +83,19 @@ describe('history: lost rows', () => {
   }
 });
 
-describe('history: end', () => {
-  it('the store is closed while it is being read -> it waits, and the read has all', async () => {
+describe('history: close', () => {
+  it('the store is closed during a read -> close waits, and the read completes', async () => {
     const harness = await forgetful();
     for (let i = 0; i < 300; i++) harness.put('a', `${i}`);
     await harness.now.buffer.flush();
-    const answers: string[] = [];
+    const results: string[] = [];
     const { store } = harness;
     const changes = Promise.resolve(store.changes(2, 301, 1 << 20));
     const values = Promise.resolve(store.valuesAt([{ key: b('a'), revision: 9 }]));
-    void changes.then((rows) => answers.push(`${rows.length} rows`));
-    void values.then(([value]) => answers.push(value === undefined ? 'none' : 'a value'));
+    void changes.then((rows) => results.push(`${rows.length} rows`));
+    void values.then(([value]) => results.push(value === undefined ? 'none' : 'a value'));
     await store.close();
-    assert.deepEqual(answers.sort(), ['300 rows', 'a value']);
+    assert.deepEqual(results.sort(), ['300 rows', 'a value']);
     await harness.close();
   });
 });
@@ -103,7 +103,7 @@ describe('history: end', () => {
 describe('history: values', () => {
   const lookup = (key: string, revision: number) => ({ key: b(key), revision });
 
-  it('in memory -> at once; none before it was made or after it was deleted', async () => {
+  it('in memory -> synchronous; undefined before the key was created or after it was deleted', async () => {
     const harness = await forgetful();
     harness.put('a', '1');
     harness.put('a', '2');
@@ -117,7 +117,7 @@ describe('history: values', () => {
     await harness.close();
   });
 
-  it('on disk -> the same, in the order asked', async () => {
+  it('on disk -> the same values, in request order', async () => {
     const harness = await forgetful();
     for (let i = 0; i < 9; i++) harness.put('a', `${i}`);
     await harness.now.buffer.flush();
@@ -129,14 +129,14 @@ describe('history: values', () => {
       lookup('a', 2),
       lookup('a', 11),
     ];
-    const answer = harness.store.valuesAt(asked);
-    assert.ok(answer instanceof Promise);
-    const values = (await answer).map((value) => value && texts([value]));
+    const result = harness.store.valuesAt(asked);
+    assert.ok(result instanceof Promise);
+    const values = (await result).map((value) => value && texts([value]));
     assert.deepEqual(values, [['b=new'], ['a=1'], undefined, ['a=0'], ['a=8']]);
     await harness.close();
   });
 
-  it('below the floor -> none', async () => {
+  it('below the compact revision -> undefined', async () => {
     const harness = await forgetful();
     for (let i = 0; i < 4; i++) harness.put('a', `${i}`);
     ok(harness.compact(4));

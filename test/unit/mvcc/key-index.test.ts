@@ -12,8 +12,8 @@ function keysOf(index: KeyIndex, slots: readonly Slot[]): string[] {
   return slots.map((slot) => latin1(index.key(slot)));
 }
 
-/** Compacts in slices of `keysMax`; returns what was forgotten, slice by slice. */
-function compact(index: KeyIndex, floor: number, keysMax = 1000): string[][] {
+/** Compacts in slices of `keysMax`; returns the revisions that each slice removed. */
+function compact(index: KeyIndex, compactRev: number, keysMax = 1000): string[][] {
   const slices: string[][] = [];
   let from: Uint8Array | undefined = EMPTY_BYTES;
   while (from !== undefined) {
@@ -22,7 +22,7 @@ function compact(index: KeyIndex, floor: number, keysMax = 1000): string[][] {
       removed: (revision: Parameters<typeof revisionText>[0]) => slice.push(revisionText(revision)),
       freed: () => undefined,
     };
-    from = index.compact(floor, { from, keysMax }, report);
+    from = index.compact(compactRev, { from, keysMax }, report);
     slices.push(slice);
     index.checkInvariants();
   }
@@ -55,7 +55,7 @@ describe('key index: one key', () => {
     for (const other of ['', 'j', 'k\0', 'l']) assert.equal(index.find(bytes(other)), NO_SLOT);
   });
 
-  it('put: version counts within a generation, create is the first of it', () => {
+  it('put: version and create revision are per generation', () => {
     const { index, slot } = twoGenerations();
     assert.equal(index.find(bytes('k')), slot);
     assert.equal(index.modMain(slot), 6);
@@ -65,7 +65,7 @@ describe('key index: one key', () => {
     index.checkInvariants();
   });
 
-  it('tombstone: held but not live; create and version are 0', () => {
+  it('tombstone: indexed but not live; create revision and version are 0', () => {
     const { index, slot } = twoGenerations();
     index.tombstone(slot, 7, 0);
     assert.equal(index.isLive(slot), false);
@@ -76,7 +76,7 @@ describe('key index: one key', () => {
     assert.equal(index.find(bytes('k')), slot);
   });
 
-  it('at: newest revision not above, nothing where that is a tombstone or missing', () => {
+  it('at: the newest revision not above the given one; undefined for a tombstone or if there is none', () => {
     const { index, slot } = twoGenerations();
     const none = undefined;
     assert.deepEqual(visible(index, slot, 7), [
@@ -105,7 +105,7 @@ describe('key index: one key', () => {
     assert.equal(index.find(bytes('k')), slot);
   });
 
-  it('our own mistakes are caught', () => {
+  it('invalid calls fail an assertion', () => {
     const { index, slot } = twoGenerations();
     assert.throws(() => index.put(bytes('k'), 6, 2), /ascend/);
     assert.throws(() => index.put(bytes('k'), 5, 9), /ascend/);
@@ -114,7 +114,7 @@ describe('key index: one key', () => {
     assert.throws(() => index.tombstone(slot, 10, 0), /live/);
   });
 
-  it('sub-revisions up to the bound are kept exactly', () => {
+  it('sub-revisions up to the limit are stored exactly', () => {
     const index = new KeyIndex();
     const slot = index.put(bytes('k'), 2, SUBS_MAX - 1);
     index.put(bytes('k'), 3, 0);
@@ -123,14 +123,14 @@ describe('key index: one key', () => {
 });
 
 describe('key index: compaction', () => {
-  it('keeps what is above the floor and the newest below it', () => {
+  it('keeps the revisions above the compact revision, and the newest of the others', () => {
     const { index, slot } = twoGenerations();
     assert.deepEqual(compact(index, 5), [['4.0t', '3.1', '2.0']]);
     assert.deepEqual(visible(index, slot, 7).slice(5), ['5.0', '6.2', '6.2']);
     assert.equal(index.heldRevisions, 2);
   });
 
-  it('IDX-I6 a tombstone with main exactly the floor is kept, below it goes', () => {
+  it('IDX-I6 keeps a tombstone at exactly the compact revision, and removes one below it', () => {
     const { index, slot } = twoGenerations();
     assert.deepEqual(compact(index, 4), [['3.1', '2.0']]);
     assert.equal(index.at(slot, 4), undefined);
@@ -138,7 +138,7 @@ describe('key index: compaction', () => {
     assert.deepEqual(compact(index, 5), [['4.0t']]);
   });
 
-  it('a tombstone below the floor with puts above it goes, the puts stay', () => {
+  it('removes a tombstone below the compact revision, and keeps later puts', () => {
     const index = new KeyIndex();
     const slot = index.put(bytes('k'), 2, 0);
     index.tombstone(slot, 3, 0);
@@ -148,7 +148,7 @@ describe('key index: compaction', () => {
     assert.equal(index.at(slot, 8), undefined);
   });
 
-  it('IDX-I6 a deleted key: kept at the floor of its tombstone, freed above it', () => {
+  it('IDX-I6 a deleted key is kept by a compaction at its tombstone, and freed by a later one', () => {
     const { index, slot } = twoGenerations();
     index.tombstone(slot, 7, 0);
     compact(index, 7);
@@ -162,7 +162,7 @@ describe('key index: compaction', () => {
     index.checkInvariants();
   });
 
-  it('a long history: forgotten in bounded slices, right at the floor after each', () => {
+  it('a long history is removed in bounded slices, with correct lookups at the compact revision after each', () => {
     const index = new KeyIndex();
     for (let main = 2; main <= 1001; main++) index.put(bytes('hot'), main, 0);
     const slot = index.find(bytes('hot'));
@@ -183,7 +183,7 @@ describe('key index: compaction', () => {
     assert.equal(removedRevisions, 899);
   });
 
-  it('slices: each visits keysMax keys and says where the next starts', () => {
+  it('slices: each visits keysMax keys and returns the key to continue from', () => {
     const index = new KeyIndex();
     for (const key of ['a', 'b', 'c', 'd', 'e']) {
       index.put(bytes(key), index.heldKeys * 2 + 2, 0);
@@ -238,7 +238,7 @@ describe('key index: ranges', () => {
 });
 
 describe('key index: restore and memory', () => {
-  it('restore: in revision order, as after the writes themselves', () => {
+  it('restore: rows in revision order give the same index as the original writes', () => {
     const index = new KeyIndex();
     const put = { createMain: 2, tombstone: false };
     const slot = index.restore(bytes('a'), { main: 5, sub: 0, version: 4, ...put });
@@ -272,7 +272,7 @@ describe('key index: restore and memory', () => {
     assert.ok(index.bytesUsed < held - 4_000_000, 'their space is given back');
   });
 
-  /** 2000 keys in ascending order, of which only each tenth is left live. */
+  /** 2000 keys in ascending order, of which only every tenth is left live. */
   function thinned(): { index: KeyIndex; held: number } {
     const index = new KeyIndex({ slabBytes: 1024 });
     const nameOf = (i: number): string => `key ${String(i).padStart(60, '0')}`;
@@ -283,13 +283,13 @@ describe('key index: restore and memory', () => {
     return { index, held: index.bytesUsed };
   }
 
-  it('IDX-I4 compaction gives the space of dropped keys back as it goes', () => {
+  it('IDX-I4 compaction releases the space of removed keys as it proceeds', () => {
     const { index, held } = thinned();
     compact(index, 9000, 20);
     assert.ok(index.bytesUsed < held - 100_000, `${index.bytesUsed} of ${held}`);
   });
 
-  it('IDX-I4 space that compaction had no time to give back serves new keys', () => {
+  it('IDX-I4 space that compaction has not released yet is reused for new keys', () => {
     const { index } = thinned();
     compact(index, 9000, 10_000);
     const held = index.bytesUsed;

@@ -14,7 +14,7 @@ async function sizesOf(harness: StoreHarness): Promise<[string, number][]> {
 }
 
 describe('key-sizes', () => {
-  it('live keys in order, with the bytes of their newest rows: all of them are the rows', async () => {
+  it('visits live keys in order, with the sizes of their newest rows, which add up to rowBytes', async () => {
     const harness = await StoreHarness.open({ store: { sliceKeysMax: 3 } });
     for (let i = 0; i < 20; i++) harness.put(`k${String(i).padStart(2, '0')}`, 'v'.repeat(i));
     const sizes = await sizesOf(harness);

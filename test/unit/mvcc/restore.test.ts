@@ -85,7 +85,7 @@ describe('restore: revisions', () => {
     });
   }
 
-  it('rows below the floor may be missing, above it none (MVCC-I3)', async () => {
+  it('rows may be missing below the compact revision, but not above it (MVCC-I3)', async () => {
     const harness = await restored(
       [
         { main: 2, key: 'a' },
@@ -116,7 +116,7 @@ describe('restore: revisions', () => {
     }
   });
 
-  it('damaged rows -> BACKEND_CORRUPT', async () => {
+  it('corrupt rows -> BACKEND_CORRUPT', async () => {
     for (const [key, value] of [
       [b('short'), b('')],
       [revisionKey(2, 0), b('no KeyValue')],
@@ -131,7 +131,7 @@ describe('restore: revisions', () => {
     }
   });
 
-  it('a row without a key (etcdutl --bump-revision) -> counts as a revision only', async () => {
+  it('a row without a key (etcdutl --bump-revision) -> only advances the revision', async () => {
     const harness = await restored(
       [
         { main: 2, key: 'a' },
@@ -148,7 +148,7 @@ describe('restore: revisions', () => {
 });
 
 describe('restore: keys', () => {
-  it('create_revision and version go on where they were, older rows compacted or not', async () => {
+  it('create_revision and version are preserved, even if older rows are compacted', async () => {
     const harness = await restored(
       [
         { main: 9, key: 'b', create: 5, version: 3 },
@@ -167,7 +167,7 @@ describe('restore: keys', () => {
     await harness.close();
   });
 
-  it('history above the floor can be read', async () => {
+  it('history above the compact revision is readable', async () => {
     const harness = await restored([
       { main: 2, key: 'a' },
       { main: 3, key: 'a', tombstone: true },
@@ -187,7 +187,7 @@ describe('restore: keys', () => {
   });
 });
 
-describe('restore: rows of other revisions', () => {
+describe('restore: rows that contradict their revision', () => {
   const cases: [string, Row][] = [
     ['changed at another revision', { main: 2, key: 'a', mod: 3 }],
     ['created after it was changed', { main: 2, key: 'a', create: 3 }],
@@ -200,14 +200,14 @@ describe('restore: rows of other revisions', () => {
     });
   }
 
-  it('a change beyond what a transaction can have -> BACKEND_CORRUPT', async () => {
+  it('a sub-revision above the limit -> BACKEND_CORRUPT', async () => {
     const expected = { code: 'BACKEND_CORRUPT', message: /^invalid revision key/ };
     await assert.rejects(restored([{ main: 2, sub: 2 ** 31, key: 'a' }]), expected);
   });
 });
 
 describe('restore: leases', () => {
-  it("the newest live value's lease holds the key, if the lease exists", async () => {
+  it('a key is attached to the lease of its newest value, if that lease exists', async () => {
     const harness = await restored([
       { main: 2, key: 'kept', lease: 1n },
       { main: 3, key: 'moved', lease: 1n },

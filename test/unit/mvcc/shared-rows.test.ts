@@ -11,7 +11,7 @@ import { SeededRandom } from '../../sim/seeded-random.ts';
 
 const KEY = utf8Bytes('k');
 
-/** Writes rows whose length and bytes follow from their revision, for ever. */
+/** Endlessly writes rows whose length and bytes are derived from their revision. */
 const WRITER = `
   const { parentPort, workerData } = require('node:worker_threads');
   import(workerData).then(({ SharedRowsWriter }) => {
@@ -25,7 +25,7 @@ const WRITER = `
   });`;
 
 describe('shared rows', () => {
-  it('MVCC-I9: evictions, keys of one hash, resets -> the newest row or none, never an older one', () => {
+  it('MVCC-I9: evictions, hash collisions, resets -> the newest row or none, never an older one', () => {
     const random = new SeededRandom(1);
     const writer = new SharedRowsWriter(8192);
     const reader = new SharedRowsReader(writer.memory);

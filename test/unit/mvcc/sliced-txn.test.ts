@@ -134,7 +134,7 @@ for (const [name, deletion] of Object.entries(DELETIONS)) {
       await harness.close();
     });
 
-    it('abandoned -> nothing of it is on disk, and those that wait fail', async () => {
+    it('abandoned -> none of it reaches the disk, and waiters fail', async () => {
       const harness = await filled();
       const { store, buffer } = harness.now;
       begin(harness, deletion(store));
@@ -173,7 +173,7 @@ describe('a txn in slices', () => {
     ],
   };
 
-  /** Applies MIXED, calls `between` after each slice, and returns all that the txn has caused. */
+  /** Applies MIXED, calls `between` after each slice, and returns all effects of the txn. */
   async function applied(sliceKeysMax: number, between: (store: Store) => Promise<void>) {
     const harness = await filled(sliceKeysMax);
     const { store, sink, lessor } = harness.now;
@@ -259,7 +259,7 @@ describe('a response with many rows', () => {
     );
     const encoded = joinUnspooled(encodeResponse(TxnResponse, response));
     assert.equal(responseBytes(TxnResponse, response), encoded.length);
-    // Only the short range takes the usual way.
+    // Only the short range goes through the generated codec.
     assert.deepEqual(
       decodes.map((mock) => mock.callCount()),
       [1, 0],
@@ -271,7 +271,7 @@ describe('a response with many rows', () => {
     await harness.close();
   });
 
-  it('of a delete -> its revision, count and previous values', async () => {
+  it('of a delete -> has the revision, count and previous values', async () => {
     const harness = await withMany();
     const encoded = joinUnspooled(
       encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true)),
@@ -282,8 +282,8 @@ describe('a response with many rows', () => {
   });
 });
 
-describe('a visit of keys by their slots', () => {
-  it('a delete, a compaction and new keys between its slices -> the keys of its first turn', async () => {
+describe('visitKeys', () => {
+  it('a delete, a compaction and new keys between its slices -> visits the keys as of its start', async () => {
     const harness = await filled();
     const { store, index, turns } = harness.now;
     const slots = KEYS.map((key) => index.find(b(key)));
@@ -309,7 +309,7 @@ describe('a visit of keys by their slots', () => {
 });
 
 describe('a long read', () => {
-  it('runs to its end, or until its caller is cancelled', async () => {
+  it('runs to completion, or until its caller is cancelled', async () => {
     const harness = await filled();
     let taken = 0;
     function* steps(): Steps<string> {
@@ -329,7 +329,7 @@ describe('a long read', () => {
 });
 
 describe('a read-only txn that compares a range', () => {
-  it('writes and a compaction between its slices -> the state of its first turn', async () => {
+  it('writes and a compaction between its slices -> reads at its start revision', async () => {
     const harness = await filled();
     const { store } = harness;
     const request = { compare: [noValueIs('new')], success: [range(), range({ revision: 3 })] };
@@ -359,7 +359,7 @@ describe('a read-only txn that compares a range', () => {
     'all keys are deleted': (harness) => harness.delete('k', 'l'),
   };
   for (const [what, write] of Object.entries(MEANWHILE)) {
-    it(`${what} between the slices -> the versions of its first turn`, async () => {
+    it(`${what} between the slices -> compares the versions at its start revision`, async () => {
       const harness = await filled();
       harness.delete('k4');
       const lastIsOlder = { ...ALL, target: CompareTarget.MOD, result: CompareResult.LESS };

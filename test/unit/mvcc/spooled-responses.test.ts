@@ -59,7 +59,7 @@ describe('FLOW-I7: a response that does not fit into memory', () => {
     }
   }
 
-  it('has its file closed when its caller gives up while it is built', async () => {
+  it('has its file closed if its caller cancels while it is being built', async () => {
     const { files, spool } = fakeSpools();
     const store = await loaded(spool);
     const impatient = {

@@ -1,4 +1,4 @@
-/** How each request is counted; the numbers are those of a real etcd 3.6 (see test/live). */
+/** How each request is counted; the numbers are those of etcd 3.6 (see test/live). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CompareResult, CompareTarget } from '../../../src/pb/index.ts';
@@ -35,7 +35,7 @@ const CASES: readonly [string, (harness: StoreHarness) => unknown, Counts][] = [
   ['a delete with prev_kv', (h) => h.delete('a', '', true), { deletes: 1, ranges: 1, txns: 1 }],
   ['a range', (h) => h.store.range(rangeOf('a')), { ranges: 1 }],
   [
-    'a range of the future',
+    'a range at a future revision',
     (h) => h.store.range(rangeOf('a', '', { revision: 99 })),
     { ranges: 1 },
   ],
@@ -75,7 +75,7 @@ describe('StoreCounters', () => {
     });
   }
 
-  it('bytes of keys and values put; keys that live', async () => {
+  it('counts the bytes of keys and values put, and the live keys', async () => {
     const harness = await StoreHarness.open();
     harness.put('ab', '123');
     harness.put('c', '');

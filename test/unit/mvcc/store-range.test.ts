@@ -19,7 +19,7 @@ async function withStore(test: (harness: StoreHarness) => void | Promise<void>):
   await harness.close();
 }
 
-/** A range that memory can answer. */
+/** A range that is served from memory. */
 function read(harness: StoreHarness, request: RangeRequest): OrMvccError<RangeResponse> {
   const outcome = harness.store.range(request);
   assert.ok(!(outcome instanceof Promise), 'answered at once');
@@ -59,7 +59,7 @@ describe('range: which keys', () => {
       }));
   }
 
-  it('a long value that is put again -> what was read before stays as it was', () =>
+  it('overwriting a large value does not change an earlier response', () =>
     withStore((harness) => {
       const long = (fill: string): string => fill.repeat(100_000);
       harness.put('a', long('1'));
@@ -79,7 +79,7 @@ describe('range: which keys', () => {
     }));
 });
 
-describe('range: at which revision', () => {
+describe('range: revision', () => {
   it('0 and below -> the current state', () =>
     withStore((harness) => {
       fill(harness);
@@ -89,7 +89,7 @@ describe('range: at which revision', () => {
       }
     }));
 
-  it('an older one -> the state then, with the current revision in the header', () =>
+  it('a past revision -> the keys at that revision, with the current revision in the header', () =>
     withStore((harness) => {
       fill(harness);
       const response = ok(read(harness, rangeOf('\0', '\0', { revision: 5 })));
@@ -98,7 +98,7 @@ describe('range: at which revision', () => {
       assert.equal(response.count, 3);
     }));
 
-  it('above the current one -> MVCC_FUTURE_REVISION', () =>
+  it('a future revision -> MVCC_FUTURE_REVISION', () =>
     withStore((harness) => {
       fill(harness);
       assert.equal(
@@ -108,7 +108,7 @@ describe('range: at which revision', () => {
       ok(read(harness, rangeOf('b', '', { revision: 9 })));
     }));
 
-  it('below the compacted one -> MVCC_COMPACTED; the compacted one can be read', () =>
+  it('below the compact revision -> MVCC_COMPACTED; the compact revision itself is readable', () =>
     withStore(async (harness) => {
       fill(harness);
       ok(harness.compact(5));
@@ -123,7 +123,7 @@ describe('range: at which revision', () => {
 });
 
 describe('range: limit and count', () => {
-  it('a limit -> more, and the count of all', () =>
+  it('a limit -> more is set, and count includes all keys', () =>
     withStore((harness) => {
       fill(harness);
       const response = ok(read(harness, rangeOf('\0', '\0', { limit: 2 })));
@@ -131,7 +131,7 @@ describe('range: limit and count', () => {
       assert.deepEqual([response.more, response.count], [true, 3]);
     }));
 
-  it('a limit that is not reached, or just -> no more', () =>
+  it('a limit that is not exceeded -> more is not set', () =>
     withStore((harness) => {
       fill(harness);
       for (const limit of [3, 4, Number.MAX_SAFE_INTEGER, -1]) {
@@ -140,7 +140,7 @@ describe('range: limit and count', () => {
       }
     }));
 
-  it('a limit at an older revision -> the count of all then', () =>
+  it('a limit at a past revision -> count includes all keys at that revision', () =>
     withStore((harness) => {
       fill(harness);
       const response = ok(read(harness, rangeOf('\0', '\0', { limit: 1, revision: 7 })));
@@ -175,7 +175,7 @@ describe('range: filters', () => {
     [{ maxCreateRevision: 4 }, ['b=3', 'c=5']],
   ];
   for (const [filter, expected] of cases) {
-    it(`${JSON.stringify(filter)} -> ${expected.join(' ')}, the count of all`, () =>
+    it(`${JSON.stringify(filter)} -> ${expected.join(' ')}, with an unfiltered count`, () =>
       withStore((harness) => {
         fill(harness);
         const response = ok(read(harness, rangeOf('\0', '\0', filter)));
@@ -184,7 +184,7 @@ describe('range: filters', () => {
       }));
   }
 
-  it('with a limit -> filtered first, then cut', () =>
+  it('with a limit -> the filter is applied before the limit', () =>
     withStore((harness) => {
       fill(harness);
       const two = ok(read(harness, rangeOf('\0', '\0', { minCreateRevision: 4, limit: 2 })));
@@ -237,7 +237,7 @@ describe('range: order', () => {
 describe('range: keys_only', () => {
   const ROW = { key: Uint8Array.of(0x64), createRevision: 7, modRevision: 7, version: 1 };
 
-  it('what the index knows: neither value nor lease, also at an older revision', () =>
+  it('returns neither value nor lease, also at a past revision', () =>
     withStore((harness) => {
       fill(harness);
       for (const revision of [0, 7]) {
@@ -246,7 +246,7 @@ describe('range: keys_only', () => {
       }
     }));
 
-  it('sorted by value -> the lease is there', () =>
+  it('sorted by value -> the lease is included', () =>
     withStore((harness) => {
       fill(harness);
       const request = rangeOf('d', '', { keysOnly: true, sortTarget: SortTarget.VALUE });
@@ -254,7 +254,7 @@ describe('range: keys_only', () => {
       assert.deepEqual(response.kvs, [KeyValue.encode(KeyValue.create({ ...ROW, lease: 1n }))]);
     }));
 
-  it('sorted by value -> sorted before values are blanked', () =>
+  it('sorted by value -> sorted before values are stripped', () =>
     withStore((harness) => {
       fill(harness);
       const request = rangeOf('\0', '\0', {
@@ -266,8 +266,8 @@ describe('range: keys_only', () => {
     }));
 });
 
-describe("range: answers are the reader's own", () => {
-  it('a later put does not reach into an answer', () =>
+describe('range: the caller owns the response', () => {
+  it('a later put does not modify a response', () =>
     withStore((harness) => {
       harness.put('a', 'old');
       const response = ok(read(harness, rangeOf('a')));

@@ -56,7 +56,7 @@ describe('txn: revisions and headers', () => {
       ]);
     }));
 
-  it('nothing changed -> the current revision, which stays', () =>
+  it('no change -> the revision does not advance', () =>
     withStore((harness) => {
       harness.put('a', '1');
       const response = ok(harness.txn(txnOf([deleteOp('b'), rangeOp('a'), txnOp([])])));
@@ -65,7 +65,7 @@ describe('txn: revisions and headers', () => {
       assert.equal(harness.now.sink.commits.length, 1);
     }));
 
-  it('inner headers carry the revision as it is then; those of nested txns are empty', () =>
+  it("an operation's header has the revision at that point; a nested txn's header is empty", () =>
     withStore((harness) => {
       harness.put('a', '1');
       const nested = txnOp([putOp('b', '2'), rangeOp('b')]);
@@ -116,7 +116,7 @@ describe('txn: revisions and headers', () => {
       );
     }));
 
-  it('a delete and then a put of one key -> the put event is a create, without former value', () =>
+  it('a delete and then a put of one key -> the put event is a create, without prev_kv', () =>
     withStore((harness) => {
       harness.put('a', '1');
       ok(harness.txn(txnOf([deleteOp('a', '\0'), putOp('a', '2')])));
@@ -137,7 +137,7 @@ describe('txn: revisions and headers', () => {
       assert.deepEqual(rowsOf(await harness.store.range(rangeOf('a'))), ['a']);
     }));
 
-  it('an operation that is none -> an empty answer in its place', () =>
+  it('an empty operation -> an empty response at its position', () =>
     withStore((harness) => {
       const { responses } = ok(harness.txn(txnOf([RequestOp.create(), putOp('a')])));
       assert.deepEqual(responses[0], ResponseOpCodec.create());
@@ -186,7 +186,7 @@ describe('txn: compares', () => {
       }
     }));
 
-  it('no operand -> compared with 0 or nothing', () =>
+  it('no operand -> compared with 0 or the empty value', () =>
     withStore((harness) => {
       harness.put('a', '');
       assert.equal(holds(harness, 'a', { target: VERSION, result: GREATER }), true);
@@ -219,7 +219,7 @@ describe('txn: compares', () => {
       assert.equal(created(0, 'k1'), false);
     }));
 
-  it('all, nested ones too, are evaluated before any write', () =>
+  it('all compares, including nested ones, are evaluated before any write', () =>
     withStore((harness) => {
       const isNew = compareOf('a', { target: VERSION, version: 0, result: EQUAL });
       const nested = txnOp([putOp('then')], [putOp('else')], [isNew]);
@@ -227,7 +227,7 @@ describe('txn: compares', () => {
       assert.equal(responses[1]?.responseTxn?.succeeded, true);
     }));
 
-  it('all must hold; none -> success', () =>
+  it('all compares must hold; no compares -> success', () =>
     withStore((harness) => {
       const isNew = compareOf('a', { target: VERSION, version: 0, result: EQUAL });
       const isOld = compareOf('a', { target: VERSION, version: 0, result: GREATER });
@@ -278,7 +278,7 @@ describe('txn: what fails before any write (MVCC-I2)', () => {
           assert.equal(codeOf(harness.txn(txnOf(branch))), code);
           assert.equal(harness.store.currentRevision, 4);
           assert.deepEqual(rowsOf(await harness.store.range(rangeOf('\0', '\0'))), ['a=3']);
-          // On the path that is not chosen it does no harm.
+          // In the branch that is not taken, it causes no error.
           assert.equal(ok(harness.txn(txnOf([], branch))).succeeded, true);
         }));
     }
@@ -299,7 +299,7 @@ describe('txn: what fails before any write (MVCC-I2)', () => {
     }));
 });
 
-describe('txn: of ranges only', () => {
+describe('txn: read-only', () => {
   it('is a read; any write, nested txn or empty operation makes it a write', () => {
     assert.equal(isReadTxn(txnOf([rangeOp('a')], [rangeOp('b')])), true);
     assert.equal(isReadTxn(txnOf([])), true);
@@ -315,7 +315,7 @@ describe('txn: of ranges only', () => {
     assert.equal(isSerializableTxn(txnOf([local], [local, rangeOp('a')])), false);
   });
 
-  it('is answered at one revision, even when its values come from the disk', async () => {
+  it('is served at one revision, even when its values come from the disk', async () => {
     const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
     for (const key of ['a', 'b', 'c']) harness.put(key, 'v'.repeat(400));
     await harness.now.buffer.flush();

@@ -23,7 +23,7 @@ describe('put', () => {
       assert.equal(harness.store.currentRevision, 3);
     }));
 
-  it('version and create_revision count one generation', () =>
+  it('version and create_revision are per generation', () =>
     withStore(async (harness) => {
       harness.put('a', '1');
       harness.put('a', '2');
@@ -48,7 +48,7 @@ describe('put', () => {
       assert.deepEqual([...(kvs[0] as Uint8Array)], expected);
     }));
 
-  it('prev_kv -> the former value, none for a new key', () =>
+  it('prev_kv -> the previous value, none for a new key', () =>
     withStore((harness) => {
       assert.equal(ok(harness.put('a', '1', { prevKv: true })).prevKv, undefined);
       const { prevKv } = ok(harness.put('a', '2', { prevKv: true }));
@@ -58,7 +58,7 @@ describe('put', () => {
       assert.equal(ok(harness.put('a', '4', { prevKv: true })).prevKv, undefined);
     }));
 
-  it('ignore_value and ignore_lease keep what was there', () =>
+  it('ignore_value and ignore_lease keep the existing value and lease', () =>
     withStore(async (harness) => {
       harness.put('a', '1', { lease: 1n });
       harness.put('a', '', { ignoreValue: true, lease: 2n });
@@ -79,7 +79,7 @@ describe('put', () => {
       assert.equal(harness.store.currentRevision, 3);
     }));
 
-  it('an unknown lease -> MVCC_LEASE_NOT_FOUND, before the key is looked for', () =>
+  it('an unknown lease -> MVCC_LEASE_NOT_FOUND, before the key is looked up', () =>
     withStore((harness) => {
       const outcome = harness.put('a', '', { lease: 9n, ignoreValue: true });
       assert.equal(codeOf(outcome), 'MVCC_LEASE_NOT_FOUND');
@@ -99,7 +99,7 @@ describe('put', () => {
 });
 
 describe('delete range', () => {
-  it('no match -> 0 deleted, revision unchanged, nobody is told', () =>
+  it('no match -> 0 deleted, revision unchanged, no notification', () =>
     withStore((harness) => {
       harness.put('a', '1');
       const response = harness.delete('b', 'z');
@@ -124,7 +124,7 @@ describe('delete range', () => {
       assert.deepEqual([...harness.now.lessor.attached.keys()], ['d']);
     }));
 
-  it('without prev_kv -> no former values', () =>
+  it('without prev_kv -> no previous values', () =>
     withStore((harness) => {
       harness.put('a', '1');
       assert.deepEqual(harness.delete('\0', '\0').prevKvs, []);
@@ -133,7 +133,7 @@ describe('delete range', () => {
 });
 
 describe('deletion of the keys of a lease', () => {
-  it('those that exist go in one revision, none of them -> none', () =>
+  it('existing keys are deleted in one revision; if none exists, the revision does not advance', () =>
     withStore((harness) => {
       for (const key of ['a', 'b', 'c']) harness.put(key, '');
       harness.delete('b');
@@ -144,8 +144,8 @@ describe('deletion of the keys of a lease', () => {
     }));
 });
 
-describe('what the watch hub is told', () => {
-  it('only what it asked for is built', () =>
+describe('notifications to the watch hub', () => {
+  it('only the events and previous values that it wants are built', () =>
     withStore((harness) => {
       const { interests, commits } = harness.now.sink;
       interests.set('a', 'none').set('b', 'event');
@@ -175,7 +175,7 @@ describe('what the watch hub is told', () => {
       assert.deepEqual(KeyValue.decode(change?.kv as Uint8Array), expected);
     }));
 
-  it('the change is visible to reads when it is told', () =>
+  it('a change is visible to reads when the hub is notified', () =>
     withStore((harness) => {
       const seen: unknown[] = [];
       const { sink } = harness.now;

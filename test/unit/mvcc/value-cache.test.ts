@@ -39,7 +39,7 @@ describe('value cache', () => {
     for (const slot of [0, 4, 100_000]) assert.equal(cache.view(slot), undefined);
   });
 
-  it('set: gives the copy of a long value, which lasts, and no other', () => {
+  it('set: returns its immutable copy only for a large value', () => {
     const cache = new ValueCache({ bytesMax: 1 << 20 });
     const long = value(1, 40_000);
     const copy = cache.set(1, long);
@@ -59,7 +59,7 @@ describe('value cache', () => {
     cache.checkInvariants();
   });
 
-  it('remove: a miss from then on; nothing happens twice', () => {
+  it('remove: later views miss, and a second remove does nothing', () => {
     const cache = cacheOf(8);
     cache.set(1, value(1));
     cache.remove(1);
@@ -70,7 +70,7 @@ describe('value cache', () => {
     cache.checkInvariants();
   });
 
-  it('VAL-I2 a value above the bound is not kept, and the former one is gone, too', () => {
+  it('VAL-I2 a value above the limit is not cached, and the previous value is removed', () => {
     const cache = cacheOf(8);
     cache.set(0, value(0));
     cache.set(1, value(1));
@@ -112,7 +112,7 @@ describe('value cache', () => {
     assert.equal(cache.view(firstLost), undefined);
   });
 
-  it('VAL-I3 space of removed values serves new ones before anything is evicted', () => {
+  it('VAL-I3 the space of removed values is reused before anything is evicted', () => {
     const cache = cacheOf(32);
     const slots = fill(cache);
     const before = kept(cache, slots);
@@ -138,7 +138,7 @@ describe('value cache', () => {
     }
   });
 
-  it('our own mistakes are caught: a bound of fewer than four slabs, or beyond references', () => {
+  it('a limit below four slabs, or above what references can address -> assertion', () => {
     assert.throws(() => cacheOf(3), /at least/);
     assert.throws(() => new ValueCache({ bytesMax: 2 ** 34 }), /reach/);
   });

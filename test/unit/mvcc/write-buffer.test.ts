@@ -26,7 +26,7 @@ async function opened(disk?: MemoryBackendDisk, bounds?: WriteBufferBounds) {
   return { backend, buffer };
 }
 
-/** Lets everything run that waits for no held commit. */
+/** Runs all pending work that is not blocked by a held commit. */
 function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -38,7 +38,7 @@ function apply(buffer: WriteBuffer, index: number, main: number): void {
 }
 
 describe('write buffer: flush', () => {
-  test('given up behind a flush that has not begun -> it rejects, nothing lands', async () => {
+  test('abandoned before a requested flush has started -> the flush rejects, and nothing is committed', async () => {
     const { backend, buffer } = await opened();
     apply(buffer, 1, 2);
     const asked = buffer.flush();
@@ -49,7 +49,7 @@ describe('write buffer: flush', () => {
     assert.equal(backend.crash().batches.length, 0);
   });
 
-  test('rows and log position land in one batch (WB-I1)', async () => {
+  test('rows, consistent_index and term are committed in one batch (WB-I1)', async () => {
     const { backend, buffer } = await opened();
     buffer.put(Bucket.lease, b('l'), b('1'));
     buffer.putRevision(row(2));
@@ -101,7 +101,7 @@ describe('write buffer: flush', () => {
     assert.equal((await loadMeta(backend)).storageVersion, '3.6.0');
   });
 
-  test('called inside an entry -> the cut comes after the entry (WB-I2)', async () => {
+  test('called during an entry -> the batch is cut after that entry (WB-I2)', async () => {
     const { backend, buffer } = await opened();
     buffer.putRevision(row(2, 0));
     const flushed = buffer.flush();
@@ -195,7 +195,7 @@ describe('write buffer: rows in memory', () => {
     assert.deepEqual(again.buffer.rowsInMemory(3, 10), []);
   });
 
-  test('rowsInMemory: spans kept, committing and filling runs, in order', async () => {
+  test('rowsInMemory: spans the retained, committing and filling generations, in order', async () => {
     const { backend, buffer } = await opened();
     apply(buffer, 1, 2);
     await buffer.flush();
@@ -276,7 +276,7 @@ describe('write buffer: rows in memory', () => {
 });
 
 describe('write buffer: pin', () => {
-  test('unflushed rows stay with the pin when they land, later rows do not show (WB-I5)', async () => {
+  test('a pin keeps its unflushed rows after their commit, and does not see later rows (WB-I5)', async () => {
     const { backend, buffer } = await opened();
     apply(buffer, 1, 2);
     await buffer.flush();

@@ -35,8 +35,8 @@ function isIncomplete(error: unknown): boolean {
   return error instanceof BackendError && error.code === 'BACKEND_CORRUPT';
 }
 
-describe('batch seal', () => {
-  test('all batches there -> their number, in one run or over restarts', async () => {
+describe('batch marker', () => {
+  test('no batch is missing -> returns the last batch number, also across restarts', async () => {
     for (const count of [0, 1, 2, 63, 64, 65, 127, 128, 129, 200]) {
       const disk = await diskWithout(count, []);
       assert.equal(await verifyBatches(await MemoryBackend.open(disk)), count);
@@ -46,7 +46,7 @@ describe('batch seal', () => {
     }
   });
 
-  test('any one batch lost but the last -> BACKEND_CORRUPT that names it (WB-I7)', async () => {
+  test('any batch but the last is lost -> BACKEND_CORRUPT with its number (WB-I7)', async () => {
     for (const count of [2, 64, 65, 129, 200]) {
       for (let lost = 1; lost < count; lost++) {
         const backend = await MemoryBackend.open(await diskWithout(count, [lost]));
@@ -68,7 +68,7 @@ describe('batch seal', () => {
     }
   });
 
-  test('the last batches lost -> the number of the last that is left', async () => {
+  test('the last batches are lost -> returns the number of the last remaining one', async () => {
     for (const count of [1, 64, 65, 130]) {
       for (let left = 0; left < count; left++) {
         const lost = Array.from({ length: count - left }, (_, i) => left + 1 + i);
@@ -80,12 +80,12 @@ describe('batch seal', () => {
     }
   });
 
-  test('rows stay few however many batches there were', async () => {
+  test('the number of marker rows does not grow with the number of batches', async () => {
     const backend = await MemoryBackend.open(await diskWithout(1000, []));
     assert.ok((await rowsOfOwn(backend)) <= 66);
   });
 
-  test('a number that is cut short -> BACKEND_CORRUPT', async () => {
+  test('a truncated batch number -> BACKEND_CORRUPT', async () => {
     const backend = await MemoryBackend.open();
     const batch = backend.batch();
     batch.put(Bucket.own, utf8Bytes('batch'), Uint8Array.of(1));

@@ -17,7 +17,7 @@ async function backendWith(rows: Rows): Promise<MemoryBackend> {
 }
 
 describe('loadMeta', () => {
-  test('empty state -> index 0, revision 1', async () => {
+  test('empty backend -> index 0, revision 1', async () => {
     assert.deepEqual(await loadMeta(await MemoryBackend.open()), {
       consistentIndex: 0,
       term: 0,
@@ -30,7 +30,7 @@ describe('loadMeta', () => {
     });
   });
 
-  test('all rows there -> read as etcd stores them', async () => {
+  test("all meta rows present -> decoded in etcd's format", async () => {
     const confState = utf8Bytes('{"voters":[1],"auto_leave":false}');
     const backend = await backendWith([
       [Bucket.meta, utf8Bytes('consistent_index'), Uint8Array.of(0, 0, 0, 0, 0, 0, 1, 0)],
@@ -54,7 +54,7 @@ describe('loadMeta', () => {
     });
   });
 
-  test('compacted above the last row -> that is the current revision', async () => {
+  test('compact revision above the last row -> it is the current revision', async () => {
     const backend = await backendWith([
       [Bucket.key, revisionKey(5, 0), utf8Bytes('kv')],
       [Bucket.meta, MetaKey.scheduledCompactRev, revisionKey(9, 0)],

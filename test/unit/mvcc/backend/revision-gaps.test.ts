@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { BackendError } from '../../../../src/base/ports/backend.ts';
 import { RevisionGaps } from '../../../../src/mvcc/backend/revision-gaps.ts';
 
-function accepts(floor: number | undefined, mains: readonly number[]): boolean {
-  const gaps = new RevisionGaps(floor);
+function accepts(compactRev: number | undefined, mains: readonly number[]): boolean {
+  const gaps = new RevisionGaps(compactRev);
   try {
     for (const main of mains) gaps.accept(main);
   } catch (error) {
@@ -16,7 +16,7 @@ function accepts(floor: number | undefined, mains: readonly number[]): boolean {
 }
 
 describe('revision gaps', () => {
-  test('never compacted: 2, 3, 4 ... with any number of rows each', () => {
+  test('never compacted: accepts contiguous revisions with any number of rows each', () => {
     assert.equal(accepts(undefined, []), true);
     assert.equal(accepts(undefined, [2, 2, 3, 4, 4, 4]), true);
   });
@@ -26,7 +26,7 @@ describe('revision gaps', () => {
     assert.equal(accepts(undefined, [2, 4]), false);
   });
 
-  test('compacted: gaps at or below the floor only', () => {
+  test('compacted: accepts gaps only at or below the compact revision', () => {
     assert.equal(accepts(10, [3, 7, 11, 12]), true);
     assert.equal(accepts(10, [10, 11]), true);
     assert.equal(accepts(10, []), true);

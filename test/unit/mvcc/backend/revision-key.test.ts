@@ -15,7 +15,7 @@ describe('revision key', () => {
     assert.deepEqual(revisionKey(258, 3, true), Uint8Array.of(...put, 0x74));
   });
 
-  test('read: the inverse, up to 2^53 - 1', () => {
+  test('read: inverts write, up to 2^53 - 1', () => {
     for (const main of [1, 2 ** 31, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
       for (const tombstone of [false, true]) {
         const expected = { main, sub: 70_000, tombstone };
@@ -34,7 +34,7 @@ describe('revision key', () => {
     assert.deepEqual(ordered.toReversed().sort(compareBytes), ordered);
   });
 
-  test('anything else -> BACKEND_CORRUPT', () => {
+  test('a malformed key -> BACKEND_CORRUPT', () => {
     const good = revisionKey(2, 0);
     const bad = [
       new Uint8Array(0),

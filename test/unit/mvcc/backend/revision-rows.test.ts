@@ -13,7 +13,7 @@ function row(main: number, sub: number, bytes: number): HistoryRow {
 }
 
 describe('revision rows', () => {
-  test('rows of all sizes, over many slabs and grown columns, read back as they were', () => {
+  test('rows of all sizes read back unchanged, across slabs and after columns grow', () => {
     const rows = new RevisionRows();
     const expected: HistoryRow[] = [];
     for (let main = 2; main < 200; main++) {
@@ -66,7 +66,7 @@ describe('revision rows', () => {
     assert.deepEqual(rows.find(5, 2), row(5, 2, 1));
   });
 
-  test('a small run holds little memory', () => {
+  test('a few rows take little memory', () => {
     const rows = new RevisionRows();
     rows.append(row(2, 0, 100));
     assert.ok(rows.bytesUsed < 4096);

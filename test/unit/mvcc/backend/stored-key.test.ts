@@ -4,7 +4,7 @@ import { storedKey } from '../../../../src/mvcc/backend/stored-key.ts';
 import { KeyValue, WireError } from '../../../../src/pb/index.ts';
 
 describe('stored key', () => {
-  it('of any length, as the whole message has it', () => {
+  it('extracts the same key as a full decode, for any key length', () => {
     for (const length of [0, 1, 127, 128, 5000]) {
       const key = new Uint8Array(length).fill(0x6b);
       const kv = KeyValue.encode(KeyValue.create({ key, modRevision: 7, value: key }));
@@ -12,7 +12,7 @@ describe('stored key', () => {
     }
   });
 
-  it('cut short, or no message at all -> WireError', () => {
+  it('a truncated or malformed message -> WireError', () => {
     for (const bytes of [[0x0a], [0x0a, 5, 1, 2], [0x07]]) {
       assert.throws(() => storedKey(Uint8Array.from(bytes)), WireError);
     }

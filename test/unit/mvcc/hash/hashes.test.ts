@@ -11,7 +11,7 @@ import { SCAN_ROWS } from '../../../../src/mvcc/hash/row-scan.ts';
 import { deleteOp, ok, putOp, txnOf } from '../../../support/mvcc/requests.ts';
 import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
 
-/** `hash/floor/revision`, or the code of an error. */
+/** `hash/compactRevision/revision`, or the code of an error. */
 function shown(outcome: OrMvccError<StoreHash>): string {
   if (outcome instanceof MvccError) return outcome.code;
   return `${outcome.hash}/${outcome.compactRevision}/${outcome.revision}`;
@@ -29,7 +29,7 @@ async function compact(harness: StoreHarness, revision: number): Promise<void> {
   await harness.store.compactionsSettled();
 }
 
-/** The history whose hashes real etcd 3.6.14 and 3.5.30 have told. */
+/** The history whose hashes were recorded from etcd 3.6.14 and 3.5.30. */
 function writeGolden(harness: StoreHarness): void {
   harness.put('a', '1'); // 2
   harness.put('b', '2');
@@ -45,7 +45,7 @@ const GONE = 'MVCC_COMPACTED';
 const gone = (count: number): string[] => Array.from({ length: count }, () => GONE);
 const EMPTY = 1084519789;
 
-describe('HashKV: values of real etcd', () => {
+describe("HashKV: matches etcd's values", () => {
   it('an empty store', async () => {
     const harness = await StoreHarness.open();
     assert.deepEqual(await hashes(harness, 0), [`${EMPTY}/-1/1`]);
@@ -71,7 +71,7 @@ describe('HashKV: values of real etcd', () => {
     assert.deepEqual(await hashes(harness, 9), [
       '590913657/5/9',
       ...gone(4),
-      // The remembered hash, with the floor that was there before.
+      // The stored compaction hash, with the previous compact revision.
       '1125682900/-1/5',
       '19163916/5/6',
       '1714932910/5/7',
@@ -82,14 +82,14 @@ describe('HashKV: values of real etcd', () => {
     assert.deepEqual(await hashes(harness, 9), [
       '692342407/8/9',
       ...gone(4),
-      // The remembered hash, though its revision cannot be read any more.
+      // The stored compaction hash, although its revision is compacted.
       '1125682900/-1/5',
       ...gone(2),
       '1159961437/5/8',
       '692342407/8/9',
     ]);
     harness.delete('\0', '\0'); // 10
-    // Nothing is kept: then all rows below the floor count.
+    // No row is kept, so all rows below the compact revision are included.
     assert.equal(shown(await harness.store.hashKv(10)), '3097665667/8/10');
     await compact(harness, 10);
     assert.equal(shown(await harness.store.hashKv(0)), `${EMPTY}/10/10`);
@@ -99,7 +99,7 @@ describe('HashKV: values of real etcd', () => {
     await harness.close();
   });
 
-  it('a future revision -> MVCC_FUTURE_REVISION; below 0 nothing was written', async () => {
+  it('a future revision -> MVCC_FUTURE_REVISION; a negative revision -> the hash of no rows', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     assert.equal(shown(await harness.store.hashKv(10)), 'MVCC_FUTURE_REVISION');
@@ -109,7 +109,7 @@ describe('HashKV: values of real etcd', () => {
     await harness.close();
   });
 
-  it('more rows than one slice, flushed and not -> as in one go', async () => {
+  it('more rows than one slice, flushed and unflushed -> the same hash as without slices', async () => {
     const harness = await StoreHarness.open();
     for (let i = 0; i < 3 * SCAN_ROWS; i++) {
       harness.put(`k${i % 100}`, `${i}`);
@@ -122,8 +122,8 @@ describe('HashKV: values of real etcd', () => {
   });
 });
 
-describe('HashKV: meanwhile', () => {
-  it('writes and compactions up to the revision change nothing (MVCC-I8)', async () => {
+describe('HashKV: concurrent operations', () => {
+  it('writes, and compactions up to the revision, do not change the hash (MVCC-I8)', async () => {
     const harness = await StoreHarness.open({ store: { sliceKeysMax: 2 } });
     writeGolden(harness);
     await compact(harness, 5);
@@ -136,7 +136,7 @@ describe('HashKV: meanwhile', () => {
     harness.put('a', 'later');
     harness.delete('b');
     ok(harness.compact(7));
-    // Both go on in turn: the compaction has its own scan, and takes keys out of the index.
+    // The two alternate: the compaction has its own scan, and removes keys from the index.
     for (let step = 0; step < 20; step++) await turns.step();
     turns.release();
     assert.equal(shown(await hashing), expected);
@@ -154,10 +154,10 @@ describe('HashKV: meanwhile', () => {
     await turn();
     ok(harness.compact(9));
     await turn();
-    // The hash stands still, and so does the compaction, however often it looks.
+    // The hash is paused, so the compaction keeps waiting, however often it polls.
     for (let step = 0; step < 20; step++) await turns.stepNewest();
     assert.equal(index.heldRevisions, held);
-    // A new request is refused already.
+    // A new request is already rejected.
     assert.equal(shown(await harness.store.hashKv(6)), GONE);
     turns.release();
     assert.equal(shown(await hashing), expected);
@@ -166,7 +166,7 @@ describe('HashKV: meanwhile', () => {
     await harness.close();
   });
 
-  it('compacted while it stood in line -> MVCC_COMPACTED', async () => {
+  it('the revision is compacted while the request is queued -> MVCC_COMPACTED', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     const { turns } = harness.now;
@@ -181,7 +181,7 @@ describe('HashKV: meanwhile', () => {
     await harness.close();
   });
 
-  it('HASH_REQUESTS_MAX under way -> one more is refused', async () => {
+  it('HASH_REQUESTS_MAX requests in flight -> the next is rejected', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     harness.now.turns.hold();
@@ -191,13 +191,13 @@ describe('HashKV: meanwhile', () => {
     const state = await harness.store.hashState();
     assert.ok(state instanceof MvccError && state.code === 'MVCC_TOO_MANY_READS');
     harness.now.turns.release();
-    for (const answer of await Promise.all(requests))
-      assert.equal(shown(answer), '2440957881/-1/9');
+    for (const result of await Promise.all(requests))
+      assert.equal(shown(result), '2440957881/-1/9');
     assert.equal(shown(await harness.store.hashKv(0)), '2440957881/-1/9');
     await harness.close();
   });
 
-  it('close -> MVCC_CLOSED, for those in line too', async () => {
+  it('close -> MVCC_CLOSED, also for queued requests', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     harness.now.turns.hold();
@@ -206,14 +206,14 @@ describe('HashKV: meanwhile', () => {
     await turn();
     const closing = harness.store.close();
     harness.now.turns.release();
-    for (const answer of await Promise.all(requests)) assert.equal(shown(answer), 'MVCC_CLOSED');
+    for (const result of await Promise.all(requests)) assert.equal(shown(result), 'MVCC_CLOSED');
     const refused = await state;
     assert.ok(refused instanceof MvccError && refused.code === 'MVCC_CLOSED');
     await closing;
     assert.equal(shown(await harness.store.hashKv(0)), 'MVCC_CLOSED');
   });
 
-  it('a failing disk -> rejects, and the next in line goes on', async () => {
+  it('a disk failure -> rejects, and the next queued request still runs', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     harness.now.backend.failCommit(1);
@@ -223,11 +223,12 @@ describe('HashKV: meanwhile', () => {
   });
 });
 
-describe('HashKV: what compactions saw', () => {
-  it('COMPACTION_HASHES_MAX are remembered, the oldest goes first', async () => {
+describe('HashKV: compaction hashes', () => {
+  it('stores COMPACTION_HASHES_MAX hashes, and evicts the oldest', async () => {
     const harness = await StoreHarness.open();
     for (let i = 0; i <= COMPACTION_HASHES_MAX + 2; i++) harness.put('a', `${i}`);
-    for (let floor = 2; floor <= COMPACTION_HASHES_MAX + 2; floor++) await compact(harness, floor);
+    for (let compactRev = 2; compactRev <= COMPACTION_HASHES_MAX + 2; compactRev++)
+      await compact(harness, compactRev);
     harness.store.checkInvariants();
     assert.equal(shown(await harness.store.hashKv(2)), GONE);
     assert.match(shown(await harness.store.hashKv(3)), /^\d+\/2\/3$/);
@@ -259,7 +260,7 @@ describe('HashKV: what compactions saw', () => {
     await harness.close();
   });
 
-  it('set before the last one had ended -> it is not remembered', async () => {
+  it('a compaction is scheduled before the previous one has finished -> its hash is not stored', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     ok(harness.compact(5));
@@ -269,7 +270,7 @@ describe('HashKV: what compactions saw', () => {
     await harness.close();
   });
 
-  it('cut short by a crash -> not remembered after it', async () => {
+  it('a compaction is interrupted by a crash -> its hash is not stored', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
     harness.now.turns.hold();
@@ -303,7 +304,7 @@ describe('row bytes', () => {
     await harness.close();
   });
 
-  it('a row without a key, as --bump-revision leaves it, is no row that compactions remove', async () => {
+  it('the keyless row of --bump-revision is not removed by compactions', async () => {
     const harness = await StoreHarness.open();
     harness.put('a', '');
     harness.now.buffer.putRevision({ main: 3, sub: 0, tombstone: false, kv: new Uint8Array(0) });

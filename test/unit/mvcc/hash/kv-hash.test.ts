@@ -16,8 +16,8 @@ const crcOf = (rows: readonly KeyRow[]): number =>
 
 const never = (): boolean => assert.fail('not asked');
 
-describe('KvHash: which rows count', () => {
-  it('without a floor all of them, and nobody is asked', () => {
+describe('KvHash: which rows are included', () => {
+  it('never compacted -> all rows, without calling isKept', () => {
     const hash = new KvHash({ compactRevision: -1, revision: 4 });
     const rows = [row(2), row(3, true), row(4)];
     for (const each of rows) hash.add(each, never);
@@ -25,7 +25,7 @@ describe('KvHash: which rows count', () => {
     assert.equal(hash.isComparable, true);
   });
 
-  it('below the floor those kept; above it nobody is asked once one is kept', () => {
+  it('below the compact revision, only kept rows; above it, isKept is not called once a row is kept', () => {
     const hash = new KvHash({ compactRevision: 4, revision: 6 });
     hash.add(row(2), () => false);
     hash.add(row(3), () => true);
@@ -36,7 +36,7 @@ describe('KvHash: which rows count', () => {
     assert.equal(hash.isComparable, true);
   });
 
-  it('none is kept -> all count but the tombstone at the floor, and nobody need have the same', () => {
+  it('no row is kept -> all but a tombstone at the compact revision, and the hash is not comparable', () => {
     const hash = new KvHash({ compactRevision: 4, revision: 6 });
     const rows = [row(2), row(3, true), row(4, true), row(5, true), row(6, true)];
     for (const each of rows) hash.add(each, () => false);
@@ -48,14 +48,14 @@ describe('KvHash: which rows count', () => {
     assert.equal(removed.isComparable, false);
   });
 
-  it('the only one kept is above the floor -> none below counts', () => {
+  it('the only kept row is above the compact revision -> none below it', () => {
     const hash = new KvHash({ compactRevision: 4, revision: 6 });
     for (const each of [row(2), row(4)]) hash.add(each, () => false);
     hash.add(row(6), () => true);
     assert.equal(hash.value, crcOf([row(6)]));
   });
 
-  it('a row above the revision is our mistake', () => {
+  it('a row above the revision -> assertion', () => {
     const hash = new KvHash({ compactRevision: -1, revision: 6 });
     assert.throws(() => hash.add(row(7), never), { name: 'InvariantError' });
   });

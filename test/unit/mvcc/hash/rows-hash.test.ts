@@ -18,7 +18,9 @@ function shown(outcome: OrMvccError<RevisionHash>): string {
 async function ofRows({ now: { backend, buffer } }: StoreHarness, last: number): Promise<string[]> {
   await buffer.flush();
   const { scheduledCompactRev, finishedCompactRev } = await loadMeta(backend);
-  const found = [scheduledCompactRev, finishedCompactRev].filter((floor) => floor !== undefined);
+  const found = [scheduledCompactRev, finishedCompactRev].filter(
+    (compactRev) => compactRev !== undefined,
+  );
   const compactRevision = found.length === 0 ? undefined : Math.max(...found);
   const rows = async function* (): AsyncGenerator<BackendRow[], void, undefined> {
     const cursor = backend.scan({ bucket: Bucket.key });
@@ -34,9 +36,7 @@ async function ofRows({ now: { backend, buffer } }: StoreHarness, last: number):
   return hashes;
 }
 
-/**
- * The same hashes from the store that a restart makes of these rows; it remembers no compaction.
- */
+/** The same hashes from a store restored from these rows, which has no compaction hashes. */
 async function ofStore(harness: StoreHarness, last: number): Promise<string[]> {
   await harness.restart();
   const hashes: string[] = [];
@@ -50,7 +50,7 @@ async function compact(harness: StoreHarness, revision: number): Promise<void> {
 }
 
 describe('hash of rows (MVCC-I8)', () => {
-  it('no row -> that of an empty store', async () => {
+  it('no rows -> the hash of an empty store', async () => {
     const harness = await StoreHarness.open();
     assert.deepEqual(await ofRows(harness, 2), [
       '1084519789/-1/1',
@@ -60,7 +60,7 @@ describe('hash of rows (MVCC-I8)', () => {
     await harness.close();
   });
 
-  it('before, between and after compactions, at every revision -> as the store says', async () => {
+  it('before, between and after compactions, at every revision -> the same hash as the store', async () => {
     const harness = await StoreHarness.open();
     harness.put('a', '1'); // 2
     harness.put('b', '2');
@@ -71,15 +71,15 @@ describe('hash of rows (MVCC-I8)', () => {
     harness.delete('c'); // 8
     harness.put('e', '6', { lease: 7n });
     assert.equal((await ofRows(harness, 0))[0], '2440957881/-1/9', 'that of real etcd');
-    for (const floor of [undefined, 5, 8, 9]) {
-      if (floor !== undefined) await compact(harness, floor);
+    for (const compactRev of [undefined, 5, 8, 9]) {
+      if (compactRev !== undefined) await compact(harness, compactRev);
       const found = await ofRows(harness, 10);
-      assert.deepEqual(found, await ofStore(harness, 10), `floor ${floor}`);
+      assert.deepEqual(found, await ofStore(harness, 10), `compacted at ${compactRev}`);
     }
     await harness.close();
   });
 
-  it('a row that --bump-revision has left -> counts, and is no key', async () => {
+  it('the keyless row of --bump-revision -> is hashed, but not indexed', async () => {
     const harness = await StoreHarness.open();
     harness.put('a', '1');
     await harness.now.buffer.flush();
@@ -90,7 +90,7 @@ describe('hash of rows (MVCC-I8)', () => {
       yield [row, { key, value: new Uint8Array(0) }];
     };
     const found = await hashRows({ rows, compactRevision: 99 }, 0);
-    // etcdutl 3.6.14 gives these numbers for such a file, once the compaction counts.
+    // etcdutl 3.6.14 reports these values for such a file, once the compaction takes effect.
     assert.equal(shown(found).split('/').slice(1).join('/'), '99/99');
     assert.notEqual(shown(found), shown(await hashRows({ rows, compactRevision: 99 }, 98)));
     await harness.close();

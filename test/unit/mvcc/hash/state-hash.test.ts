@@ -6,7 +6,7 @@ import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { SCAN_ROWS } from '../../../../src/mvcc/hash/row-scan.ts';
 import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
 
-/** All rows of a real member 3.6.14 of one put, whose hash it gave as {@link GOLDEN}. */
+/** All rows of an etcd 3.6.14 member after one put. It reported the hash {@link GOLDEN}. */
 const ROWS: readonly (readonly [Bucket, string, string | Uint8Array])[] = [
   [Bucket.auth, 'authRevision', u64BeBytes(1n)],
   [Bucket.cluster, 'clusterVersion', '3.6.0'],
@@ -31,14 +31,14 @@ async function golden(): Promise<StoreHarness> {
   return harness;
 }
 
-describe('hash of the state', () => {
-  it('the value of real etcd, unflushed writes included', async () => {
+describe('hash of all buckets', () => {
+  it("matches etcd's value, including unflushed writes", async () => {
     const harness = await golden();
     assert.equal(await harness.store.hashState(), GOLDEN);
     await harness.close();
   });
 
-  it('consistent_index, term, storageVersion and our own rows do not count; others do', async () => {
+  it('ignores only consistent_index, term, storageVersion and member-local rows', async () => {
     const harness = await golden();
     const { buffer } = harness.now;
     buffer.setApplied(99, 7);
@@ -50,7 +50,7 @@ describe('hash of the state', () => {
     await harness.close();
   });
 
-  it('is taken slice by slice, of one moment', async () => {
+  it('is computed in slices, on a point-in-time view', async () => {
     const harness = await StoreHarness.open();
     for (let i = 0; i < 2 * SCAN_ROWS; i++) harness.put('a', `${i}`);
     const expected = await harness.store.hashState();

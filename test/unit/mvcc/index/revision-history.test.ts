@@ -53,7 +53,7 @@ describe('revision history', () => {
     assert.equal(mainOf(history, history.find(head, 99)), 10);
   });
 
-  it('IDX-I5 any pushes, cuts in parts, reuse by another list -> as an array', () => {
+  it('IDX-I5 random pushes, partial cuts and node reuse by another list -> matches an array', () => {
     const operation = fc.record({ push: fc.nat(40), cutBack: fc.nat(60), part: fc.nat(50) });
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
@@ -70,10 +70,10 @@ describe('revision history', () => {
             // A second list takes freed nodes: a jump left dangling would lead into it.
             other = history.push(other, main, tagOf(1, false));
           }
-          const floor = main - cutBack;
-          const above = history.cutBefore(head, floor);
+          const compactRev = main - cutBack;
+          const above = history.cutBefore(head, compactRev);
           const newest = above === NO_NODE ? head : history.next(above);
-          const old = model.filter((revision) => revision <= floor);
+          const old = model.filter((revision) => revision <= compactRev);
           assert.equal(mainOf(history, newest), old.at(-1));
           if (newest === NO_NODE) continue;
           const dropped = Math.min(part, old.length - 1);

@@ -47,7 +47,7 @@ describe('slot table', () => {
     table.checkInvariants();
   });
 
-  test('many keys with one hash -> it says that it does not know, and the index finds them all the same', () => {
+  test('many hash collisions -> the table returns undefined, and the index still finds the keys', () => {
     const keys = collidingKeys(100);
     const { table, add } = newTable();
     for (const key of keys) add(key);
@@ -64,7 +64,7 @@ describe('slot table', () => {
     index.checkInvariants();
   });
 
-  test('long keys that differ at their end, and short ones, have hashes of their own', () => {
+  test('short keys, and long keys that differ at the end, have distinct hashes', () => {
     const long = new Uint8Array(5000);
     const hashes = [0, 1, 2, 3, 4, 5].map((length) => hashOf(long.subarray(0, length)));
     for (let end = 0; end < 100; end++) hashes.push(hashOf(long.with(4999, end + 1)));

@@ -12,13 +12,13 @@ function enter(budget: RangeBudget): RangeTicket {
   return defined(budget.enter(), 'there is a place');
 }
 
-/** Reserves, and notes in `done` when it came to it. */
+/** Reserves, and records in `done` when the reservation is granted. */
 function reserve(budget: RangeBudget, ticket: RangeTicket, done: RangeTicket[]): void {
   void budget.reserve(ticket, 10).then(() => done.push(ticket));
 }
 
 describe('range budget', () => {
-  it('room is given to one after the other, not to all who wait (MVCC-I6)', async () => {
+  it('freed memory is granted to waiters one by one, not to all at once (MVCC-I6)', async () => {
     const budget = new RangeBudget(10);
     const [old, a, b, c] = [enter(budget), enter(budget), enter(budget), enter(budget)];
     budget.hold(a, 10);
@@ -41,7 +41,7 @@ describe('range budget', () => {
     budget.checkInvariants();
   });
 
-  it('the oldest never waits; when it leaves, the next one is it', async () => {
+  it('the oldest range never waits; when it leaves, the next oldest resumes', async () => {
     const budget = new RangeBudget(10);
     const [a, b, c] = [enter(budget), enter(budget), enter(budget)];
     for (const ticket of [a, b, c]) budget.hold(ticket, 20);
@@ -57,7 +57,7 @@ describe('range budget', () => {
     assert.deepEqual(done, [a, b, c]);
   });
 
-  it('more than RANGES_MAX -> no place, until one leaves', () => {
+  it('more than RANGES_MAX -> no ticket, until a range leaves', () => {
     const budget = new RangeBudget(10);
     const tickets = Array.from({ length: RANGES_MAX }, () => enter(budget));
     assert.equal(budget.enter(), undefined);

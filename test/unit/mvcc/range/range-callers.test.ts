@@ -1,4 +1,4 @@
-/** What a range does for the sake of its client and of other clients. */
+/** Cancellation, backpressure and fairness between the clients of ranges. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PAGE_ROWS_MAX } from '../../../../src/mvcc/range/range-reader.ts';
@@ -77,7 +77,7 @@ describe('FLOW-I1: full client buffers', () => {
   });
 
   for (const [name, request] of Object.entries({ list: ALL, get: rangeOf('long') })) {
-    it(`hold a long ${name} back, counted, at the revision of its arrival`, async () => {
+    it(`delay a long ${name}, which stays charged to the budget and keeps its revision`, async () => {
       const { waiting, responses } = fullBuffers();
       const harness = await loaded({ responses });
       harness.put('long', 'v'.repeat(SHORT_RESPONSE_BYTES));

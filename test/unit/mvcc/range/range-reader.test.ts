@@ -39,7 +39,7 @@ function key(i: number): string {
 const ALL = rangeOf('\0', '\0');
 
 describe('range in slices', () => {
-  it('all in memory and within a slice -> at once; beyond a slice -> in turns', async () => {
+  it('in memory and within one slice -> synchronous; more than a slice -> several turns', async () => {
     const harness = await StoreHarness.open({ valueBytesMax: 1 << 20 });
     for (let i = 0; i < SLICE_KEYS_MAX; i++) harness.put(key(i), '');
     const atOnce = harness.store.range(ALL);
@@ -52,29 +52,29 @@ describe('range in slices', () => {
     await harness.close();
   });
 
-  it('values of more than SLICE_BYTES_MAX -> in turns, and all of them', async () => {
+  it('values larger than SLICE_BYTES_MAX -> several turns, and all are returned', async () => {
     const harness = await StoreHarness.open();
     const value = 'v'.repeat(SLICE_BYTES_MAX / 4);
     for (let i = 0; i < 9; i++) harness.put(key(i), value);
-    const answer = harness.store.range(ALL);
-    assert.ok(answer instanceof Promise);
-    const { kvs, count } = ok(await answer);
+    const result = harness.store.range(ALL);
+    assert.ok(result instanceof Promise);
+    const { kvs, count } = ok(await result);
     assert.deepEqual([kvs.length, count], [9, 9]);
     const before = await harness.store.range(rangeOf('\0', '\0', { revision: 9 }));
     assert.equal(ok(before).kvs.length, 8);
     await harness.close();
   });
 
-  it('keys_only, nothing in memory -> at once, the disk is not read', async () => {
+  it('keys_only with no value in memory -> synchronous, without a disk read', async () => {
     const harness = await onDisk(100);
-    const answer = harness.store.range(rangeOf('\0', '\0', { keysOnly: true }));
-    assert.ok(!(answer instanceof Promise));
+    const result = harness.store.range(rangeOf('\0', '\0', { keysOnly: true }));
+    assert.ok(!(result instanceof Promise));
     const rows = Array.from({ length: 100 }, (_, i) => {
       const revision = i + 2;
       return { key: b(key(i)), createRevision: revision, modRevision: revision, version: 1 };
     });
     assert.deepEqual(
-      ok(answer).kvs,
+      ok(result).kvs,
       rows.map((row) => KeyValue.encode(KeyValue.create(row))),
     );
     await harness.close();
@@ -84,7 +84,7 @@ describe('range in slices', () => {
     const harness = await onDisk(20, { store: { sliceKeysMax: 4 } });
     const { turns, buffer } = harness.now;
     turns.hold();
-    const answer = harness.store.range(ALL);
+    const result = harness.store.range(ALL);
     for (let round = 0; turns.waiting > 0 || round < 3; round++) {
       harness.put(key(round), 'new');
       harness.delete(key(19 - round));
@@ -93,7 +93,7 @@ describe('range in slices', () => {
       await turns.step();
     }
     const expected = Array.from({ length: 20 }, (_, i) => `${key(i)}=${VALUE}`);
-    const response = ok(await answer);
+    const response = ok(await result);
     assert.deepEqual(rowsOf(response), expected);
     assert.deepEqual([response.count, response.header?.revision], [20, 21]);
     await harness.close();
@@ -104,8 +104,8 @@ describe('range in slices', () => {
     const { turns, index } = harness.now;
     for (let i = 0; i < 12; i++) harness.put(key(i), 'new');
     turns.hold();
-    const answer = harness.store.range(rangeOf('\0', '\0', { revision: 13 }));
-    assert.ok(answer instanceof Promise);
+    const result = harness.store.range(rangeOf('\0', '\0', { revision: 13 }));
+    assert.ok(result instanceof Promise);
     ok(harness.compact(25));
     assert.equal(
       codeOf(harness.store.range(rangeOf(key(0), '', { revision: 13 }))),
@@ -113,7 +113,7 @@ describe('range in slices', () => {
     );
     const held = index.heldRevisions;
     let isAnswered = false;
-    const rows = answer.then((response) => {
+    const rows = result.then((response) => {
       isAnswered = true;
       return rowsOf(response);
     });
@@ -144,25 +144,25 @@ describe('range in slices', () => {
     await harness.close();
   });
 
-  it('a limit behind many deleted keys -> found without walking them', async () => {
+  it('a limited range after many deleted keys -> skips them without visiting each', async () => {
     const harness = await StoreHarness.open();
     for (let i = 0; i < 3 * SLICE_KEYS_MAX; i++) harness.put(key(i), '');
     harness.delete('k', '\0');
     harness.put('z', '1');
-    const answer = harness.store.range(rangeOf('a', '\0', { limit: 1 }));
-    assert.ok(!(answer instanceof Promise));
-    assert.deepEqual(rowsOf(answer), ['z=1']);
+    const result = harness.store.range(rangeOf('a', '\0', { limit: 1 }));
+    assert.ok(!(result instanceof Promise));
+    assert.deepEqual(rowsOf(result), ['z=1']);
     await harness.close();
   });
 });
 
-describe('the beginning of a range', () => {
+describe('a part of a range', () => {
   const first = async (harness: StoreHarness, part: RangePart, revision = 0): Promise<string[]> =>
     rowsOf(await harness.store.range(rangeOf('k', 'l', { revision }), part));
   const keys = (from: number, to: number): string[] =>
     Array.from({ length: to - from }, (_, i) => key(from + i));
 
-  it('rowsMax rows in key order, now and at a former revision, whatever is behind them', async () => {
+  it('returns the first rowsMax rows in key order, at the current or a past revision', async () => {
     const harness = await StoreHarness.open({ valueBytesMax: 1 << 20 });
     for (let i = 0; i < 3 * SLICE_KEYS_MAX; i++) harness.put(key(i), '');
     const { currentRevision } = harness.store;
@@ -178,7 +178,7 @@ describe('the beginning of a range', () => {
     await harness.close();
   });
 
-  it('behind more keys than a slice has, none of them there at that revision -> found', async () => {
+  it('finds a row after more than a slice of keys that do not exist at that revision', async () => {
     const harness = await StoreHarness.open();
     harness.put('kz', '');
     for (let i = 0; i < 2 * SLICE_KEYS_MAX; i++) harness.put(key(i), '');
@@ -259,7 +259,7 @@ describe('MVCC-I10 many unfinished ranges', () => {
     assert.deepEqual(await completedByTurn(harness, ALL), [...quanta, full, full, full]);
   });
 
-  it('behind LONG_QUEUE_RANGES others -> a range drops its full first slice, and reads it again', async () => {
+  it('LONG_QUEUE_RANGES ranges are waiting -> a new range drops its full first slice, and reads it again', async () => {
     const harness = await StoreHarness.open({ valueBytesMax: 8 * SLICE_BYTES_MAX });
     for (let i = 0; i < 2; i++) harness.put(key(i), 'v'.repeat(SLICE_BYTES_MAX));
     const { turns } = harness.now;
@@ -269,7 +269,7 @@ describe('MVCC-I10 many unfinished ranges', () => {
     await turn();
     const behind = Array<number>(LONG_QUEUE_RANGES / full).fill(0);
     assert.deepEqual(await completedByTurn(harness, ALL, full), [...behind, 0, full]);
-    for (const answer of await Promise.all(first)) assert.equal(ok(answer).count, 2);
+    for (const result of await Promise.all(first)) assert.equal(ok(result).count, 2);
   });
 
   it('the steps of a sorted response count as slices', async () => {
@@ -281,17 +281,17 @@ describe('MVCC-I10 many unfinished ranges', () => {
   });
 });
 
-describe('what ranges hold in memory', () => {
-  it('by default RANGE_BYTES_MAX', () => {
+describe('the memory budget of ranges', () => {
+  it('defaults to RANGE_BYTES_MAX', () => {
     assert.equal(RANGE_BYTES_MAX, 256 * 1024 * 1024);
   });
 
-  it('at the bound younger ones wait, the oldest goes on, and all are answered (MVCC-I6)', async () => {
+  it('at the limit, newer ranges wait, the oldest continues, and all complete (MVCC-I6)', async () => {
     const harness = await onDisk(40, { store: { sliceKeysMax: 4, rangeBytesMax: 1 } });
     const { turns } = harness.now;
     turns.hold();
     const answered: number[] = [];
-    const answers = [0, 1, 2].map(async (i) => {
+    const results = [0, 1, 2].map(async (i) => {
       const response = ok(await harness.store.range(ALL));
       answered.push(i);
       return response.kvs.length;
@@ -301,12 +301,12 @@ describe('what ranges hold in memory', () => {
       harness.store.checkInvariants();
       await turns.step();
     }
-    assert.deepEqual(await Promise.all(answers), [40, 40, 40]);
+    assert.deepEqual(await Promise.all(results), [40, 40, 40]);
     assert.deepEqual(answered, [0, 1, 2]);
     await harness.close();
   });
 
-  it('a range that memory can answer never waits', async () => {
+  it('a range served from memory never waits', async () => {
     const harness = await onDisk(40, { store: { sliceKeysMax: 4, rangeBytesMax: 1 } });
     harness.put('hot', '1');
     const slow = harness.store.range(ALL);
@@ -319,14 +319,14 @@ describe('what ranges hold in memory', () => {
 
   it('more than RANGES_MAX unfinished -> MVCC_TOO_MANY_READS', async () => {
     const harness = await onDisk(40, { store: { sliceKeysMax: 40 } });
-    const answers = Array.from({ length: RANGES_MAX }, () => harness.store.range(ALL));
+    const results = Array.from({ length: RANGES_MAX }, () => harness.store.range(ALL));
     assert.equal(codeOf(harness.store.range(ALL)), 'MVCC_TOO_MANY_READS');
-    for (const answer of answers) assert.equal(ok(await answer).kvs.length, 40);
+    for (const result of results) assert.equal(ok(await result).kvs.length, 40);
     assert.equal(ok(await harness.store.range(ALL)).kvs.length, 40);
     await harness.close();
   });
 
-  it('a failing disk -> the range rejects, and holds nothing any more', async () => {
+  it('a disk failure -> the range rejects, and releases its memory', async () => {
     const harness = await onDisk(40);
     const { backend } = harness.now;
     const getMany = backend.getMany.bind(backend);
@@ -339,7 +339,7 @@ describe('what ranges hold in memory', () => {
     await harness.close();
   });
 
-  it('a row that the index knows and the disk does not -> BACKEND_CORRUPT', async () => {
+  it('a row is in the index but not on disk -> BACKEND_CORRUPT', async () => {
     const harness = await onDisk(40);
     const { backend } = harness.now;
     backend.getMany = async (_, keys) => keys.map(() => undefined);
@@ -349,11 +349,11 @@ describe('what ranges hold in memory', () => {
 });
 
 describe('a closing store', () => {
-  it('waits for ranges, refuses new ones with MVCC_CLOSED', async () => {
+  it('waits for ranges, and rejects new ones with MVCC_CLOSED', async () => {
     const harness = await onDisk(40, { store: { sliceKeysMax: 4 } });
-    const answer = harness.store.range(ALL);
+    const result = harness.store.range(ALL);
     let isAnswered = false;
-    const check = Promise.resolve(answer).then((response) => {
+    const check = Promise.resolve(result).then((response) => {
       isAnswered = true;
       return ok(response).kvs.length;
     });

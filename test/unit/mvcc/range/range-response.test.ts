@@ -15,7 +15,7 @@ function rowsWith(lengths: readonly number[]): Uint8Array[] {
   );
 }
 
-describe('RangeAnswer', () => {
+describe('EncodedRangeResponse', () => {
   const cases: Readonly<Record<string, readonly number[]>> = {
     'no row': [],
     'an empty value': [0],
@@ -24,21 +24,21 @@ describe('RangeAnswer', () => {
     'rows that are longer than a page': [10, 70_000, 10, 200_000, 10],
   };
   for (const [name, lengths] of Object.entries(cases)) {
-    it(`${name} -> encoded as the RangeResponse is`, () => {
+    it(`${name} -> the same bytes as the RangeResponse codec`, () => {
       const kvs = rowsWith(lengths);
       const pages = new RowPages();
       for (const [i, row] of kvs.entries()) pages.add(row, kvs.length - i - 1);
-      const answer = new EncodedRangeResponse(pages, { current: 7, more: true, count: 1234 });
-      answer.header = ResponseHeader.create({ revision: 7, clusterId: 1n, raftTerm: 3 });
-      const { header } = answer;
+      const response = new EncodedRangeResponse(pages, { current: 7, more: true, count: 1234 });
+      response.header = ResponseHeader.create({ revision: 7, clusterId: 1n, raftTerm: 3 });
+      const { header } = response;
       const expected = RangeResponse.encode({ header, kvs, more: true, count: 1234 });
-      assert.deepEqual(joinUnspooled(answer.encode()), expected);
-      assert.deepEqual(answer.kvs, kvs);
+      assert.deepEqual(joinUnspooled(response.encode()), expected);
+      assert.deepEqual(response.kvs, kvs);
       assert.equal(pages.length, kvs.length);
     });
   }
 
-  it('rows without their values, whatever was guessed to follow -> the same', () => {
+  it('rows without values -> the same bytes, whatever the estimate of following rows', () => {
     const kvs = rowsWith([300, 0, 5, 70_000]);
     for (const follow of [0, 1000]) {
       const pages = new RowPages();
@@ -51,7 +51,7 @@ describe('RangeAnswer', () => {
     }
   });
 
-  it('the heads of rows -> all but values and leases', () => {
+  it('addHead -> all fields but value and lease', () => {
     const kvs = rowsWith([300, 0, 70_000]).map((row) => ({ ...KeyValue.decode(row), lease: 7n }));
     const pages = new RowPages();
     for (const kv of kvs) pages.addHead(KeyValue.encode(kv), 0);
@@ -61,7 +61,7 @@ describe('RangeAnswer', () => {
     );
   });
 
-  it('a long answer -> pages as they are, no larger than there is need for', () => {
+  it('a large response -> its pages are sent unchanged, and are no larger than needed', () => {
     const pages = new RowPages();
     const kvs = rowsWith(Array.from({ length: 10_000 }, () => 256));
     for (const [i, row] of kvs.entries()) pages.add(row, kvs.length - i - 1);
@@ -70,7 +70,7 @@ describe('RangeAnswer', () => {
     assert.ok(pages.chunks().length < 50, `${pages.chunks().length} pages`);
   });
 
-  it('a long row -> a piece of its own, not copied', () => {
+  it('a large row -> becomes its own chunk, without a copy', () => {
     const kvs = rowsWith([10, 70_000, 10]);
     const pages = new RowPages();
     for (const row of kvs) pages.add(row, 0);

@@ -23,7 +23,7 @@ describe('the value in an encoded KeyValue', () => {
     nothing: KeyValue.create(),
   };
   for (const [name, kv] of Object.entries(cases)) {
-    it(`${name} -> its field is found, behind all but the lease`, () => {
+    it(`${name} -> the value field is found, after all other fields but the lease`, () => {
       const row = KeyValue.encode(kv);
       const start = valueStart(row);
       const head = KeyValue.encode({ ...kv, value: EMPTY_BYTES, lease: 0n });

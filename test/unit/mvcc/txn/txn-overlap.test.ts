@@ -25,9 +25,13 @@ describe('overlapping writes of a txn branch', () => {
     ['two deletes', false, [deleteOp('a', 'c'), deleteOp('b')]],
     ['a range and a put', false, [rangeOp('a', 'z'), putOp('b')]],
     // etcd 3.5.30 finds no overlap here.
-    ['a put behind a delete to the end of the keyspace', false, [deleteOp('a', '\0'), putOp('b')]],
+    ['a put after a delete to the end of the keyspace', false, [deleteOp('a', '\0'), putOp('b')]],
     ['a put at a delete to the end of the keyspace', false, [deleteOp('a', '\0'), putOp('a')]],
-    ['a put between the bounds of an upside-down delete', false, [deleteOp('c', 'a'), putOp('b')]],
+    [
+      'a put between the bounds of an inverted delete range',
+      false,
+      [deleteOp('c', 'a'), putOp('b')],
+    ],
     ['a put at an empty delete', false, [deleteOp('b', 'b'), putOp('b')]],
     ['a put in a nested txn, too', true, [txnOp([putOp('a')]), putOp('a')]],
     ['a put in two nested txns', true, [txnOp([putOp('a')]), txnOp([], [putOp('a')])]],
@@ -55,7 +59,7 @@ describe('overlapping writes of a txn branch', () => {
     });
   }
 
-  it('random branches -> as by comparing every pair', () => {
+  it('random branches -> the same result as comparing every pair', () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h');
     const { branch } = fc.letrec<{ op: RequestOp; branch: RequestOp[] }>((tie) => ({
       op: fc.oneof(

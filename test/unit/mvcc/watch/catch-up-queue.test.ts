@@ -45,11 +45,11 @@ function queueOf(watchers: readonly Watcher[]): CatchUpQueue {
 }
 
 describe('catch-up queue', () => {
-  it('take: nothing waits -> nothing', () => {
+  it('take: an empty queue -> no watchers', () => {
     assert.deepEqual(new CatchUpQueue().take(), []);
   });
 
-  it('take: one of each stream in turn, then the next of each', () => {
+  it('take: round robin between streams', () => {
     const [a, b] = [newOutlet(), newOutlet()];
     const [a1, a2, b1, b2] = [
       newWatcher(5, a),
@@ -62,7 +62,7 @@ describe('catch-up queue', () => {
     assert.equal(queue.size, 0);
   });
 
-  it('take: only what the stretch from the first one on serves', () => {
+  it('take: only watchers within the revision range of the lead', () => {
     const lead = newWatcher(5);
     const below = newWatcher(4);
     const last = newWatcher(5 + PASS_REVISIONS_MAX - 1);
@@ -80,7 +80,7 @@ describe('catch-up queue', () => {
     assert.equal(queue.take().length, 1);
   });
 
-  it('take: PASS_LOOKS_MAX watchers that do not fit -> goes with what it has', () => {
+  it('take: PASS_CANDIDATES_MAX watchers are out of range -> returns those found so far', () => {
     const lead = newWatcher(5);
     const far = Array.from({ length: PASS_CANDIDATES_MAX }, () =>
       newWatcher(5 + PASS_REVISIONS_MAX),
@@ -89,7 +89,7 @@ describe('catch-up queue', () => {
     assert.deepEqual(queue.take(), [lead]);
   });
 
-  it('remove: of a watcher that does not wait -> assertion', () => {
+  it('remove: a watcher that is not queued -> assertion', () => {
     const waiting = newWatcher(5);
     const queue = queueOf([waiting]);
     queue.remove(waiting);

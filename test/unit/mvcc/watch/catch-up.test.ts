@@ -15,7 +15,7 @@ import { WatchBench } from '../../../support/watch/watch-bench.ts';
 const ALL = { key: '', rangeEnd: '\0' };
 
 describe('watch catch-up: history', () => {
-  it('start in the past -> created, then all since in one response of the current revision', async () => {
+  it('a past start revision -> created, then all events in one response at the current revision', async () => {
     const bench = new WatchBench();
     bench.put('a', '1');
     bench.commit({ key: 'a', value: '2' }, { key: 'b', value: '3' });
@@ -35,7 +35,7 @@ describe('watch catch-up: history', () => {
     ]);
   });
 
-  it('only keys, types and revisions asked for; nothing left -> nothing sent', async () => {
+  it('sends only matching keys, event types and revisions; no match -> no response', async () => {
     const bench = new WatchBench();
     bench.put('a', '1');
     bench.put('b', '2');
@@ -51,7 +51,7 @@ describe('watch catch-up: history', () => {
     assert.deepEqual(client.take(), [{ id: -1, revision: 4 }]);
   });
 
-  it('prev_kv: the former value for those who asked, absent for a create', async () => {
+  it('prev_kv: sent only to watchers that requested it, and absent for a create', async () => {
     const bench = new WatchBench();
     bench.put('k', '1');
     bench.put('k', '2');
@@ -75,7 +75,7 @@ describe('watch catch-up: history', () => {
     }
   });
 
-  it('prev_kv: absent when compaction took it', async () => {
+  it('prev_kv: absent if the previous value is compacted', async () => {
     const bench = new WatchBench();
     bench.put('k', '1');
     bench.put('k', '2');
@@ -89,7 +89,7 @@ describe('watch catch-up: history', () => {
 });
 
 describe('watch catch-up: bounds', () => {
-  it('RESPONSE_REVISIONS_MAX distinct revisions in a response, whole ones', async () => {
+  it('a response has at most RESPONSE_REVISIONS_MAX revisions, each complete', async () => {
     const bench = new WatchBench();
     for (let i = 0; i < 2.5 * RESPONSE_REVISIONS_MAX; i++) {
       bench.store.commit([
@@ -176,7 +176,7 @@ describe('watch catch-up: bounds', () => {
     assert.equal(bench.hub.needsCatchUp, false);
   });
 
-  it('WATCH-I7 streams take turns: many watchers of one do not hold up another', async () => {
+  it('WATCH-I7 streams are served round robin: many watchers on one do not delay another', async () => {
     const bench = new WatchBench(undefined, 3);
     const crowd = bench.client();
     for (let i = 0; i < 4 * PASS_WATCHERS_MAX; i++) crowd.create({ ...ALL, startRevision: 2 });
@@ -187,7 +187,7 @@ describe('watch catch-up: bounds', () => {
     assert.equal(single.take().length, 1);
   });
 
-  it('WATCH-I7 a watcher with far to go does not hold up one that is nearly there', async () => {
+  it('WATCH-I7 a watcher far behind does not delay one that has nearly caught up', async () => {
     const bench = new WatchBench(undefined, 5 * PASS_REVISIONS_MAX);
     const far = bench.client();
     far.create({ ...ALL, startRevision: 2 });
@@ -201,8 +201,8 @@ describe('watch catch-up: bounds', () => {
   });
 });
 
-describe('watch catch-up: meanwhile', () => {
-  it('WATCH-I8 writes during the read -> none lost, none doubled, synced in the same pass', async () => {
+describe('watch catch-up: concurrent operations', () => {
+  it('WATCH-I8 writes during the read -> none lost, none duplicated, synced in the same pass', async () => {
     const bench = new WatchBench();
     for (let i = 2; i <= 100; i++) bench.put('k', String(i));
     bench.store.memoryFrom = 101;
@@ -211,9 +211,9 @@ describe('watch catch-up: meanwhile', () => {
     client.take();
     const pass = bench.hub.catchUp();
     bench.put('k', '101');
-    await bench.store.answerReads();
+    await bench.store.resolveReads();
     bench.put('k', '102');
-    while (bench.store.readsWaiting > 0) await bench.store.answerReads();
+    while (bench.store.readsWaiting > 0) await bench.store.resolveReads();
     await pass;
     assert.equal(bench.hub.needsCatchUp, false);
     bench.put('k', '103');
@@ -242,12 +242,12 @@ describe('watch catch-up: meanwhile', () => {
     assert.equal(bench.hub.needsCatchUp, false);
     await bench.hub.catchUp();
     assert.equal(bench.store.readsWaiting, 1);
-    await bench.store.answerReads();
+    await bench.store.resolveReads();
     await pass;
     assert.equal(bench.hub.needsCatchUp, true);
   });
 
-  it('cancelled during the read -> no event after the answer', async () => {
+  it('cancelled during the read -> no event after the cancel response', async () => {
     const bench = new WatchBench(undefined, 3);
     bench.store.memoryFrom = 100;
     const client = bench.client();
@@ -255,7 +255,7 @@ describe('watch catch-up: meanwhile', () => {
     const pass = bench.hub.catchUp();
     client.cancel(0n);
     client.create({ key: 'old', watchId: 9n });
-    await bench.store.answerReads();
+    await bench.store.resolveReads();
     await pass;
     assert.deepEqual(client.take(), [
       { id: 0, revision: 3, created: true },
@@ -265,7 +265,7 @@ describe('watch catch-up: meanwhile', () => {
     bench.hub.checkInvariants();
   });
 
-  it('sink full in the middle of a pass -> it gets what was read for it, and no more', async () => {
+  it('the sink fills during a pass -> it gets the events already read, and no more', async () => {
     const bench = new WatchBench(undefined, 3);
     const client = bench.client(3);
     client.create({ key: 'old', startRevision: 2 });
@@ -287,7 +287,7 @@ describe('watch catch-up: meanwhile', () => {
     );
   });
 
-  it('sink full, and a revision much larger than a pass -> who had no turn lags', async () => {
+  it('the sink fills, and a revision is much larger than a pass -> the remaining watchers lag', async () => {
     const bench = new WatchBench();
     const value = 'v'.repeat(PASS_BYTES_MAX / 8);
     bench.commit({ key: 'a', value }, { key: 'b', value }, { key: 'c', value });
@@ -296,7 +296,7 @@ describe('watch catch-up: meanwhile', () => {
     await bench.hub.catchUp();
     assert.equal(client.stream.lagging.size, 7);
     assert.equal(client.drain().length, 9);
-    client.sink.room = Number.POSITIVE_INFINITY;
+    client.sink.capacity = Number.POSITIVE_INFINITY;
     await bench.catchUp();
     assert.deepEqual(
       client.take().map(({ id, events = [] }) => [id, events.length]),
@@ -304,7 +304,7 @@ describe('watch catch-up: meanwhile', () => {
     );
   });
 
-  it('history fails -> the pass rejects, the watchers wait again', async () => {
+  it('a history read fails -> the pass rejects, and its watchers are requeued', async () => {
     const bench = new WatchBench(undefined, 3);
     const client = bench.client();
     client.create({ key: 'old', startRevision: 2 });
@@ -318,7 +318,7 @@ describe('watch catch-up: meanwhile', () => {
     assert.equal(client.take().length, 1);
   });
 
-  it('the store is replaced by a later one -> what was missed comes from it', async () => {
+  it('the store is replaced by a newer one -> the missed events are read from it', async () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'k' });
@@ -338,7 +338,7 @@ describe('watch catch-up: meanwhile', () => {
 });
 
 describe('watch catch-up: the store is replaced during a pass', () => {
-  it('the read goes on in the former, the next one in the new store -> each event once', async () => {
+  it('the read completes on the old store, and the next uses the new one -> each event once', async () => {
     const bench = new WatchBench(undefined, 40);
     bench.store.memoryFrom = 100;
     const client = bench.client();
@@ -347,7 +347,7 @@ describe('watch catch-up: the store is replaced during a pass', () => {
     bench.replace((store) => {
       for (let n = 0; n < 5; n++) store.commit([{ key: 'old', value: 'y' }]);
     });
-    while (bench.readsWaiting > 0) await bench.answerReads();
+    while (bench.readsWaiting > 0) await bench.resolveReads();
     await pass;
     await bench.catchUp();
     const events = client.take().flatMap((response) => response.events ?? []);
@@ -365,14 +365,14 @@ describe('watch catch-up: the store is replaced during a pass', () => {
     client.take();
     const pass = bench.hub.catchUp();
     bench.replace((store) => store.compact(9));
-    while (bench.readsWaiting > 0) await bench.answerReads();
+    while (bench.readsWaiting > 0) await bench.resolveReads();
     await pass;
     assert.deepEqual(client.take(), [{ id: 0, revision: 0, canceled: true, compactRevision: 9 }]);
   });
 });
 
 describe('watch catch-up: compaction', () => {
-  it('start below the compaction -> created, then canceled with revision 0 and no reason', async () => {
+  it('a compacted start revision -> created, then canceled with revision 0 and no reason', async () => {
     const bench = new WatchBench(undefined, 6);
     bench.compact(4);
     const client = bench.client();
@@ -387,7 +387,7 @@ describe('watch catch-up: compaction', () => {
     ]);
   });
 
-  it('a cancelled one keeps its id, and holds progress back, until the client cancels it', async () => {
+  it('a compacted watcher keeps its ID, and blocks progress responses, until the client cancels it', async () => {
     const bench = new WatchBench(undefined, 6);
     bench.compact(4);
     const client = bench.client();
@@ -410,7 +410,7 @@ describe('watch catch-up: compaction', () => {
     ]);
   });
 
-  it('compacted while lagging -> told after the drain', async () => {
+  it('compacted while lagging -> cancelled after the drain', async () => {
     const bench = new WatchBench();
     const client = bench.client(1);
     client.create({ key: 'k' });
@@ -423,7 +423,7 @@ describe('watch catch-up: compaction', () => {
     assert.deepEqual(client.take(), [{ id: 0, revision: 0, canceled: true, compactRevision: 3 }]);
   });
 
-  it('compacted during the read -> those below are told, those above get theirs', async () => {
+  it('compacted during the read -> watchers below the compact revision are cancelled, the others get their events', async () => {
     const bench = new WatchBench(undefined, 6);
     bench.store.memoryFrom = 100;
     const client = bench.client();
@@ -432,8 +432,8 @@ describe('watch catch-up: compaction', () => {
     client.take();
     const pass = bench.hub.catchUp();
     bench.compact(5);
-    await bench.store.answerReads();
-    await bench.store.answerReads();
+    await bench.store.resolveReads();
+    await bench.store.resolveReads();
     await pass;
     assert.deepEqual(client.take(), [
       { id: 0, revision: 0, canceled: true, compactRevision: 5 },
@@ -441,7 +441,7 @@ describe('watch catch-up: compaction', () => {
     ]);
   });
 
-  it('compacted during the first read of several -> the later ones are not taken for done', async () => {
+  it('compacted during the first of several reads -> the later reads are not skipped', async () => {
     const bench = new WatchBench(undefined, 200);
     bench.store.memoryFrom = 1000;
     const client = bench.client();
@@ -450,7 +450,7 @@ describe('watch catch-up: compaction', () => {
     client.take();
     const pass = bench.hub.catchUp();
     bench.compact(60);
-    while (bench.store.readsWaiting > 0) await bench.store.answerReads();
+    while (bench.store.readsWaiting > 0) await bench.store.resolveReads();
     await pass;
     const [canceled, response] = client.take();
     assert.equal(canceled?.compactRevision, 60);
@@ -460,7 +460,7 @@ describe('watch catch-up: compaction', () => {
     );
   });
 
-  it('synced watchers do not notice', async () => {
+  it('synced watchers are not affected', async () => {
     const bench = new WatchBench(undefined, 6);
     const client = bench.client();
     client.create({ key: 'old' });

@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { COALESCED_BYTES_MAX } from '../../../../src/mvcc/watch/coalesced-events.ts';
 import { type CreateText, createRequest, WatchBench } from '../../../support/watch/watch-bench.ts';
 
-function watching(bench: WatchBench, create: CreateText = {}, room?: number) {
-  const client = bench.client(room);
+function watching(bench: WatchBench, create: CreateText = {}, capacity?: number) {
+  const client = bench.client(capacity);
   client.create({ key: 'a', rangeEnd: 'c', ...create });
   client.drain();
   return client;
 }
 
-describe('runs of events', () => {
-  it('WATCH-I11 commits that are gathered -> the bytes that each stream gets without that', () => {
+describe('coalesced events', () => {
+  it('WATCH-I11 each stream gets the same bytes with and without coalescing', () => {
     const play = (gathers: boolean) => {
       const bench = new WatchBench(40);
       const kinds = [
@@ -42,7 +42,7 @@ describe('runs of events', () => {
     assert.deepEqual(play(true), play(false));
   });
 
-  it('a sink that takes no runs -> has each event when its commit returns', () => {
+  it('a sink without sendMany -> has each event when its commit returns', () => {
     const bench = new WatchBench();
     let responses = 0;
     watching(bench);
@@ -55,7 +55,7 @@ describe('runs of events', () => {
     });
   });
 
-  it('a slow client -> gets RUN_BYTES_MAX beyond its room at most, and the rest from history', async () => {
+  it('a slow client -> gets at most COALESCED_BYTES_MAX beyond its capacity, and the rest from history', async () => {
     const bench = new WatchBench();
     const [slow] = [watching(bench, {}, 1), watching(bench)];
     bench.hub.coalesce(() => {

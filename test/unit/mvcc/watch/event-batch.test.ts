@@ -14,7 +14,7 @@ function header(revision: number): ResponseHeader {
   return { clusterId: 1n, memberId: 2n, revision, raftTerm: 3 };
 }
 
-/** Puts of `k` at the revisions, each with its revision as value and a former value. */
+/** Puts of `k` at the revisions, each with its revision as value and a `prev_kv`. */
 function batchOf(...revisions: number[]): EventBatch {
   const batch = new EventBatch();
   for (const revision of revisions) {
@@ -47,11 +47,11 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
 }
 
 describe('event batch', () => {
-  it('revisions: distinct ones', () => {
+  it('revisions: counts distinct revisions', () => {
     assert.equal(batchOf(2, 2, 3, 5, 5).revisions, 3);
   });
 
-  it('due: all, those from the next revision on, or none', () => {
+  it('filterFor: all events, those from the next revision on, or none', () => {
     const batch = batchOf(2, 3, 3, 4);
     assert.equal(batch.filterFor(watcherOf(0n, 2)), batch);
     assert.deepEqual(batch.filterFor(watcherOf(0n, 3))?.events, batch.events.slice(1));
@@ -75,7 +75,7 @@ describe('event batch', () => {
     assert.equal(responses[5], responses[2]);
   });
 
-  it('response: with former values for those who asked, and by the header of the moment', () => {
+  it('response: has prev_kv only if requested, and the current header', () => {
     const batch = batchOf(2);
     const plain = watcherOf(7n, 2);
     const curious = watcherOf(7n, 2, { withPrevKv: true });

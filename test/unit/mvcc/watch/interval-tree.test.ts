@@ -23,7 +23,7 @@ function stabbed(tree: IntervalTree<string>, key: string): string[] {
 }
 
 describe('interval tree', () => {
-  it('stab: finds the intervals with the key inside, the start but not the end included', () => {
+  it('stab: finds the half-open intervals that contain the key', () => {
     const tree = treeOf([
       ['b', 'd'],
       ['a', 'c'],
@@ -56,13 +56,13 @@ describe('interval tree', () => {
     assert.equal(tree.get('b', 'c'), undefined);
   });
 
-  it('add of what is there, remove of what is not -> assertions', () => {
+  it('adding an existing interval, or removing a missing one -> assertion', () => {
     const tree = treeOf([['a', 'b']]);
     assert.throws(() => tree.add('a', 'b', ''), InvariantError);
     assert.throws(() => tree.remove('a', 'c'), InvariantError);
   });
 
-  it('WATCH-I1 add and remove in any order -> as a list, and balanced', () => {
+  it('WATCH-I1 add and remove in any order -> matches a list, and stays balanced', () => {
     const keys = ['', 'a', 'ab', 'b', 'ba', 'c', 'd', 'e', undefined];
     const all: Interval[] = keys.flatMap((start) =>
       start === undefined

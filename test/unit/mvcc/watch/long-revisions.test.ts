@@ -18,7 +18,7 @@ const keysOf = (length: number): string[] => Array.from({ length }, (_, at) => `
 async function runPass(bench: WatchBench): Promise<void> {
   let isDone = false;
   void bench.hub.catchUp().then(() => (isDone = true));
-  while (!isDone) await Promise.all([bench.answerReads(), turn()]);
+  while (!isDone) await Promise.all([bench.resolveReads(), turn()]);
 }
 
 describe('watch catch-up: a long revision', () => {
@@ -37,7 +37,7 @@ describe('watch catch-up: a long revision', () => {
     for (const client of [withPrev, filtered, cancelled]) client.take();
     bench.put('k', 'meanwhile');
     let turns = 0;
-    for (; bench.readsWaiting > 0; turns++) await bench.store.answerReads();
+    for (; bench.readsWaiting > 0; turns++) await bench.store.resolveReads();
     await pass;
     assert.ok(turns > (2 * KEYS.length) / STEP_EVENTS_MAX, `${turns} turns`);
     await bench.catchUp();
@@ -60,7 +60,7 @@ describe('watch catch-up: a long revision', () => {
     fragmented.create({ ...ALL, startRevision: 2, fragment: true });
     for (const client of [whole, fragmented]) client.take();
     const pass = bench.hub.catchUp();
-    while (bench.readsWaiting > 0) await bench.store.answerReads();
+    while (bench.readsWaiting > 0) await bench.store.resolveReads();
     await pass;
 
     const buffersOf = ({ sink }: typeof whole) =>
@@ -102,9 +102,9 @@ describe('watch catch-up: a long revision', () => {
     late.create({ ...ALL, startRevision: 3 });
     for (const client of [early, late]) client.take();
     const pass = bench.hub.catchUp();
-    await bench.store.answerReads();
+    await bench.store.resolveReads();
     bench.compact(3);
-    while (bench.readsWaiting > 0) await bench.store.answerReads();
+    while (bench.readsWaiting > 0) await bench.store.resolveReads();
     await pass;
     await bench.catchUp();
     assert.deepEqual(early.take(), [{ id: 0, revision: 0, canceled: true, compactRevision: 3 }]);
@@ -172,7 +172,7 @@ describe('watch catch-up: a long revision', () => {
       for (let count = 0; count < watchersOfKey; count++)
         for (const key of keys) client.create({ key, startRevision: 2 });
       client.take();
-      client.sink.room = 1;
+      client.sink.capacity = 1;
       await runPass(bench);
       const { responses, spooled } = client.sink;
       assert.equal(responses.length + spooled.length, watchersOfKey * keys.length);

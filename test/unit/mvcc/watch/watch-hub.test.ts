@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
 describe('watch hub: counts', () => {
-  it('streams, watchers, those that miss events, and events sent to each', async () => {
+  it('counts streams, watchers, slow watchers and events sent', async () => {
     const bench = new WatchBench();
     const { hub } = bench;
     assert.deepEqual(hub.counts(), { streams: 0, watchers: 0, slowWatchers: 0, pendingEvents: 0 });

@@ -18,7 +18,7 @@ describe('watch stream: create', () => {
     ]);
   });
 
-  it('header: cluster, member and the term of the moment', () => {
+  it('header: has the cluster ID, member ID and current term', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'k' });
@@ -44,7 +44,7 @@ describe('watch stream: create', () => {
     );
   });
 
-  it('range: the key is inside, the end is not', () => {
+  it('range: includes the key, and excludes the range end', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'b', rangeEnd: 'd' });
@@ -67,7 +67,7 @@ describe('watch stream: create', () => {
     assert.deepEqual([...client.stream.watchers], []);
   });
 
-  it('used id -> created and canceled, id -1, and the first watcher lives on', () => {
+  it('duplicate ID -> created and canceled with ID -1, and the first watcher is unaffected', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'a', watchId: 5n });
@@ -81,7 +81,7 @@ describe('watch stream: create', () => {
     ]);
   });
 
-  it('id 0 -> 0, 1, 2, ... per stream, passing over ids in use', () => {
+  it('id 0 -> 0, 1, 2, ... per stream, skipping ids in use', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'a', watchId: 1n });
@@ -105,7 +105,7 @@ describe('watch stream: create', () => {
     assert.equal(WatchResponse.decode(bytes ?? new Uint8Array()).watchId, 2n ** 63n - 1n);
   });
 
-  it('negative start -> created and canceled as compacted, before any permission counts', () => {
+  it('negative start revision -> created and canceled as compacted, even if permission is denied', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'a', startRevision: -1 }, 'not allowed');
@@ -113,7 +113,7 @@ describe('watch stream: create', () => {
     assert.deepEqual(client.take(), [refused]);
   });
 
-  it('not permitted -> created and canceled with the reason; the stream stays open', () => {
+  it('permission denied -> created and canceled with the reason; the stream stays open', () => {
     const bench = new WatchBench();
     const client = bench.client();
     const reason = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
@@ -125,7 +125,7 @@ describe('watch stream: create', () => {
     ]);
   });
 
-  it('a request without content is ignored', () => {
+  it('an empty request is ignored', () => {
     const client = new WatchBench().client();
     assert.equal(client.stream.handle(WatchRequest.create({})), true);
     assert.deepEqual(client.take(), []);
@@ -144,7 +144,7 @@ describe('watch stream: cancel', () => {
     assert.equal(bench.hub.interest(new Uint8Array([0x6b])), 'none');
   });
 
-  it('unknown id -> silence', () => {
+  it('unknown id -> no response', () => {
     const client = new WatchBench().client();
     client.cancel(7n);
     assert.deepEqual(client.take(), []);
@@ -195,7 +195,7 @@ describe('watch stream: events', () => {
     ]);
   });
 
-  it('prev_kv: the former value for those who asked; none for a create', () => {
+  it('prev_kv: sent only to watchers that requested it, and absent for a create', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'k', prevKv: true });
@@ -215,7 +215,7 @@ describe('watch stream: events', () => {
     ]);
   });
 
-  it('interest: what the watchers of a key want to know', () => {
+  it('interest: reports whether the watchers of a key need events and prev_kv', () => {
     const bench = new WatchBench();
     const client = bench.client();
     const interest = (key: string): string => bench.hub.interest(new TextEncoder().encode(key));
@@ -229,7 +229,7 @@ describe('watch stream: events', () => {
     assert.deepEqual(['j', 'k', 'm'].map(interest), ['none', 'event', 'event']);
   });
 
-  it('future start -> silent until then, at first as a change of any other key', () => {
+  it('a future start revision -> no events before that revision', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'k', startRevision: 4 });
@@ -276,13 +276,13 @@ describe('watch stream: progress', () => {
     assert.deepEqual(client.take(), [{ id: -1, revision: 5 }]);
   });
 
-  it('request without watchers -> silence', () => {
+  it('request without watchers -> no response', () => {
     const client = new WatchBench().client();
     client.requestProgress();
     assert.deepEqual(client.take(), []);
   });
 
-  it('WATCH-I4 request while one watcher is not synced -> silence', async () => {
+  it('WATCH-I4 request while one watcher is not synced -> no response', async () => {
     const bench = new WatchBench(undefined, 5);
     const client = bench.client();
     client.create({ key: 'a' });
@@ -298,7 +298,7 @@ describe('watch stream: progress', () => {
     ]);
   });
 
-  it('request while a start is in the future, be it the next revision -> silence', () => {
+  it('request while a start revision is in the future, even the next one -> no response', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'a', startRevision: 2 });
@@ -310,7 +310,7 @@ describe('watch stream: progress', () => {
     assert.deepEqual(client.take(), [{ id: -1, revision: 2 }]);
   });
 
-  it('tick: each watcher that asked, with its id; skipped once after events', () => {
+  it('tick: notifies each watcher with progress_notify by its ID, unless it had events since the last tick', () => {
     const bench = new WatchBench();
     const client = bench.client();
     client.create({ key: 'a', progressNotify: true });
@@ -327,7 +327,7 @@ describe('watch stream: progress', () => {
     ]);
   });
 
-  it('tick: not for a watcher behind or in the future, nor into a full sink', () => {
+  it('tick: skips unsynced watchers, future start revisions and full sinks', () => {
     const bench = new WatchBench(undefined, 5);
     const client = bench.client();
     client.create({ key: 'a', progressNotify: true, startRevision: 2 });
@@ -342,8 +342,8 @@ describe('watch stream: progress', () => {
   });
 });
 
-describe('watch stream: a full sink', () => {
-  it('WATCH-I5 requests are refused, and taken again after the drain', () => {
+describe('watch stream: backpressure', () => {
+  it('WATCH-I5 requests are not accepted until the sink has drained', () => {
     const bench = new WatchBench();
     const client = bench.client(1);
     assert.equal(client.create({ key: 'a' }), true);
@@ -380,7 +380,7 @@ describe('watch stream: fragments', () => {
     bench.commit(...Array.from({ length: 7 }, (_, i) => ({ key: `k${i}`, value })));
   }
 
-  it('asked for, response too big -> parts below the limit, all but the last marked', () => {
+  it('a response over the limit -> fragments below the limit, all but the last marked', () => {
     const bench = new WatchBench(300);
     const client = bench.client();
     client.create({ key: 'k', rangeEnd: 'l', fragment: true });
@@ -404,7 +404,7 @@ describe('watch stream: fragments', () => {
     );
   });
 
-  it('a part has one event at least, however big', () => {
+  it('a fragment has at least one event, however large', () => {
     const bench = new WatchBench(10);
     const client = bench.client();
     client.create({ key: 'k', rangeEnd: 'l', fragment: true });
@@ -417,7 +417,7 @@ describe('watch stream: fragments', () => {
     );
   });
 
-  it('limit: what has as many bytes is split, what has one byte less is not', () => {
+  it('a response of exactly the limit is split; one byte less is not', () => {
     const sizesAt = (fragmentBytesMin: number): number[] => {
       const bench = new WatchBench(fragmentBytesMin);
       const client = bench.client();
@@ -434,7 +434,7 @@ describe('watch stream: fragments', () => {
     assert.equal(sizesAt(pair).length, 7);
   });
 
-  it('not asked for -> one response, however big', () => {
+  it('fragments not requested -> one response, however large', () => {
     const bench = new WatchBench(300);
     const client = bench.client();
     client.create({ key: 'k', rangeEnd: 'l' });
@@ -443,7 +443,7 @@ describe('watch stream: fragments', () => {
     assert.equal(client.take().length, 1);
   });
 
-  it('the sink fills up in the middle -> the parts of the response still stay together', () => {
+  it('the sink fills up midway -> all fragments of the response are still sent', () => {
     const bench = new WatchBench(300);
     const client = bench.client(2);
     client.create({ key: 'k', rangeEnd: 'l', fragment: true });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Watcher, WatcherState } from '../../../../src/mvcc/watch/watcher.ts';
 import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
 
-/** A synced watcher is in one of two situations, by where its start lies. */
+/** A synced watcher has two cases, depending on whether its start revision is in the future. */
 type Situation = Exclude<WatcherState, 'synced'> | 'live' | 'future';
 type StimulusName =
   | 'commit'
@@ -19,7 +19,10 @@ class Scene {
   readonly client: Client = this.bench.client();
   readonly #watcher: Watcher;
 
-  /** A watcher of key `k` from `startRevision` on, on a sink that has room after `created`. */
+  /**
+   * A watcher of key `k` from `startRevision` on, on a sink that still has capacity after
+   * `created`.
+   */
   constructor(startRevision: number) {
     this.client.create({ key: 'k', startRevision });
     const [watcher] = this.client.stream.watchers;
@@ -36,7 +39,7 @@ class Scene {
 
   /** Another watcher's event fills the sink. */
   fill(): void {
-    this.client.sink.room = 1;
+    this.client.sink.capacity = 1;
     const other = this.client.create({ key: 'filler' });
     if (!other) return;
     assert.equal(this.client.stream.isFull, true);
@@ -79,13 +82,13 @@ const stimuli: Record<StimulusName, (scene: Scene) => Promise<void> | void> = {
     scene.bench.put('k', 'v');
   },
   pass: async (scene) => {
-    if (scene.bench.store.readsWaiting > 0) await scene.bench.store.answerReads();
+    if (scene.bench.store.readsWaiting > 0) await scene.bench.store.resolveReads();
     await scene.bench.catchUp();
   },
   drain: (scene) => void scene.client.drain(),
   'compaction and pass': async (scene) => {
     scene.bench.compact(scene.bench.store.currentRevision);
-    if (scene.bench.store.readsWaiting > 0) await scene.bench.store.answerReads();
+    if (scene.bench.store.readsWaiting > 0) await scene.bench.store.resolveReads();
     await scene.bench.catchUp();
   },
   cancel: (scene) => {
@@ -140,7 +143,7 @@ const table: Record<Situation, Record<StimulusName, Situation>> = {
     'commit into a full sink': 'lagging',
     pass: 'lagging',
     drain: 'queued',
-    // The revision it needs is the current one, which a compaction never takes.
+    // It needs the current revision, which a compaction never removes.
     'compaction and pass': 'lagging',
     cancel: 'closed',
     'store replaced': 'lagging',

@@ -22,7 +22,7 @@ interface Answers {
   readonly versions?: Partial<MemberVersions>;
 }
 
-/** Answers of members by their peer URL; a member without any cannot be reached. */
+/** Responses by peer URL. A member without one is unreachable. */
 class FakeRemote implements RemoteCluster {
   readonly asked: string[] = [];
   readonly #answers: Readonly<Record<string, Answers>>;
@@ -66,7 +66,7 @@ const member = (id: bigint, url: string, fields: Partial<ClusterMember> = {}): C
 describe('bootstrap plan: a new cluster', () => {
   const NEW = `--initial-cluster=${CLUSTER}`;
 
-  it('several members -> ids of all, the cluster id of these, the others to be connected to', async () => {
+  it('several members -> derives the member IDs and cluster ID, and lists the peers to connect to', async () => {
     const remote = new FakeRemote({});
     const found = await plan(remote, NEW);
     assert.equal(found.member, idOf(A));
@@ -101,14 +101,14 @@ describe('bootstrap plan: a new cluster', () => {
     assert.deepEqual(askedAtTimeout, [2, 2]);
   });
 
-  it('one member -> nobody is asked', async () => {
+  it('one member -> no peer request', async () => {
     const remote = new FakeRemote({});
     const found = await plan(remote, `--initial-cluster=a=${A}`, '--initial-cluster-token=t');
     assert.equal(found.member, memberId([A], 't'));
     assert.deepEqual([found.others, remote.asked], [[], []]);
   });
 
-  it('STORAGE-I6: the others know this member, with client URLs -> it has lost its data', async () => {
+  it('STORAGE-I6: the peers list this member with client URLs -> rejected as already bootstrapped', async () => {
     const cluster = (clientURLs: string[]): Answers => ({
       cluster: { id: 1n, members: [member(idOf(A), A, { clientURLs })] },
     });
@@ -132,29 +132,29 @@ describe('bootstrap plan: a discovery service', () => {
 
   async function discovering(discover: () => Promise<readonly string[]>, remote: FakeRemote) {
     const { config } = await load({ argv });
-    const entered: Registration[] = [];
+    const registrations: Registration[] = [];
     const plan = await planBootstrap(config, {
       names: new FakeNames(),
       remote,
       discover: (_, own) => {
-        entered.push(own);
+        registrations.push(own);
         return discover();
       },
     });
-    return { plan, entered };
+    return { plan, registrations };
   }
 
-  it('this member is entered under its id; ids come of the token, founders of the service', async () => {
+  it('registers this member under its ID; IDs are derived from the token and the discovered members', async () => {
     const remote = new FakeRemote({});
-    const { plan, entered } = await discovering(async () => [`b=${B}`, `a=${A}`], remote);
+    const { plan, registrations } = await discovering(async () => [`b=${B}`, `a=${A}`], remote);
     const [a, b] = [memberId([A], 't'), memberId([B], 't')];
-    assert.deepEqual(entered, [{ id: a.toString(16), peers: `a=${A}` }]);
+    assert.deepEqual(registrations, [{ id: a.toString(16), peers: `a=${A}` }]);
     assert.equal(plan.member, a);
     assert.equal(plan.cluster, clusterId([a, b]));
     assert.deepEqual(remote.asked, [`${B} 1000`]);
   });
 
-  it('STORAGE-I6: also here a member that has lost its data has to stay out', async () => {
+  it('STORAGE-I6: a member that has lost its data is rejected here too', async () => {
     const lost = member(memberId([A], 't'), A, { clientURLs: ['http://x:1'] });
     const remote = new FakeRemote({ [B]: { cluster: { id: 1n, members: [lost] } } });
     await assert.rejects(
@@ -163,7 +163,7 @@ describe('bootstrap plan: a discovery service', () => {
     );
   });
 
-  it('a service that refuses -> in the words of etcd', async () => {
+  it("the service returns an error -> etcd's error text", async () => {
     const full = new DiscoveryError('DISCOVERY_FULL', 'discovery: cluster is full');
     await assert.rejects(
       discovering(() => Promise.reject(full), new FakeRemote({})),
@@ -182,7 +182,7 @@ describe('bootstrap plan: an existing cluster', () => {
     new FakeRemote({ 'http://bee:2380': answers, [B]: answers });
   const versions = (cluster: string): Answers => ({ cluster: FOUND, versions: { cluster } });
 
-  it('URLs match -> the ids that the cluster has given, no founders', async () => {
+  it('peer URLs match -> uses the IDs that the cluster assigned, without initial members', async () => {
     const remote = remoteOf(versions('3.6.0'));
     const found = await plan(remote, ...JOIN);
     assert.deepEqual([found.member, found.cluster, found.initialMembers], [2n, 7n, undefined]);
@@ -218,7 +218,7 @@ describe('bootstrap plan: an existing cluster', () => {
     ['3.7.1', true],
     ['3.8.0', false],
   ] as const) {
-    it(`cluster version not sure, servers at ${server} -> ${fits ? 'joins' : 'refused'}`, async () => {
+    it(`cluster version undecided, servers at ${server} -> ${fits ? 'joins' : 'rejected'}`, async () => {
       const answers: Answers = { cluster: FOUND, versions: { cluster: '3.0.0', server } };
       const planned = plan(remoteOf(answers), ...JOIN);
       if (fits) await planned;
@@ -268,7 +268,7 @@ describe('bootstrap plan: an existing cluster', () => {
     ],
   ];
   for (const [name, remote, argv, message] of refusals) {
-    it(`${name} -> refused, in etcd's words`, async () => {
+    it(`${name} -> rejected with etcd's error text`, async () => {
       await assert.rejects(plan(remote as FakeRemote, ...argv), {
         code: 'SERVER_START_REFUSED',
         message,

@@ -1,4 +1,4 @@
-/** Beginnings of logs: of clusters with several founders, of members that join, and by force. */
+/** The first writes to a WAL: bootstrapping a cluster, joining one, and --force-new-cluster. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Text } from '../../../../src/base/utf8.ts';
@@ -21,10 +21,7 @@ const founder = (id: bigint, name: string): ClusterMember => ({
   clientURLs: [],
 });
 
-/**
- * Begins the log of the simulated member with these founders, in the cluster that it always belongs
- * to.
- */
+/** Bootstraps the simulated member's WAL with these initial members, keeping its cluster ID. */
 const planned =
   (initialMembers: readonly ClusterMember[] | undefined): BeginLog =>
   (opened, log) =>
@@ -47,7 +44,7 @@ async function addedVoter(sim: SimMember, isLearner = false): Promise<bigint> {
 }
 
 describe('bootstrap', () => {
-  it('several founders -> an entry for each by ascending id, with its name, all committed', async () => {
+  it('several initial members -> one committed entry for each, by ascending ID, with its name', async () => {
     const sim = new SimMember(1);
     let entries: string[] = [];
     const member = await sim.run(await sim.open(), async (opened, log) => {
@@ -69,7 +66,7 @@ describe('bootstrap', () => {
     assert.equal(member.raft.leader, 0n, 'it takes two to elect one');
   });
 
-  it('STORAGE-I7: a member that joins -> an empty log that has begun: never again asked who it is', async () => {
+  it('STORAGE-I7: a joining member -> a WAL with only a hard state, and later starts use its identity', async () => {
     const sim = new SimMember(1);
     const member = await sim.run(await sim.open(), planned(undefined));
     await sim.pass(5000);
@@ -81,7 +78,7 @@ describe('bootstrap', () => {
 });
 
 describe('force-new-cluster', () => {
-  it('STORAGE-I8: the majority is lost -> alone, with all that was committed and no more', async () => {
+  it('STORAGE-I8: quorum is lost -> a single member with exactly the committed entries', async () => {
     const sim = new SimMember(1);
     await sim.start();
     assert.equal(await written(sim, 'a', '1'), 2);
@@ -98,7 +95,7 @@ describe('force-new-cluster', () => {
     assert.equal(cluster.isRemoved(lost), true);
     assert.equal(store.currentRevision, 2);
     assert.equal(await written(sim, 'a', '2'), 3);
-    // The cluster stays as it is, started with the flag and without.
+    // The cluster is unchanged by further restarts, with or without the flag.
     await sim.stop();
     await forceOn(sim);
     assert.equal(await written(sim, 'a', '3'), 4);
@@ -107,7 +104,7 @@ describe('force-new-cluster', () => {
     assert.equal(await written(sim, 'a', '4'), 5);
   });
 
-  it('STORAGE-I8: alone already -> nothing of the log is dropped, though its commit is not on disk', async () => {
+  it('STORAGE-I8: already a single member -> no entry is dropped, even if the stored commit index lags', async () => {
     const sim = new SimMember(1);
     sim.holdsCommits = true;
     await sim.start();
@@ -120,7 +117,7 @@ describe('force-new-cluster', () => {
     await sim.until(() => sim.member.store.currentRevision === 5);
   });
 
-  it('a learner among the lost -> removed', async () => {
+  it('a lost member is a learner -> it is removed', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const lost = await addedVoter(sim, true);
@@ -159,7 +156,7 @@ describe('force-new-cluster', () => {
     ]);
   });
 
-  it('a member that had joined and heard of nothing -> a cluster of it, at the URLs given', async () => {
+  it('a joined member that has received no entries -> a single-member cluster with the given URLs', async () => {
     const sim = new SimMember(1);
     await sim.run(await sim.open(), planned(undefined));
     await sim.stop();

@@ -15,23 +15,23 @@ function folderWith(...names: string[]): MemoryFileSystem {
   return files;
 }
 
-describe('former files', () => {
+describe("etcd's database files", () => {
   const logger = new RecordingLogger();
   const find = (files: MemoryFileSystem) => EtcdDbFiles.find(SNAP, files, logger);
 
-  it('no database -> none, whatever else there is', () => {
+  it('no database -> undefined, whatever other files exist', () => {
     assert.equal(find(folderWith(IMAGE, OURS)), undefined);
     assert.equal(find(new MemoryFileSystem()), undefined);
   });
 
-  it('an empty database -> there, ends with no entry', () => {
+  it('an empty database file -> found, with index 0', () => {
     const etcdDb = find(folderWith('db', OURS));
     assert.equal(etcdDb?.database, `${SNAP}/db`);
     assert.equal(etcdDb.fingerprint.index, 0);
     assert.equal(etcdDb.snapshotAt(10), undefined);
   });
 
-  it('removed -> the database last; what came later, and .snap files, stay', () => {
+  it('remove: deletes the database last, and keeps .snap files and files created later', () => {
     const files = folderWith('db', IMAGE, 'db.tmp.123', OURS);
     const etcdDb = find(files);
     assert.equal(etcdDb?.snapshotAt(10), `${SNAP}/${IMAGE}`);
@@ -45,7 +45,7 @@ describe('former files', () => {
     assert.equal(files.trace.at(-1), `sync ${SNAP}`);
   });
 
-  it('a snapshot that somebody else has removed meanwhile -> the others go', () => {
+  it('remove: a snapshot is already gone -> deletes the other files', () => {
     const files = folderWith('db', IMAGE);
     const etcdDb = find(files);
     files.remove(`${SNAP}/${IMAGE}`);
@@ -53,7 +53,7 @@ describe('former files', () => {
     assert.deepEqual(files.list(SNAP), []);
   });
 
-  it('the disk refuses -> logged, and the database is still there; no power -> thrown', () => {
+  it('remove: an I/O error is logged, and the database stays; a power loss is thrown', () => {
     const files = folderWith('db', IMAGE);
     const etcdDb = find(files);
     files.failCall(1, 'FILE_IO');

@@ -31,7 +31,7 @@ const member = (id: bigint, isLearner = false) => ({
   clientURLs: [],
 });
 
-/** Replays entries made of these data, all of term 3, from the one behind `start` on. */
+/** Replays entries with these payloads, all of term 3, starting after `start`. */
 class Log {
   readonly replay: MembershipReplay;
   #index: number;
@@ -89,7 +89,7 @@ const START = Snapshot.create({
 });
 
 describe('membership replay', () => {
-  it('STORAGE-I11: from the beginning of the log -> each change, and who votes behind it', () => {
+  it('STORAGE-I11: from the start of the WAL -> applies each conf change, and tracks the voters', () => {
     const log = new Log().add(1n).add(2n).add(3n);
     log.change(ADD_LEARNER, 4n, memberJson(member(4n, true)));
     assert.deepEqual([log.voters, log.learners], [[1n, 2n, 3n], [4n]]);
@@ -100,7 +100,7 @@ describe('membership replay', () => {
     assert.deepEqual([index, term], [6, 3]);
   });
 
-  it('STORAGE-I11: from a snapshot on -> as it says, then each change', () => {
+  it('STORAGE-I11: from a snapshot -> starts with its membership, then applies each conf change', () => {
     const log = new Log(START);
     assert.deepEqual(
       [log.voters, log.members],
@@ -118,7 +118,7 @@ describe('membership replay', () => {
     );
   });
 
-  it('changes that were refused when they were applied -> change nothing', () => {
+  it('conf changes that apply rejected -> have no effect', () => {
     const log = new Log(START).add(7n).add(2n).change(REMOVE, 5n);
     log.change(ADD, 8n, memberJson({ ...member(8n), peerURLs: ['http://m2:2380'] }));
     assert.deepEqual(
@@ -130,7 +130,7 @@ describe('membership replay', () => {
     );
   });
 
-  it('names and the version, in the form of 3.6 or of members before -> known', () => {
+  it('member attributes and the cluster version are read from both v3 and v2 requests', () => {
     const attributes = JSON.stringify({ name: 'b', clientURLs: ['http://b:2379'] });
     const log = new Log(START)
       .request({
@@ -152,7 +152,7 @@ describe('membership replay', () => {
     assert.equal(log.replay.membership.version, '3.6.0');
   });
 
-  it('STORAGE-I13: v2 requests -> those that wrote data are refused in the words of 3.6, others not', () => {
+  it('STORAGE-I13: v2 writes are rejected with the error text of 3.6; other v2 requests are accepted', () => {
     const text = 'detected disallowed v2 WAL for stage --v2-deprecation=write-only';
     for (const method of ['PUT', 'POST', 'DELETE']) {
       const wrote = { method, path: '/1/foo', val: 'bar' };
@@ -166,7 +166,7 @@ describe('membership replay', () => {
     for (const method of ['QGET', 'SYNC']) new Log(START).v2({ method, path: '/1/foo' });
   });
 
-  it('STORAGE-I13: a snapshot with data of clients -> refused, unless it is to be left behind', () => {
+  it('STORAGE-I13: a snapshot with v2 client data -> rejected, unless the data is to be dropped', () => {
     const store = JSON.parse(utf8Text(START.data ?? new Uint8Array()) ?? '');
     const foo = { Path: '/1/foo', Value: 'bar', Children: null };
     store.Root.Children['1'] = { Path: '/1', Value: '', Children: { foo } };
@@ -182,7 +182,7 @@ describe('membership replay', () => {
     assert.deepEqual(replay.membership, new Log(START).replay.membership);
   });
 
-  it('a snapshot without a v2 store -> refused', () => {
+  it('a snapshot without a v2 store -> rejected', () => {
     const { data: _, ...start } = START;
     assert.throws(() => new Log(start as Snapshot), { code: 'SERVER_START_REFUSED' });
   });

@@ -62,20 +62,20 @@ class Machine {
 }
 
 describe('open storage', () => {
-  it('STORAGE-I1: nothing there -> a log with the given identity, new', async () => {
+  it('STORAGE-I1: an empty directory -> creates a WAL with the given identity, and isNew is set', async () => {
     const machine = new Machine();
     const opened = await machine.open();
     assert.equal(opened.isNew, true);
     assert.deepEqual([opened.member, opened.cluster], [1n, 2n]);
     await opened.backend.close();
-    // The log says who the member is by now: `identity` is not asked.
+    // The WAL now determines the member's identity, so `identity` is not called.
     const again = await machine.open({
       identity: () => Promise.resolve({ member: 8n, cluster: 9n }),
     });
     assert.deepEqual([again.member, again.cluster], [1n, 2n]);
   });
 
-  it('STORAGE-I2: power lost in the bootstrap write -> entries without a hard state are no log', async () => {
+  it('STORAGE-I2: power lost in the bootstrap write -> entries without a hard state still count as new', async () => {
     const machine = new Machine();
     const opened = await machine.open();
     const { entries } = bootstrapLog([{ id: 1n, context: new Uint8Array(600) }]);
@@ -110,14 +110,14 @@ describe('open storage', () => {
     }
   });
 
-  it('STORAGE-I2: founders that do not hold the member of the log -> refused', async () => {
+  it("STORAGE-I2: the bootstrap plan does not match the WAL's identity -> rejected", async () => {
     const opened = await new Machine().open();
     const log = { pending: 0 } as never;
     const plan = { member: FOUNDER.id, cluster: 2n, initialMembers: [FOUNDER] };
     await assert.rejects(bootstrap(opened, plan, log), { code: 'SERVER_START_REFUSED' });
   });
 
-  it('STORAGE-I3: the backend is ahead of the log -> refused, and the lock is let go', async () => {
+  it('STORAGE-I3: the backend is ahead of the WAL -> rejected, and the lock is released', async () => {
     const machine = new Machine();
     await (await machine.open()).backend.close();
     await machine.apply(3);
@@ -130,7 +130,7 @@ describe('open storage', () => {
     }
   });
 
-  it('STORAGE-I3: a sector of the log lost, behind which lie entries of the backend -> refused, the log is as it was', async () => {
+  it('STORAGE-I3: a WAL sector before applied entries is lost -> rejected, and the WAL is unchanged', async () => {
     const sim = new SimMember(1);
     await sim.start();
     for (let i = 0; i < 5; i++) await written(sim, 'a', 'x'.repeat(700));
@@ -138,7 +138,7 @@ describe('open storage', () => {
     const { files } = sim;
     const path = '/data/member/wal/0000000000000000-0000000000000000.wal';
     const file = files.open(path, 'write');
-    // By itself, such a log ends with an interrupted write, which would be cut off.
+    // Without the backend, this would look like a torn last write, and be truncated.
     file.write(new Uint8Array(512), 2048);
     const before = [files.list('/data/member/wal'), files.readFile(path)];
     await assert.rejects(sim.open(), (error: { code?: string; message?: string }) => {
@@ -152,14 +152,14 @@ describe('open storage', () => {
     assert.deepEqual([files.list('/data/member/wal'), files.readFile(path)], before);
   });
 
-  it('STORAGE-I3: state without a log -> refused', async () => {
+  it('STORAGE-I3: a backend with data, but no WAL -> rejected', async () => {
     const machine = new Machine();
     await (await machine.open()).backend.close();
     await machine.apply(3);
     await assert.rejects(machine.open({ walDir: '/other/wal' }), { code: 'SERVER_START_REFUSED' });
   });
 
-  it('STORAGE-I3: a log that begins behind the backend -> refused', async () => {
+  it("STORAGE-I3: the WAL starts after the backend's last entry -> rejected", async () => {
     const sim = new SimMember(1, { snapshots: { ...SNAPSHOTS, snapshotCount: 5 } });
     await sim.start();
     for (let i = 0; i < 20; i++) await written(sim, 'a', String(i));
@@ -177,7 +177,7 @@ describe('open storage', () => {
     });
   });
 
-  it('STORAGE-I4: data directory under folders that are new -> all of them survive a power loss', async () => {
+  it('STORAGE-I4: newly created parents of the data directory survive a power loss', async () => {
     for (let seed = 0; seed < 20; seed++) {
       const machine = new Machine();
       await (await machine.open({ dataDir: '/a/b/c' })).backend.close();
@@ -187,7 +187,7 @@ describe('open storage', () => {
     }
   });
 
-  it('STORAGE-I1: a log whose metadata cannot be decoded -> refused', async () => {
+  it('STORAGE-I1: WAL metadata that cannot be decoded -> rejected', async () => {
     const machine = new Machine();
     machine.files.makeDirectory('/data/member');
     createWal({
@@ -225,7 +225,7 @@ describe('open storage', () => {
     await assert.rejects(sim.open(), { name: 'WalError' });
   });
 
-  it('STORAGE-I5: a log without any state -> replayed from its start', async () => {
+  it('STORAGE-I5: an empty backend -> the WAL is replayed from its start', async () => {
     const sim = new SimMember(1);
     sim.holdsCommits = true;
     await sim.start();

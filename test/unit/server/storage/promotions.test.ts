@@ -12,7 +12,7 @@ function member(id: bigint, isLearner: boolean): ClusterMember {
   return { id, isLearner, peerURLs: ['http://p:1'], name: 'm', clientURLs: ['http://c:1'] };
 }
 
-/** What is logged when `began` are the members of the .snap, and `rows` those of the database. */
+/** What is logged if the .snap file has the members `atSnapshot`, and the database has `rows`. */
 function logged(atSnapshot: ClusterMember, rows: Readonly<Record<string, string>>) {
   const logger = new RecordingLogger();
   const membership = { removed: [], version: '3.5.0', downgradeTarget: undefined };
@@ -30,27 +30,27 @@ const VOTER =
 const learner = member(10n, true);
 const voter = member(10n, false);
 
-describe('promoted learners of a data directory that is taken over', () => {
-  it('the database has a learner that votes by the .snap -> told as synced', () => {
+describe('promoted learners in an in-place migration', () => {
+  it('a learner in the database is a voter in the .snap file -> logged as synced', () => {
     assert.deepEqual(logged(voter, { a: memberJson(learner) }), [
       ['warn', 'Syncing member in v3store', { member: VOTER }],
     ]);
   });
 
-  it('the database has a learner that the log promotes -> told as promoted by force', () => {
+  it('a learner in the database is promoted in the WAL -> logged as forcibly promoted', () => {
     assert.deepEqual(logged(learner, { a: memberJson(learner) }), [
       ['info', 'Forcibly apply member promotion request in v3store', { member: VOTER }],
     ]);
   });
 
-  it('the database has the promotion, too -> told as ignored', () => {
+  it('the database already has the promotion -> logged as ignored', () => {
     const ids = { 'cluster-id': 'c', 'local-member-id': '1', 'promoted-member-id': 'a' };
     assert.deepEqual(logged(learner, { a: memberJson(voter) }), [
       ['info', 'ignore already promoted member in v3store', ids],
     ]);
   });
 
-  it('nobody was promoted, or a row cannot be read -> nothing', () => {
+  it('no promotion, or a malformed row -> nothing is logged', () => {
     assert.deepEqual(logged(voter, { a: memberJson(voter) }), []);
     assert.deepEqual(logged(voter, { a: 'no JSON' }), []);
   });

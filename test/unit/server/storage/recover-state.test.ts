@@ -20,13 +20,13 @@ const hashKv = async (sim: SimMember): Promise<number> => {
 
 interface Interrupted {
   readonly disks: SimDisks;
-  /** Hash of the state that a start must end with. */
+  /** The expected hash of the backend after startup. */
   readonly hash: number;
 }
 
 /**
- * The disks of a member whose state is much older than the snapshot that its log begins behind.
- * That snapshot has been received, unless told otherwise.
+ * The disks of a member whose backend is much older than the snapshot at which its WAL starts. By
+ * default, that snapshot has been received.
  */
 async function interrupted({ hasSnapshot = true } = {}): Promise<Interrupted> {
   const sim = new SimMember(1);
@@ -65,7 +65,7 @@ async function interrupted({ hasSnapshot = true } = {}): Promise<Interrupted> {
 }
 
 describe('recover state: a start after a crash while a snapshot was being installed', () => {
-  it('STORAGE-I9: the log begins behind the state, and there is the snapshot -> it is the state', async () => {
+  it("STORAGE-I9: the WAL starts after the backend's last entry -> the received snapshot is installed", async () => {
     const { disks, hash } = await interrupted();
     const sim = new SimMember(2, {}, disks);
     await sim.start();
@@ -82,7 +82,7 @@ describe('recover state: a start after a crash while a snapshot was being instal
     await again.stop();
   });
 
-  it('no snapshot -> refused, and nothing changed', async () => {
+  it('no snapshot -> rejected, and nothing is changed', async () => {
     const { disks } = await interrupted({ hasSnapshot: false });
     const before = disks.files.list(KV);
     await assert.rejects(
@@ -92,7 +92,7 @@ describe('recover state: a start after a crash while a snapshot was being instal
     assert.deepEqual(disks.files.list(KV), before);
   });
 
-  it('a snapshot that is not needed, and what a crash left of others -> removed', async () => {
+  it('an unneeded snapshot, and partial files left by a crash -> removed', async () => {
     const sim = new SimMember(1);
     await sim.start();
     await sim.stop();
@@ -106,7 +106,7 @@ describe('recover state: a start after a crash while a snapshot was being instal
     await next.stop();
   });
 
-  it('power lost at any call of that start -> the next one ends it', async () => {
+  it('power lost at any call of the recovery -> the next start completes it', async () => {
     const { disks, hash } = await interrupted();
     const probe = disks.afterProcessDeath();
     const opened = await new SimMember(2, {}, probe).open();
@@ -124,7 +124,7 @@ describe('recover state: a start after a crash while a snapshot was being instal
     }
   });
 
-  it('the snapshot is damaged -> the start fails, lets go, and leaves all as it is', async () => {
+  it('the snapshot is corrupt -> the start fails, releases the lock, and changes nothing', async () => {
     const { disks } = await interrupted();
     const name = disks.files.list(SNAP).find((file) => file.endsWith('.db'));
     const file = disks.files.open(`${SNAP}/${name}`, 'write');

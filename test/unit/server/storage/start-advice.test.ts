@@ -13,8 +13,8 @@ function adviceOn(error: Error, walDir?: string): string {
 const gap = () => new WalError('WAL_SEQUENCE', 'gap');
 const MOVES_MEMBER_ONLY = /run mv \/data\/member \/data\/member\.mixed, and put/;
 
-describe('advice on a copy that was put back over the data directory', () => {
-  it('segments between the copy and the leftovers were purged -> move member away', () => {
+describe('advice when an earlier copy was restored over the data directory', () => {
+  it('segments between the copy and the leftovers were purged -> advises moving the member directory', () => {
     assert.match(adviceOn(gap()), MOVES_MEMBER_ONLY);
     assert.match(adviceOn(gap(), '/data/member/wal'), MOVES_MEMBER_ONLY);
   });
@@ -24,7 +24,7 @@ describe('advice on a copy that was put back over the data directory', () => {
     assert.match(adviceOn(new BackendError('BACKEND_CORRUPT', 'rows'), '/wal'), MOVES_MEMBER_ONLY);
   });
 
-  it('the command that saves the state names a separate WAL directory', () => {
+  it('the suggested snapshot save command includes a separate WAL directory', () => {
     const advice = adviceOn(new StateAheadError('SERVER_START_REFUSED', 'ahead'), '/wal');
     assert.match(advice, /snapshot save --data-dir \/data --wal-dir \/wal state\.db/);
   });

@@ -1,4 +1,4 @@
-/** Data directories that real etcd of each line left at kill -9. */
+/** Data directories that each etcd release line left after kill -9. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { diskOf, goldenDisks, LEFT_BY_ETCD } from '../../../support/server/left-
 const MEMBER = 0x212f24a5e8e3415en;
 const LEASES = [0x415ea1fa0c62c015n, 0x415ea1fa0c62c017n];
 
-test('STORAGE-I11: the sole member of 3.4 -> all that it had, and it is of 3.7 now', async () => {
+test('STORAGE-I11: a single member of 3.4 -> keeps all its data, and is upgraded to 3.7', async () => {
   const left = { disks: goldenDisks('etcd-3.4.23'), hash: 3_799_952_904, revision: 27, index: 33 };
   const sim = await takenOver(left);
   const { cluster, store, lessor } = sim.member;
@@ -42,7 +42,7 @@ test('STORAGE-I11: the sole member of 3.4 -> all that it had, and it is of 3.7 n
 });
 
 for (const left of LEFT_BY_ETCD) {
-  test(`STORAGE-I10: the sole member of ${left.version} -> all that it had, and it is of 3.7 now`, async () => {
+  test(`STORAGE-I10: a single member of ${left.version} -> keeps all its data, and is upgraded to 3.7`, async () => {
     const sim = await takenOver(diskOf(left));
     const { cluster, store, lessor } = sim.member;
     assert.deepEqual([cluster.id, cluster.localId], [left.cluster, left.member]);

@@ -28,7 +28,7 @@ import {
 } from '../../../support/server/etcd-left.ts';
 import { written } from '../../../support/server/requests.ts';
 
-/** Options with which a member writes no .snap file: the log tells everything. */
+/** Options with which a member writes no .snap file, so that the WAL has the whole history. */
 const NO_SNAPSHOTS = {
   snapshots: {
     snapshotCount: 10_000,
@@ -50,7 +50,7 @@ async function assertRefused({ disks }: EtcdLeft, message: RegExp): Promise<void
   assert.deepEqual(foreignFiles(disks), before, 'nothing of it has changed');
 }
 
-/** The files of etcd, in the folders that our own state is not in. */
+/** etcd's files, in all directories except `member/kv`. */
 function foreignFiles({ files }: EtcdLeft['disks']): readonly (readonly [string, Uint8Array])[] {
   return [SNAP, WAL].flatMap((folder) =>
     files.list(folder).map((name) => [name, files.readFile(`${folder}/${name}`)] as const),
@@ -61,8 +61,8 @@ const withMember =
   (rows: Readonly<Record<string, string>>) =>
   (content: Content): Content => ({ ...asOf34(content), members: rows });
 
-describe("take over: a real etcd's data directory", () => {
-  it('STORAGE-I10: database behind the log -> its rows and the log are the state, then it is removed', async () => {
+describe('in-place migration of an etcd data directory', () => {
+  it('STORAGE-I10: the database lags the WAL -> it is imported, the WAL is replayed, then the database is removed', async () => {
     const left = await etcdLeft();
     const sim = await takenOver(left);
     assert.deepEqual(sim.disks.files.list(KV), ['2', 'current']);
@@ -79,9 +79,9 @@ describe("take over: a real etcd's data directory", () => {
 
   for (const [what, member] of [
     ['a .snap', {}],
-    ['the log alone', NO_SNAPSHOTS],
+    ['only a WAL', NO_SNAPSHOTS],
   ] as const) {
-    it(`STORAGE-I11: no voters in the database, as in 3.4; ${what} -> who votes is in the log`, async () => {
+    it(`STORAGE-I11: no voters in the database, as in 3.4; ${what} -> the voters come from the WAL`, async () => {
       const sim = await takenOver(await etcdLeft({ member, database: asOf34 }));
       assert.deepEqual(
         sim.member.cluster.members.map(({ id }) => id),
@@ -92,7 +92,7 @@ describe("take over: a real etcd's data directory", () => {
     });
   }
 
-  it('STORAGE-I11: rows of members beyond the keys, as in 3.4, or missing -> those of the log', async () => {
+  it('STORAGE-I11: member rows are missing, or newer than the keys as in 3.4 -> the members come from the WAL', async () => {
     for (const rows of [{}, { '5': '{"id":5,"peerURLs":["http://other:1"]}' }]) {
       const sim = await takenOver(await etcdLeft({ database: withMember(rows) }));
       assert.deepEqual(
@@ -103,7 +103,7 @@ describe("take over: a real etcd's data directory", () => {
     }
   });
 
-  it('STORAGE-I12: our state is as new -> it goes on, and the database is removed', async () => {
+  it('STORAGE-I12: member/kv has all data of the database -> it is used, and the database is removed', async () => {
     const left = await etcdLeft();
     const database = left.disks.files.readFile(DATABASE);
     const sim = await takenOver(left);
@@ -116,7 +116,7 @@ describe("take over: a real etcd's data directory", () => {
     await again.stop();
   });
 
-  it('STORAGE-I12: the database is newer than our state -> it is the state', async () => {
+  it('STORAGE-I12: the database is newer than member/kv -> it is imported', async () => {
     const sim = new SimMember(1, NO_SNAPSHOTS);
     await sim.start();
     await writeSome(sim, 10);
@@ -128,8 +128,7 @@ describe("take over: a real etcd's data directory", () => {
     const { bytes, index } = await snapshotOf(ahead);
     const [hash, revision] = [await hashKv(ahead), ahead.member.store.currentRevision];
     ahead.crash('kill');
-    // Puts together the log of the later life, our state of the first one, and a database of the
-    // later one.
+    // Combines the WAL and the database of the later run with `member/kv` of the first run.
     for (const name of ahead.disks.files.list(WAL)) {
       writeFile(behind, `${WAL}/${name}`, ahead.disks.files.readFile(`${WAL}/${name}`));
     }
@@ -137,7 +136,7 @@ describe("take over: a real etcd's data directory", () => {
     await (await takenOver({ disks: behind, hash, revision, index })).stop();
   });
 
-  it('STORAGE-I12: a database with nothing in it, ours ahead -> ours goes on', async () => {
+  it('STORAGE-I12: an empty database, and member/kv has data -> member/kv is used', async () => {
     const left = await etcdLeft();
     const sim = await takenOver(left);
     await sim.stop();
@@ -147,7 +146,7 @@ describe("take over: a real etcd's data directory", () => {
     }
   });
 
-  it('a database with nothing in it, and a log -> the log is replayed', async () => {
+  it('an empty database and a WAL -> the WAL is replayed', async () => {
     for (const bytes of [new Uint8Array(0), streamed({}), streamed({ meta: {}, members: {} })]) {
       const left = await etcdLeft({ member: NO_SNAPSHOTS });
       writeFile(left.disks, DATABASE, bytes);
@@ -155,7 +154,7 @@ describe("take over: a real etcd's data directory", () => {
     }
   });
 
-  it('a database with nothing in it, no log -> a new member', async () => {
+  it('an empty database and no WAL -> a new member', async () => {
     const sim = new SimMember(1);
     sim.files.makeDirectory(SNAP);
     writeFile(sim.disks, DATABASE, streamed({ meta: {} }));
@@ -165,7 +164,7 @@ describe("take over: a real etcd's data directory", () => {
     await sim.stop();
   });
 
-  it('STORAGE-I3: a database with state, no log -> refused', async () => {
+  it('STORAGE-I3: a database with data, but no WAL -> rejected', async () => {
     const left = await etcdLeft();
     left.disks.files.removeTree(WAL);
     await assert.rejects(
@@ -174,7 +173,7 @@ describe("take over: a real etcd's data directory", () => {
     );
   });
 
-  it('STORAGE-I3: the database is ahead of the log -> refused', async () => {
+  it('STORAGE-I3: the database is ahead of the WAL -> rejected', async () => {
     const left = await etcdLeft({
       database: (content) => ({
         ...content,
@@ -184,7 +183,7 @@ describe("take over: a real etcd's data directory", () => {
     await assertRefused(left, /has applied entry 65535, but the WAL ends at entry \d+/);
   });
 
-  it('STORAGE-I3: our state is from before a restore -> refused with the way out', async () => {
+  it('STORAGE-I3: member/kv is left over from before a restore -> rejected with the remedy', async () => {
     const restored = await etcdLeft();
     const sim = new SimMember(1, NO_SNAPSHOTS);
     await sim.start();
@@ -201,7 +200,7 @@ describe("take over: a real etcd's data directory", () => {
     await assertRefused({ ...restored, disks: sim.disks }, /: mv (\S+\/kv) \1\.before$/);
   });
 
-  it('the .snap is newer than the database -> the state that came with it is the state, as in etcd', async () => {
+  it('the .snap file is newer than the database -> its .snap.db is imported, as in etcd', async () => {
     const { left, state } = await behindSnapshot();
     writeFile(left.disks, state.path, state.bytes);
     const sim = await takenOver(left);
@@ -212,12 +211,12 @@ describe("take over: a real etcd's data directory", () => {
     await sim.stop();
   });
 
-  it('the .snap is newer than the database, no state -> refused', async () => {
+  it('the .snap file is newer than the database, and has no .snap.db -> rejected', async () => {
     const { left } = await behindSnapshot();
     await assertRefused(left, /failed to find database snapshot file/);
   });
 
-  it("an old database is copied over a member's own -> refused with etcd's text and the remedy", async () => {
+  it("an old database is copied over a member's own -> rejected with etcd's text and the remedy", async () => {
     const sim = new SimMember(1);
     await sim.start();
     const old = await snapshotOf(sim);
@@ -232,13 +231,13 @@ describe("take over: a real etcd's data directory", () => {
     );
   });
 
-  it('the .snap is newer than the database and than the state -> refused', async () => {
+  it('the .snap file is newer than both the database and its .snap.db -> rejected', async () => {
     const { left, state } = await behindSnapshot();
     writeFile(left.disks, state.path, left.disks.files.readFile(DATABASE));
     await assertRefused(left, /does not match with snapshot \(index \d+\)/);
   });
 
-  it('STORAGE-I13: data of clients in the v2 store -> refused in the words of 3.6', async () => {
+  it('STORAGE-I13: client data in the v2 store -> rejected with the error text of 3.6', async () => {
     const left = await etcdLeft();
     withV2Store(left, (children) => {
       const foo = { Path: '/1/foo', Value: 'bar', Children: {} };
@@ -250,7 +249,7 @@ describe("take over: a real etcd's data directory", () => {
     );
   });
 
-  it('the log does not tell the version, as behind a restored snapshot -> as stored, unless too low', async () => {
+  it('the WAL has no cluster version, as after a snapshot restore -> uses the stored one, unless it is too old', async () => {
     for (const [version, kept] of [
       ['3.5.0', '3.5.0'],
       ['3.4.0', undefined],
@@ -268,7 +267,7 @@ describe("take over: a real etcd's data directory", () => {
     }
   });
 
-  it('several members below 3.5 -> refused; undecided, or of 3.5 -> not', async () => {
+  it('several members at a cluster version below 3.5 -> rejected; undecided or 3.5 -> accepted', async () => {
     for (const version of ['3.4.0', '3.0.0', '3.5.0']) {
       const left = await etcdLeft({ writes: 32, unflushed: 0, database: asOf34 });
       withV2Store(left, (children) => {
@@ -290,7 +289,7 @@ describe("take over: a real etcd's data directory", () => {
     }
   });
 
-  it('a newer schema than ours -> refused as in 3.7', async () => {
+  it('an unsupported newer schema -> rejected, as in 3.7', async () => {
     const left = await etcdLeft({
       database: (content) => ({
         ...content,
@@ -300,7 +299,7 @@ describe("take over: a real etcd's data directory", () => {
     await assertRefused(left, /version "3\.8\.0" is not supported/);
   });
 
-  it('its files are locked -> refused before anything is made', async () => {
+  it("etcd's files are locked -> rejected before anything is created", async () => {
     const { disks } = await etcdLeft();
     const before = disks.files.list('/data/member');
     const { files } = disks;
@@ -329,7 +328,7 @@ describe("take over: a real etcd's data directory", () => {
     assert.deepEqual(files.list('/data/member'), before);
   });
 
-  it('a torn last write -> cut off, what was before it is there', async () => {
+  it('a torn last write -> truncated, and the earlier entries are kept', async () => {
     const left = await etcdLeft();
     const { files } = left.disks;
     const { position } = await opened(left);
@@ -346,7 +345,7 @@ describe("take over: a real etcd's data directory", () => {
     assert.ok(files.list(WAL).includes(`${name}.broken`));
   });
 
-  it('commit in the hard state behind the database -> nothing is lost', async () => {
+  it("the hard state's commit index lags the database -> nothing is lost", async () => {
     const left = await etcdLeft({ unflushed: 0, member: NO_SNAPSHOTS });
     const { files } = left.disks;
     const { hardState, entries, position } = await opened(left);
@@ -370,9 +369,7 @@ async function opened({ disks }: EtcdLeft): Promise<OpenedStorage> {
   return found;
 }
 
-/**
- * A database that ends before the newest .snap file, and the state that had come along with that.
- */
+/** A database older than the newest .snap file, and the .snap.db received with that file. */
 async function behindSnapshot(): Promise<{
   left: EtcdLeft;
   state: { path: string; bytes: Uint8Array };
@@ -399,7 +396,7 @@ async function behindSnapshot(): Promise<{
   return { left, state: { path, bytes } };
 }
 
-/** The newest .snap file, and the place in the log from which a start reads. */
+/** The newest .snap file, and the WAL position from which startup reads. */
 function newestStart({ files }: SimDisks): {
   start: { index: number; term: number };
   path: string;

@@ -19,7 +19,7 @@ const MEMBERSHIP = {
   version: '3.5.0',
 };
 
-/** A document with these folders and values beside etcd's own. */
+/** A document with these directories and values in addition to etcd's own. */
 function withNodes(nodes: Record<string, unknown>): Uint8Array {
   const store = JSON.parse(v2StoreJson(MEMBERSHIP)) as {
     Root: { Children: Record<string, unknown> };
@@ -39,13 +39,13 @@ describe('v2 store', () => {
     assert.equal(hasUserContent, false);
   });
 
-  it('members that have not told their names, no version -> as they are', () => {
+  it('members without published attributes, and no cluster version -> accepted', () => {
     const membership = { members: [], removed: [], version: undefined };
     const found = readV2Store(utf8Bytes(v2StoreJson(membership))).membership;
     assert.deepEqual(found, { ...membership, downgradeTarget: undefined });
   });
 
-  it('STORAGE-I13: what clients have put there, and what etcd leaves of their users -> told apart', () => {
+  it('STORAGE-I13: distinguishes client data from what remains of deleted v2 users', () => {
     const cases: [boolean, Record<string, unknown>][] = [
       [false, { 1: folder({}) }],
       [false, { 1: value('') }],
@@ -60,14 +60,14 @@ describe('v2 store', () => {
     }
   });
 
-  it('folders in folders, deeper than any stack -> content of a client', () => {
+  it('directories nested deeply enough to overflow the stack -> reported as client data', () => {
     const depth = 50_000;
     const deep = `${'{"Value":"","Children":{"a":'.repeat(depth)}{"Value":"v"}${'}}'.repeat(depth)}`;
     const text = `{"Root":{"Value":"","Children":{"1":${deep}}}}`;
     assert.equal(readV2Store(utf8Bytes(text)).hasUserContent, true);
   });
 
-  it('no such document -> refused', () => {
+  it('a malformed document -> rejected', () => {
     const texts = ['', 'null', '{', '[]', '{"Root":5}', '{"Root":{"Value":""}}x'];
     const members = { members: folder({ xyz: folder({}) }) };
     const bad = [...texts.map(utf8Bytes), withNodes({ 0: folder(members) }), Uint8Array.of(255)];

@@ -5,18 +5,18 @@ import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { withRestoreAdvice } from '../../../../src/server/storage/start-advice.ts';
 import { checkHistory } from '../../../../src/server/storage/wal-checks.ts';
 
-describe('log-checks: the last entry of the state in the log', () => {
+describe("WAL checks: the backend's last entry", () => {
   const entries = [4, 5, 6].map((index) => Entry.create({ index, term: 2 }));
 
   for (const [name, index, term] of [
     ['the same', 5, 2],
-    ['a state that has no term', 5, 0],
-    ['not in the log any more', 3, 1],
+    ['a backend that has no term', 5, 0],
+    ['no longer in the WAL', 3, 1],
   ] as const) {
-    it(`${name} -> fine`, () => checkHistory({ consistentIndex: index, term }, entries));
+    it(`${name} -> accepted`, () => checkHistory({ consistentIndex: index, term }, entries));
   }
 
-  it('of another term -> refused: they are not of one history', () => {
+  it('has a different term in the WAL -> rejected as another history', () => {
     assert.throws(() => checkHistory({ consistentIndex: 5, term: 3 }, entries), {
       code: 'SERVER_START_REFUSED',
       message: 'the backend ends with entry 5 of term 3, but that entry has term 2 in the WAL',
@@ -24,7 +24,7 @@ describe('log-checks: the last entry of the state in the log', () => {
   });
 });
 
-describe('log-checks: what to do about our state beside a restored log', () => {
+describe('WAL checks: advice for a leftover backend next to a restored WAL', () => {
   const error = new ServerError('SERVER_START_REFUSED', 'it does not fit');
 
   for (const [member, command] of [
