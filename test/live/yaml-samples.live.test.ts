@@ -9,6 +9,8 @@ import { freePort, MemberProcess, ROOT, temporaryFolder } from '../support/proce
 
 const pages = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.md'))
+  // Its sample needs three members and certificates, so it runs with the guides.
+  .filter((path) => path !== 'production.md')
   .map((path) => join('docs', path));
 
 const samples = ['README.md', ...pages].flatMap((page) =>
