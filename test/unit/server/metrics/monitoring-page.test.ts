@@ -12,7 +12,7 @@ describe('docs/monitoring.md', () => {
   it('each series that etcd has and we have not is in the table of absent ones, and no other', () => {
     const page = readFileSync(join(ROOT, 'docs', 'monitoring.md'), 'utf8');
     const [, rest = ''] = page.split('### etcd metrics that are not exported\n');
-    const [table = ''] = rest.split('\n###');
+    const [table = ''] = rest.split('\n##');
     const named = [...table.matchAll(/`([a-z0-9_]+)(\*?)`/g)].map(([, name = '', star]) => ({
       name,
       isMeant: (series: string) => (star === '*' ? series.startsWith(name) : series === name),
