@@ -194,8 +194,8 @@ it('HashKV matches the model under random writes, compactions and crashes (MVCC-
   );
   assert.deepEqual([...seen.keys()].sort(), [
     'after a compaction',
+    'before any compaction',
     'nothing kept',
     'rejected',
-    'before any compaction',
   ]);
 });
