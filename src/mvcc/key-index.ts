@@ -115,7 +115,10 @@ export class KeyIndex {
     return this.#lastSlot;
   }
 
-  /** Records a put at (main, sub), newer than anything held for the key; copies the key. */
+  /**
+   * Records a put at (main, sub), which must be newer than all of the key's revisions. Copies the
+   * key.
+   */
   put(key: Uint8Array, main: Revision, sub: number): Slot {
     const slot = this.find(key);
     const tag = checkedTag(sub, false);
@@ -260,8 +263,8 @@ export class KeyIndex {
   }
 
   /**
-   * Visits up to `keysMax` held slots of the span in key order, tombstones too. Returns the key
-   * to continue from, undefined when the span is done. `visit` must not change the index.
+   * Visits up to `keysMax` slots of the span in key order, including tombstones. Returns the key to
+   * continue from, undefined when the span is done. `visit` must not change the index.
    */
   walk(span: KeySpan, keysMax: number, visit: (slot: Slot) => void): Uint8Array | undefined {
     if (span.end !== undefined && compareBytes(span.start, span.end) >= 0) return undefined;
@@ -402,7 +405,7 @@ export class KeyIndex {
     assert(found === slot, 'index: a held slot is found by its key');
   }
 
-  /** The first held slot with a key >= `key`, to which the tree's position moves. */
+  /** Moves the cursor to the first key >= `key`, live or not, and returns its slot. */
   #slotFrom(key: Uint8Array): Slot {
     this.#tree.seek(key);
     return this.#tree.current();

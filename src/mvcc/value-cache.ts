@@ -105,8 +105,8 @@ export class ValueCache {
   }
 
   /**
-   * As {@link set} if that evicts nothing and, for a long value, the cache is nearly empty. Otherwise
-   * the slot has no value afterwards.
+   * Like {@link set} if that evicts nothing and, for a long value, the cache is nearly empty.
+   * Otherwise the slot has no value afterwards.
    */
   offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
     const { length } = encoded;

@@ -75,7 +75,7 @@ export class RevisionHistory {
   #firstFree = NO_NODE;
   #used = 0;
 
-  /** Revisions held, of all keys. */
+  /** Number of stored revisions, over all keys. */
   get used(): number {
     return this.#used;
   }

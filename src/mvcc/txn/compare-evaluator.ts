@@ -85,7 +85,7 @@ export class CompareEvaluator {
     return isResult(compare.result, this.#differenceInIndex(slot, compare));
   }
 
-  /** As `differenceOf`, without building a row for each key. */
+  /** Like `differenceOf`, without building a row for each key. */
   #differenceInIndex(slot: Slot, compare: Compare): number {
     switch (compare.target) {
       case CompareTarget.VERSION:

@@ -57,7 +57,9 @@ export class PrevKvsResponse implements DeleteRangeResponse {
   }
 }
 
-/** As `encodeBrief`, for any response of the store. The rows of a long one are not copied. */
+/**
+ * Encodes any response of the store. Unlike `encodeBrief`, it does not copy the rows of a long one.
+ */
 export function encodeResponse<T extends object>(
   codec: MessageCodec<T>,
   response: T,
