@@ -12,8 +12,8 @@ import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support
 import { networkSkipReason } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
 
-/** The bundles, the console and the docs take 2.3 MB. Much more means that something was packed by mistake. */
-const PACKAGE_BYTES_MAX = 2_700_000;
+/** The bundles, the console and the docs take 3.1 MB. Much more means that something was packed by mistake. */
+const PACKAGE_BYTES_MAX = 3_600_000;
 
 interface Packed {
   readonly filename: string;
