@@ -63,7 +63,7 @@ export class WatcherIndex {
     const { key, range } = watcher.options;
     const end = range === 'open' || range === 'single' ? undefined : range.end;
     const watcherSet = range === 'single' ? this.#singles.get(key) : this.#ranges.get(key, end);
-    assert(watcherSet !== undefined, 'watcher index: removed watcher has no audience');
+    assert(watcherSet !== undefined, 'watcher index: removed watcher is in no set');
     watcherSet.remove(watcher);
     this.#size--;
     if (watcherSet.watchers.size > 0) return;
@@ -97,7 +97,7 @@ export class WatcherIndex {
       const wanted = [...watcherSet.watchers].filter(
         (watcher) => watcher.options.withPrevKv,
       ).length;
-      assert(watcherSet.watchers.size > 0, 'watcher index: empty audience');
+      assert(watcherSet.watchers.size > 0, 'watcher index: empty watcher set');
       assert(watcherSet.prevKvWanted === wanted, 'watcher index: prev_kv count is off');
       size += watcherSet.watchers.size;
     };
