@@ -13,8 +13,8 @@ const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
 /** A temporary file that stays unchanged for this long was left by a crash, and is deleted. */
 const ABANDONED_MS = 86_400_000;
 /**
- * A crash loop never runs for that long, so a snapshot upload deletes all temporary files but this
- * many of the newest. Those of uploads in progress are the newest; if not, the upload is repeated.
+ * A crash loop never runs for that long, so a new series or snapshot deletes all temporary files but
+ * this many of the newest. Those of uploads in progress are the newest; if not, they are repeated.
  */
 const UNFINISHED_KEPT = 2;
 /** Bytes written between two checks of the free space. */
@@ -65,7 +65,8 @@ export class DirectoryStore implements BackupStore {
     const path = join(this.#directory, name);
     const unfinished = join(this.#directory, `unfinished-${randomUUID()}`);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await this.#removeAbandoned(/\.db(?:\.age)?$/.test(name) ? UNFINISHED_KEPT : Infinity);
+    // At a shutdown, all members write their last segments at once.
+    await this.#removeAbandoned(/\.(?:log|mark)$/.test(name) ? Infinity : UNFINISHED_KEPT);
     try {
       await writeFile(unfinished, whileSpaceLasts(this.#directory, content), { mode: 0o600 });
       await sync(unfinished);

@@ -261,19 +261,22 @@ describe('the directory store', () => {
     await assert.rejects(buffer(store.read(`${SERIES}/3`)), { code: 'BACKUP_MISSING' });
   });
 
-  it('BACKUP-I13: unfinished files of a crash loop -> the next snapshot leaves the newest two', async (t) => {
+  it('BACKUP-I13: unfinished files of a crash loop -> the next series or snapshot leaves the newest two', async (t) => {
     const directory = isolate(t);
-    const paths = [3, 1, 4, 2].map((seconds) => {
-      const path = join(directory, `unfinished-${randomUUID()}`);
-      writeFileSync(path, 'a');
-      utimesSync(path, seconds, seconds);
-      return path;
-    });
     const store = new DirectoryStore(directory);
-    await store.write(`${SERIES}/1.log`, []);
-    assert.ok(paths.every(existsSync));
-    await store.write(`${SERIES}/1.db.age`, []);
-    assert.deepEqual(paths.map(existsSync), [true, false, true, false]);
+    for (const file of ['series.json', '1.db.age']) {
+      const paths = [3, 1, 4, 2].map((seconds) => {
+        const path = join(directory, `unfinished-${randomUUID()}`);
+        writeFileSync(path, 'a');
+        utimesSync(path, seconds, seconds);
+        return path;
+      });
+      await store.write(`${SERIES}/1.log`, []);
+      assert.ok(paths.every(existsSync));
+      await store.write(`${SERIES}/${file}`, []);
+      assert.deepEqual(paths.map(existsSync), [true, false, true, false]);
+      for (const path of paths) rmSync(path, { force: true });
+    }
   });
 
   it('removes an unfinished file only after it has seen it unchanged for a day', async (t) => {
