@@ -1,10 +1,11 @@
 /**
  * Decides whether the main thread reads a chunk itself. From the page cache that takes a few
  * microseconds, less than handing it to the thread pool. From the disk it would hold up the member,
- * and only the time that a read takes tells the two apart.
+ * and only afterwards can the two be told apart: the read was slow, and not just because the thread
+ * was preempted.
  */
 
-/** A read that takes longer than this, plus the time per byte, has waited for the disk. */
+/** A read that takes longer than this, plus the time per byte, may have waited for the disk. */
 const CACHED_MS = 0.05;
 const CACHED_MS_PER_BYTE = 2e-6;
 /** After a wait, the pool reads for this multiple of it: the main thread loses at most 1 %. */
@@ -16,9 +17,19 @@ const PAUSE_MS_MAX = 10_000;
 const TURN_MS_MAX = 2;
 
 export class ReadPace {
+  readonly #readDeviceBlocks: () => number;
+  /** The count of {@link #readDeviceBlocks} after the last slow read. */
+  #deviceBlocks: number;
+  #wasSlow = false;
   #coldUntilMs = -Infinity;
   /** Time of the first call of {@link mayBlock} in this turn. */
   #turnStartMs: number | undefined;
+
+  /** `readDeviceBlocks` returns how many blocks the process has read from storage devices. */
+  constructor(readDeviceBlocks: () => number = () => process.resourceUsage().fsRead) {
+    this.#readDeviceBlocks = readDeviceBlocks;
+    this.#deviceBlocks = readDeviceBlocks();
+  }
 
   /** Whether recent reads have waited for the disk. */
   isCold(nowMs: number): boolean {
@@ -40,7 +51,13 @@ export class ReadPace {
   /** Notes that the main thread has read `bytes` between these times. */
   observe(bytes: number, startMs: number, endMs: number): void {
     const ms = endMs - startMs;
-    if (ms <= CACHED_MS + bytes * CACHED_MS_PER_BYTE) return;
+    const wasSlow = this.#wasSlow;
+    this.#wasSlow = ms > CACHED_MS + bytes * CACHED_MS_PER_BYTE;
+    if (!this.#wasSlow) return;
+    const blocksBefore = this.#deviceBlocks;
+    this.#deviceBlocks = this.#readDeviceBlocks();
+    // Some file systems and sandboxes count no blocks. Preemption rarely hits two reads in a row.
+    if (this.#deviceBlocks === blocksBefore && !wasSlow) return;
     const untilMs = Math.max(this.#coldUntilMs, endMs - CREDIT_MS) + PAUSE_FACTOR * ms;
     this.#coldUntilMs = Math.min(untilMs, endMs + PAUSE_MS_MAX);
   }

@@ -14,7 +14,8 @@ describe('read pace', () => {
 
   it('every read waits for the disk -> the main thread waits for 1 % of the time', () => {
     for (const readMs of [0.1, 1, 20]) {
-      const pace = new ReadPace();
+      // As on a file system that counts no blocks.
+      const pace = new ReadPace(() => 0);
       let waitedMs = 0;
       for (let ms = 0; ms < 100_000; ms += 1) {
         if (pace.isCold(ms)) continue;
@@ -23,6 +24,19 @@ describe('read pace', () => {
       }
       assert.ok(waitedMs > 900 && waitedMs < 1100, `${waitedMs} ms with reads of ${readMs}`);
     }
+  });
+
+  it('single slow reads -> cold only if the process has read from a device', () => {
+    let blocks = 500;
+    const pace = new ReadPace(() => blocks);
+    for (let ms = 0; ms < 1000; ms += 10) {
+      pace.observe(8192, ms, ms + 8);
+      pace.observe(8192, ms + 8, ms + 8.01);
+    }
+    assert.equal(pace.isCold(1000), false);
+    blocks += 16;
+    pace.observe(8192, 1000, 1008);
+    assert.equal(pace.isCold(1008), true);
   });
 
   it('a long turn -> further reads go to the pool until the next one', async () => {
