@@ -1,5 +1,6 @@
 /** The command `etcd-ts`, after the checks of `etcd-ts.ts`. */
 
+import { existsSync } from 'node:fs';
 import { endProcess, processHost } from '../src/server/cli/command-host.ts';
 import { runEtcd } from '../src/server/cli/run-etcd.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
@@ -13,15 +14,30 @@ import { nameProcess } from '../src/server/platform/process-name.ts';
 import { limitYoungGeneration } from '../src/server/platform/young-generation.ts';
 import { Server } from '../src/server/server.ts';
 
+/** When a proxy or a gateway has loaded its modules. A member sets V8's flags itself. */
+const PROXY_FLAGS_DELAY_MS = 1000;
+
 nameProcess('etcd');
-letHeapGrow();
+const proxyFlagsTimer = setTimeout(letHeapGrow, PROXY_FLAGS_DELAY_MS).unref();
 
 void runEtcd(processHost(), async (config, logger) => {
   if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
-  limitYoungGeneration(config.memory.shares.youngGeneration);
+  clearTimeout(proxyFlagsTimer);
+  // Once a V8 flag has changed, Node compiles its own modules from source, in every new thread. A
+  // member with data cannot wait for the WAL thread: it needs the flags to load that data.
+  const isNew = !existsSync(`${config.dataDir}/member`);
+  const flagsDue = isNew ? firstThreadOnline() : Promise.resolve();
+  void flagsDue.then(letHeapGrow);
+  limitYoungGeneration(config.memory.shares.youngGeneration, flagsDue);
   collectGarbagePeriodically();
   const server = await Server.start(config, logger);
   releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
 }).then(endProcess);
+
+function firstThreadOnline(): Promise<void> {
+  return new Promise((resolve) =>
+    process.once('worker', (worker) => worker.once('online', resolve)),
+  );
+}

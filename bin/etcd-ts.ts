@@ -1,12 +1,16 @@
 #!/usr/bin/env node
+import { fileURLToPath } from 'node:url';
+import { withCompileCache } from '../src/server/platform/compile-cache.ts';
 import { isNodeNewEnough } from '../src/server/platform/node-version.ts';
 import { takeSignals } from '../src/server/platform/signals.ts';
 
 if (isNodeNewEnough('etcd-ts')) {
   takeSignals();
   // Loaded only now, since an old Node cannot parse the bundle.
-  void import('node:module').then(({ createRequire }): unknown =>
-    createRequire(import.meta.url)('../program/etcd-ts-main.js'),
+  void import('node:module').then(({ createRequire }) =>
+    withCompileCache(fileURLToPath(new URL('../compile-cache', import.meta.url)), () => {
+      createRequire(import.meta.url)('../program/etcd-ts-main.js');
+    }),
   );
 } else {
   process.exitCode = 1;

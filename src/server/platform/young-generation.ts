@@ -10,8 +10,11 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
 
-/** `bytes` is for both halves of the young generation together. To be called once. */
-export function limitYoungGeneration(bytes: number): void {
+/**
+ * `bytes` is for both halves of the young generation together. The limit applies once `due` has
+ * resolved. To be called once.
+ */
+export function limitYoungGeneration(bytes: number, due: Promise<void> = Promise.resolve()): void {
   let mayGrow = true;
   const check = (): void => {
     // V8 doubles the size, and shrinks it again in an idle process.
@@ -20,8 +23,10 @@ export function limitYoungGeneration(bytes: number): void {
     if (!fits || !mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
     mayGrow = fits;
   };
-  new PerformanceObserver(check).observe({ entryTypes: ['gc'] });
-  check();
+  void due.then(() => {
+    new PerformanceObserver(check).observe({ entryTypes: ['gc'] });
+    check();
+  });
 }
 
 /**

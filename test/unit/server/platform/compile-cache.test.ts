@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { withCompileCache } from '../../../../src/server/platform/compile-cache.ts';
+
+function callsWith(directory: string): string[] {
+  const calls: string[] = [];
+  withCompileCache(directory, () => calls.push('load'), {
+    enableCompileCache: (given) => calls.push(given),
+  });
+  return calls;
+}
+
+describe('compile cache', () => {
+  const scratch = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-cache-'));
+  after(() => fs.rmSync(scratch, { recursive: true }));
+
+  it('creates a private directory, and uses it again', () => {
+    const directory = join(scratch, 'new');
+    assert.deepEqual(callsWith(directory), [directory, 'load']);
+    assert.equal(fs.statSync(directory).mode & 0o777, 0o700);
+    assert.deepEqual(callsWith(directory), [directory, 'load']);
+  });
+
+  it('the installation of another user -> nothing is created in it', (t) => {
+    t.mock.method(
+      process as { geteuid: () => number },
+      'geteuid',
+      () => fs.statSync(scratch).uid + 1,
+    );
+    assert.deepEqual(callsWith(join(scratch, 'foreign')), ['load']);
+    assert.equal(fs.existsSync(join(scratch, 'foreign')), false);
+  });
+
+  it('a shared directory, a link, a file, or a path that cannot be created -> loads without it', () => {
+    fs.mkdirSync(join(scratch, 'shared'));
+    fs.chmodSync(join(scratch, 'shared'), 0o770);
+    fs.symlinkSync(scratch, join(scratch, 'link'));
+    fs.writeFileSync(join(scratch, 'file'), '', { mode: 0o600 });
+    for (const name of ['shared', 'link', 'file', 'file/below'])
+      assert.deepEqual(callsWith(join(scratch, name)), ['load'], name);
+  });
+});
