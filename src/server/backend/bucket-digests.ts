@@ -137,6 +137,14 @@ export class BucketDigests {
     throw corrupt(`bucket ${name} does not match its digest (${counts})`);
   }
 
+  /** Whether `found` is the digest of the last commit. If so, that counts as the first scan. */
+  confirm(bucket: Bucket, found: Digest): boolean {
+    const { rows, sum, mark } = this.#current.get(bucket) ?? new Digest();
+    if (found.rows !== rows || found.sum !== sum || found.mark > mark) return false;
+    this.#unchecked.delete(bucket);
+    return true;
+  }
+
   /** Takes the rows as they are. If a crash loses the result, the next start does this again. */
   async #rebuild(): Promise<void> {
     this.#unchecked.clear();

@@ -33,6 +33,7 @@ import {
   translated,
   translatedAsync,
 } from './level-errors.ts';
+import { type RowVisitor, visitTableRows } from './level-files/table-rows.ts';
 import { verifyLevelFiles } from './level-files/verify-files.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
 
@@ -196,6 +197,24 @@ export class LevelBackend implements Backend, SharedStore {
         close: async () => (view === undefined ? snapshot.close() : undefined),
       });
     });
+  }
+
+  /**
+   * Visits all rows of a bucket, much faster than a scan, if nothing was committed since the store
+   * was opened. False means that the visited rows must be discarded: they do not match the bucket's
+   * digest, or could not be read. A scan then gives the right rows, or reports what is wrong.
+   */
+  async tryVisitAll(bucket: Bucket, visit: RowVisitor): Promise<boolean> {
+    const found = new Digest();
+    try {
+      await visitTableRows(this.#folder, bucket, (key, sealed) => {
+        found.add(key, sealed);
+        visit(keyOf(key), unsealed(key, sealed));
+      });
+    } catch {
+      return false;
+    }
+    return this.#digests.confirm(bucket, found);
   }
 
   async verify(): Promise<void> {

@@ -3,9 +3,8 @@
  * corrupt table it hides rows, brings removed ones back, or aborts the process.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { BackendError } from '../../../base/ports/backend.ts';
-import { type Manifest, readManifest } from './manifest.ts';
+import { currentManifest, fileName, ifPresent, type Manifest, tablePath } from './manifest.ts';
 import { tableFault } from './table.ts';
 
 /**
@@ -15,21 +14,17 @@ import { tableFault } from './table.ts';
  * changes. A missing file is left to LevelDB to report, since a merge may just have removed it.
  */
 export async function verifyLevelFiles(folder: string): Promise<void> {
-  const current = await ifPresent(readFile(join(folder, 'CURRENT'), 'latin1'));
-  const name = /^(MANIFEST-\d+)\n$/.exec(current ?? '')?.[1];
-  if (name === undefined) return;
   // Listed first, so that no file is newer than the manifest as it is read.
-  const names = await readdir(folder);
-  const bytes = await ifPresent(readFile(join(folder, name)));
-  if (bytes === undefined) return;
-  const manifest = readManifest(bytes);
+  const names = (await ifPresent(readdir(folder))) ?? [];
+  const manifest = await currentManifest(folder);
+  if (manifest === undefined) return;
   const unlisted = tableOfLostEdit(manifest, names);
   if (unlisted !== undefined) {
     const log = fileName(manifest.log, 'log');
-    throw corrupt(join(folder, name), `it names ${log}, which is missing, and not ${unlisted}`);
+    throw corrupt(manifest.path, `it names ${log}, which is missing, and not ${unlisted}`);
   }
-  for (const [number, size] of manifest.tables) {
-    const path = join(folder, fileName(number, 'ldb'));
+  for (const { number, sizeBytes: size } of manifest.tables.values()) {
+    const path = tablePath(folder, number);
     const table = await ifPresent(readFile(path));
     if (table === undefined) continue;
     const fault =
@@ -47,17 +42,6 @@ function tableOfLostEdit({ log, tables }: Manifest, names: string[]): string | u
   return names.find((name) => {
     const number = Number(/^(\d+)\.ldb$/.exec(name)?.[1]);
     return number > log && !tables.has(number);
-  });
-}
-
-function fileName(number: number, extension: string): string {
-  return `${String(number).padStart(6, '0')}.${extension}`;
-}
-
-function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
-  return read.catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
   });
 }
 

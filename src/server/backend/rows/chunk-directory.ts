@@ -105,6 +105,11 @@ export class ChunkDirectory {
     return previous;
   }
 
+  clear(): void {
+    this.#pages.length = 0;
+    this.#replaced++;
+  }
+
   /** The files that have chunks with keys of the span. */
   filesIn({ from, to }: ChunkSpan): Set<number> {
     const first = from === undefined ? 0 : Math.max(0, this.floor(from));

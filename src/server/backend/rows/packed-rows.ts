@@ -7,7 +7,6 @@
 import { assert, defined } from '../../../base/assert.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
-  type Backend,
   type BackendBatch,
   BackendError,
   type BackendView,
@@ -16,6 +15,8 @@ import {
 import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { BackendSpace } from '../backend-space.ts';
+import type { LevelBackend } from '../level-backend.ts';
+import type { RowVisitor } from '../level-files/table-rows.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';
@@ -34,7 +35,7 @@ const ENTRIES_PER_READ = 1000;
 export interface PackedRowsPorts {
   readonly bucket: Bucket;
   /** LevelDB, which has the entries of chunks in the same bucket. */
-  readonly entries: Backend;
+  readonly entries: LevelBackend;
   readonly files: RowFiles;
   readonly directory: ChunkDirectory;
   readonly space: BackendSpace;
@@ -94,21 +95,17 @@ export class PackedRows {
   /** Reads all of LevelDB's entries. Rejects with BACKEND_CORRUPT when a row file is missing. */
   async load(): Promise<void> {
     const { entries, bucket, files } = this.#ports;
+    const directory = this.#directory;
     await files.open();
-    const cursor = entries.scan({ bucket });
-    let next = cursor.next(ENTRIES_PER_READ);
-    try {
-      for (let rows = await next; rows.length > 0; rows = await next) {
-        next = cursor.next(ENTRIES_PER_READ);
-        for (const { key, value } of rows) {
-          const address = readAddress(value);
-          this.#directory.set(key, address);
-          files.count(address);
-        }
-      }
-    } finally {
-      await Promise.allSettled([next]);
-      await cursor.close();
+    const add: RowVisitor = (key, value) => {
+      const address = readAddress(value);
+      directory.set(key, address);
+      files.count(address);
+    };
+    if (!(await entries.tryVisitAll(bucket, add))) {
+      directory.clear();
+      files.discountAll();
+      await this.#scanEntries(add);
     }
     files.retireEmpty();
     await this.#findLastKey();
@@ -270,6 +267,21 @@ export class PackedRows {
         return entry === undefined ? undefined : readAddress(entry.value);
       }),
     );
+  }
+
+  async #scanEntries(visit: RowVisitor): Promise<void> {
+    const { entries, bucket } = this.#ports;
+    const cursor = entries.scan({ bucket });
+    let next = cursor.next(ENTRIES_PER_READ);
+    try {
+      for (let rows = await next; rows.length > 0; rows = await next) {
+        next = cursor.next(ENTRIES_PER_READ);
+        for (const { key, value } of rows) visit(key, value);
+      }
+    } finally {
+      await Promise.allSettled([next]);
+      await cursor.close();
+    }
   }
 
   async #findLastKey(): Promise<void> {

@@ -89,6 +89,11 @@ export class RowFiles {
     assert(found.liveBytes >= 0, 'a chunk is discounted once');
   }
 
+  /** Forgets which chunks count, so that all can be counted again. */
+  discountAll(): void {
+    for (const file of this.#files.values()) file.liveBytes = 0;
+  }
+
   /** Removes files in which no chunk counts, when the reads that are going on have ended. */
   retireEmpty(): void {
     for (const file of this.#files.values()) {
