@@ -6,12 +6,12 @@ import { compareBytes, readU32Le } from '../../../base/bytes.ts';
 import { BackendError, type BackendRow } from '../../../base/ports/backend.ts';
 
 /** The two lengths in front of a row's key and value. */
-const HEAD_BYTES = 5;
+export const ROW_HEAD_BYTES = 5;
 export const KEY_BYTES_MAX = 255;
 
 /** How many bytes a row takes in a chunk. */
 export function rowBytes(key: Uint8Array, value: Uint8Array): number {
-  return HEAD_BYTES + key.length + value.length;
+  return ROW_HEAD_BYTES + key.length + value.length;
 }
 
 /** Writes a row to `target`, which must have room for it, from `at` on. Returns where it ends. */
@@ -22,7 +22,7 @@ export function writeRow(target: Uint8Array, at: number, { key, value }: Backend
   target[at + 2] = length >>> 8;
   target[at + 3] = length >>> 16;
   target[at + 4] = length >>> 24;
-  const keyAt = at + HEAD_BYTES;
+  const keyAt = at + ROW_HEAD_BYTES;
   target.set(key, keyAt);
   target.set(value, keyAt + key.length);
   return keyAt + key.length + length;
@@ -41,10 +41,15 @@ export function rowsOf(chunk: Uint8Array): BackendRow[] {
 
 export function rowCount(chunk: Uint8Array): number {
   let rows = 0;
-  for (let at = 0; at < chunk.length; rows++) {
-    at += HEAD_BYTES + (chunk[at] as number) + valueLength(chunk, at);
-  }
+  for (let at = 0; at < chunk.length; at = rowEnd(chunk, at)) rows++;
   return rows;
+}
+
+/** Where the row that begins at `at` ends. Throws BACKEND_CORRUPT if that is after the chunk. */
+export function rowEnd(chunk: Uint8Array, at: number): number {
+  const end = at + ROW_HEAD_BYTES + (chunk[at] as number) + valueLength(chunk, at);
+  if (end > chunk.length) throw overlongRow();
+  return end;
 }
 
 /** The value of `key` as a view of the chunk, undefined when it is not there. */
@@ -52,17 +57,17 @@ export function valueIn(chunk: Uint8Array, key: Uint8Array): Uint8Array | undefi
   for (let at = 0; at < chunk.length; ) {
     const keyBytes = chunk[at] as number;
     const valueBytes = valueLength(chunk, at);
-    if (keyBytes === key.length && hasKey(chunk, at + HEAD_BYTES, key)) {
+    if (keyBytes === key.length && hasKey(chunk, at + ROW_HEAD_BYTES, key)) {
       return rowAt(chunk, at).value;
     }
-    at += HEAD_BYTES + keyBytes + valueBytes;
+    at += ROW_HEAD_BYTES + keyBytes + valueBytes;
   }
   return undefined;
 }
 
 /** The key of the row that begins at `at`, as a view of the chunk. */
 export function firstKey(chunk: Uint8Array, at: number): Uint8Array {
-  return bytesAt(chunk, at + HEAD_BYTES, chunk[at] as number);
+  return bytesAt(chunk, at + ROW_HEAD_BYTES, chunk[at] as number);
 }
 
 /** Picks from ascending rows the ones whose keys are in [from, to). */
@@ -80,7 +85,7 @@ export function rowsWithin(
 }
 
 function rowAt(chunk: Uint8Array, at: number): BackendRow {
-  const keyAt = at + HEAD_BYTES;
+  const keyAt = at + ROW_HEAD_BYTES;
   const valueAt = keyAt + (chunk[at] as number);
   return {
     key: bytesAt(chunk, keyAt, chunk[at] as number),
@@ -99,10 +104,11 @@ function valueLength(chunk: Uint8Array, at: number): number {
 }
 
 function bytesAt(chunk: Uint8Array, at: number, length: number): Uint8Array {
-  if (at + length > chunk.length)
-    throw new BackendError(
-      'BACKEND_CORRUPT',
-      'a row file is corrupt: a row extends past the end of its chunk',
-    );
+  if (at + length > chunk.length) throw overlongRow();
   return new Uint8Array(chunk.buffer, chunk.byteOffset + at, length);
+}
+
+function overlongRow(): BackendError {
+  const message = 'a row file is corrupt: a row extends past the end of its chunk';
+  return new BackendError('BACKEND_CORRUPT', message);
 }

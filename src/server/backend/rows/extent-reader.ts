@@ -7,6 +7,9 @@ const READ_BYTES_MAX = 1024 * 1024;
 /** Calls in the thread pool at a time. Commits share the pool, and queue after them. */
 export const PARALLEL_READS = 32;
 
+/** {@link readScattered} reads across a gap of up to this size, which takes less than another call. */
+const GAP_BYTES_MAX = 4096;
+
 export interface Extent {
   readonly file: number;
   readonly offset: number;
@@ -42,6 +45,35 @@ export async function readExtents(
       (read[at] as Uint8Array).subarray(offset - run.offset, offset - run.offset + length),
     ),
   );
+}
+
+/**
+ * As {@link readExtents}, for short extents that alternate between files and have gaps between them,
+ * as compactions leave them.
+ */
+export async function readScattered(
+  extents: readonly Extent[],
+  fileOf: (number: number) => RowFile,
+): Promise<Uint8Array[]> {
+  const spans: { file: number; offset: number; length: number }[] = [];
+  const lastSpanOf = new Map<number, number>();
+  const spanNumbers = extents.map(({ file, offset, length }) => {
+    const number = lastSpanOf.get(file);
+    const span = number === undefined ? undefined : spans[number];
+    const gap = span === undefined ? -1 : offset - span.offset - span.length;
+    if (span !== undefined && gap >= 0 && gap <= GAP_BYTES_MAX) {
+      span.length += gap + length;
+      return number as number;
+    }
+    lastSpanOf.set(file, spans.length);
+    return spans.push({ file, offset, length }) - 1;
+  });
+  const read = await readExtents(spans, fileOf);
+  return extents.map(({ offset, length }, at) => {
+    const number = spanNumbers[at] as number;
+    const start = offset - (spans[number] as Extent).offset;
+    return (read[number] as Uint8Array).subarray(start, start + length);
+  });
 }
 
 function runsOf(extents: readonly Extent[]): Run[] {

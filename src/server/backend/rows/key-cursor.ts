@@ -6,8 +6,8 @@ import { crc32 } from '../../platform/hardware-crc.ts';
 import { rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import type { ChunkDirectory, DirectoryMark } from './chunk-directory.ts';
-import { readExtents } from './extent-reader.ts';
-import { HEADER_BYTES, KeyTable, keyRowsOf, tableBytes } from './key-file.ts';
+import { readScattered } from './extent-reader.ts';
+import { addKeyRows, HEADER_BYTES, KeyTable, tableBytes } from './key-file.ts';
 import { type KeyFiles, keyFilePath } from './key-files.ts';
 import { RowFile } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
@@ -33,6 +33,12 @@ interface Source {
   readonly record: ChunkAddress | undefined;
 }
 
+/** The verified bytes of a chunk, or of its record. */
+interface Part {
+  readonly bytes: Uint8Array;
+  readonly isRecord: boolean;
+}
+
 export class KeyCursor implements BackendCursor<KeyRow> {
   readonly #ports: KeyCursorPorts;
   readonly #mark: DirectoryMark;
@@ -40,7 +46,12 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   readonly #opened = new Map<number, OpenKeyFile | undefined>();
   /** The directory's number of the next chunk to read. */
   #next: number;
-  #rows: KeyRow[] = [];
+  /** The records and chunks that were read and not yet split into rows, the next one last. */
+  #parts: Part[] = [];
+  /** The following parts, which are read while the caller works. */
+  #ahead: Promise<Part[]> | undefined;
+  /** What is left of the last part that was split. */
+  #rest: KeyRow[] = [];
 
   constructor(ports: KeyCursorPorts) {
     this.#ports = ports;
@@ -48,12 +59,27 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     this.#next = ports.directory.next(-1);
   }
 
+  /** Creates only the rows that it returns: those of a whole read would outlive a scavenge. */
   async next(rowsMax: number): Promise<KeyRow[]> {
-    if (this.#rows.length === 0) this.#rows = await this.#read(await this.#nextSources());
-    return this.#rows.splice(0, rowsMax);
+    if (this.#rest.length === 0 && this.#parts.length === 0) {
+      this.#parts = await (this.#ahead ?? this.#read());
+      this.#ahead = this.#read();
+      // The next call reports a failure.
+      this.#ahead.catch(() => undefined);
+    }
+    const rows = this.#rest;
+    while (rows.length < rowsMax) {
+      const part = this.#parts.pop();
+      if (part === undefined) break;
+      if (part.isRecord) addKeyRows(part.bytes, rows);
+      else for (const row of rowsOf(part.bytes)) rows.push(row);
+    }
+    this.#rest = rows.splice(rowsMax);
+    return rows;
   }
 
   async close(): Promise<void> {
+    await Promise.allSettled([this.#ahead]);
     for (const opened of this.#opened.values()) await opened?.file.close();
   }
 
@@ -75,24 +101,23 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     return sources;
   }
 
-  async #read(sources: readonly Source[]): Promise<KeyRow[]> {
+  /** The next parts, in reverse order. */
+  async #read(): Promise<Part[]> {
+    const sources = await this.#nextSources();
     const records = await this.#readRecords(sources);
     const unrecorded = sources.filter((_, at) => records[at] === undefined);
     const chunks = await this.#ports.files.read(unrecorded.map(({ chunk }) => chunk));
-    const rows: KeyRow[] = [];
-    let next = 0;
-    for (const record of records) {
-      const some = record === undefined ? rowsOf(chunks[next++] as Uint8Array) : keyRowsOf(record);
-      for (const row of some) rows.push(row);
-    }
-    return rows;
+    return records.reverse().map((record) => ({
+      bytes: record ?? (chunks.pop() as Uint8Array),
+      isRecord: record !== undefined,
+    }));
   }
 
   /** The record of each source; undefined where it has none, or that cannot be read intact. */
   async #readRecords(sources: readonly Source[]): Promise<(Uint8Array | undefined)[]> {
     const wanted = sources.map(({ record }) => record).filter((record) => record !== undefined);
     const fileOf = (number: number): RowFile => (this.#opened.get(number) as OpenKeyFile).file;
-    const read = await readExtents(wanted, fileOf).catch((): Uint8Array[] => []);
+    const read = await readScattered(wanted, fileOf).catch((): Uint8Array[] => []);
     let next = 0;
     return sources.map(({ record }) => {
       if (record === undefined) return undefined;

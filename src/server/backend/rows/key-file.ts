@@ -13,7 +13,7 @@ import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
 import type { KeyRow } from '../../../base/ports/backend.ts';
 import { KeyValue, WireError } from '../../../pb/index.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
-import { rowBytes, rowCount, rowsOf, writeRow } from './chunk.ts';
+import { ROW_HEAD_BYTES, rowBytes, rowCount, rowEnd, rowsOf, writeRow } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 
 const MAGIC = 0x3179_656b; // "key1"
@@ -54,13 +54,20 @@ function withoutValue(encoded: Uint8Array): Uint8Array {
   return value;
 }
 
-/** The rows of a record, whose checksum must have been verified. */
-export function keyRowsOf(record: Uint8Array): KeyRow[] {
-  return rowsOf(record).map(({ key, value }) => ({
-    key,
-    value: value.subarray(OMITTED_BYTES),
-    omittedBytes: readU32Le(value, 0) | 0,
-  }));
+/** Appends the rows of a record, whose checksum must have been verified, to `rows`. */
+export function addKeyRows(record: Uint8Array, rows: KeyRow[]): void {
+  const { buffer, byteOffset } = record;
+  for (let at = 0; at < record.length; ) {
+    const keyAt = at + ROW_HEAD_BYTES;
+    const omittedAt = keyAt + (record[at] as number);
+    const valueAt = omittedAt + OMITTED_BYTES;
+    at = rowEnd(record, at);
+    rows.push({
+      key: new Uint8Array(buffer, byteOffset + keyAt, omittedAt - keyAt),
+      value: new Uint8Array(buffer, byteOffset + valueAt, at - valueAt),
+      omittedBytes: readU32Le(record, omittedAt) | 0,
+    });
+  }
 }
 
 /** `records` must ascend by the offset of their chunks. */
@@ -102,6 +109,8 @@ export function tableBytes(header: Uint8Array, fileBytes: number): number | unde
 export class KeyTable {
   readonly #table: Uint8Array;
   readonly #fileBytes: number;
+  /** The position after the entry that was found last, where the next chunk usually is. */
+  #expected = 0;
 
   /** Undefined if the table is corrupt. */
   static of(header: Uint8Array, table: Uint8Array): KeyTable | undefined {
@@ -120,19 +129,26 @@ export class KeyTable {
    */
   find({ file, offset, crc }: ChunkAddress): ChunkAddress | 'stale' | undefined {
     const table = this.#table;
-    let low = 0;
-    for (let high = table.length / ENTRY_BYTES; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (readU32Le(table, middle * ENTRY_BYTES) < offset) low = middle + 1;
-      else high = middle;
-    }
-    const at = low * ENTRY_BYTES;
+    const isExpected = this.#expected < table.length && readU32Le(table, this.#expected) === offset;
+    const at = isExpected ? this.#expected : this.#search(offset);
     if (at === table.length || readU32Le(table, at) !== offset) return undefined;
     if (readU32Le(table, at + 4) !== crc) return 'stale';
     const start = readU32Le(table, at + 8);
     const next = at + ENTRY_BYTES;
+    this.#expected = next;
     const end = next === table.length ? this.#fileBytes : readU32Le(table, next + 8);
     return { file, offset: start, length: end - start, crc: readU32Le(table, at + 12) };
+  }
+
+  /** The position of the first entry whose chunk is at or after `offset`. */
+  #search(offset: number): number {
+    let low = 0;
+    for (let high = this.#table.length / ENTRY_BYTES; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (readU32Le(this.#table, middle * ENTRY_BYTES) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low * ENTRY_BYTES;
   }
 }
 

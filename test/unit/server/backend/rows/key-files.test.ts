@@ -177,6 +177,19 @@ describe('key files', () => {
     }
   });
 
+  it('ROWS-I8: the chunks alternate between files, with gaps -> one read of each key file', async (t) => {
+    const backend = await open(await withKeyFiles(t), { ...MEMBER, rowFileBytes: 2 ** 20 });
+    const batch = backend.batch();
+    for (let main = 2; main < 82; main += 4) batch.remove(Bucket.key, revisionKey(main, 0));
+    await batch.commit();
+    const reads = t.mock.method(RowFile.prototype, 'read');
+    assert.equal(await omittedValues(backend), 2 * BATCH_ROWS);
+    const paths = reads.mock.calls.map((call) => (call.this as RowFile).path);
+    // Its header, its table, and its records.
+    assert.equal(paths.filter((path) => path.endsWith('2.keys')).length, 3);
+    await backend.close();
+  });
+
   it('ROWS-I3: a corrupt value -> a start passes it once; after a read has met it, none does', async (t) => {
     const folder = await withKeyFiles(t);
     flip(join(folder, '2.rows'), 3000);
