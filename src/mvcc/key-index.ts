@@ -14,10 +14,10 @@ import { isTombstone, type RevisionTag, SUBS_MAX, subOf, tagOf } from './index/r
 import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
 import { NO_SLOT, type Slot } from './index/slot.ts';
 import { rowOf, SlotColumns } from './index/slot-columns.ts';
-import { SlotTable } from './index/slot-table.ts';
+import { hashOf, PREFETCHED_KEYS, SlotTable } from './index/slot-table.ts';
 import { loadTree } from './index/tree-loader.ts';
 
-export { NO_SLOT, type Slot };
+export { NO_SLOT, PREFETCHED_KEYS, type Slot };
 
 /** Keys in [start, end); `end` undefined = no upper bound. Empty when end <= start. */
 export interface KeySpan {
@@ -70,6 +70,7 @@ export class KeyIndex {
   /** The last key looked up, and its result. Reset when a key is added or removed. */
   #lastKey: Uint8Array | undefined;
   #lastSlot: Slot = NO_SLOT;
+  #lastHash = 0;
   /** While true, the tree is empty, and keys are found only by the hash table. */
   #isLoading = false;
 
@@ -110,7 +111,8 @@ export class KeyIndex {
    */
   find(key: Uint8Array): Slot {
     if (key === this.#lastKey) return this.#lastSlot;
-    this.#lastSlot = this.#table.find(key) ?? this.#findInTree(key);
+    this.#lastHash = hashOf(key);
+    this.#lastSlot = this.#table.find(key, this.#lastHash) ?? this.#findInTree(key);
     this.#lastKey = key;
     return this.#lastSlot;
   }
@@ -149,7 +151,7 @@ export class KeyIndex {
 
   /**
    * Speeds up the {@link restore} of many keys into a new index. Until {@link finishLoading} is done,
-   * only `reserve`, `restore` and the methods that take a slot may be used.
+   * only `reserve`, `prefetch`, `restore` and the methods that take a slot may be used.
    */
   startLoading(): void {
     assert(this.#columns.end === 0, 'index: only a new index is loaded');
@@ -159,6 +161,11 @@ export class KeyIndex {
   /** Prepares for the next `count` revisions of a load. */
   *reserve(count: number): Steps {
     yield* this.#table.reserve(count);
+  }
+
+  /** Speeds up the next lookups of up to {@link PREFETCHED_KEYS} keys. Changes no result. */
+  prefetch(keys: readonly Uint8Array[]): void {
+    this.#table.prefetch(keys);
   }
 
   *finishLoading(): Steps {
@@ -352,6 +359,7 @@ export class KeyIndex {
     return this.#tree.seek(key);
   }
 
+  /** `key` must be the one that was looked up last. */
   #insert(key: Uint8Array, first: FirstRevision): Slot {
     // Reclaim the space that compaction freed before allocating a new slab.
     if (this.#slabs.growth(key.length) > 0) this.#slabs.clean();
@@ -367,7 +375,7 @@ export class KeyIndex {
       this.#tree.seek(key);
       this.#tree.insert(slot, !isTombstone(first.tag));
     }
-    this.#table.add(slot, key);
+    this.#table.add(slot, this.#lastHash);
     this.#lastKey = undefined;
     return slot;
   }

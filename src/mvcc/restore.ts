@@ -7,11 +7,9 @@ import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { type RevisionKey, readRevisionKey } from './backend/revision-key.ts';
 import { SUBS_MAX } from './index/revision-tag.ts';
+import { PREFETCHED_KEYS } from './key-index.ts';
 import { COMPACT_NONE, REVISION_EMPTY, type RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
-
-/** Rows restored per turn: about two milliseconds of work. */
-const SLICE_ROWS = 1000;
 
 /** The progress of a restore. */
 export interface RestoreProgress {
@@ -46,17 +44,15 @@ export async function restoreState(
   const run = (steps: Steps): Promise<void> => runInTurns(steps, () => ports.yieldTurn());
   ports.index.startLoading();
   const cursor = ports.backend.scanKeys();
-  let next = cursor.next(SLICE_ROWS);
   try {
-    for (let rows = await next; rows.length > 0; rows = await next) {
-      // Read ahead while these rows are processed.
-      next = cursor.next(SLICE_ROWS);
+    for (;;) {
+      const rows = await cursor.next(PREFETCHED_KEYS);
+      if (rows.length === 0) break;
       await run(ports.index.reserve(rows.length));
-      for (const row of rows) restorer.add(row);
+      restorer.addAll(rows);
       onProgress(restorer.progress);
     }
   } finally {
-    await Promise.allSettled([next]);
     await cursor.close();
   }
   await run(ports.index.finishLoading());
@@ -81,8 +77,14 @@ class RowRestorer {
     return { rows: this.#rows, revision: this.#revision, rowBytes: this.#rowBytes };
   }
 
-  /** Call for each row, in order. */
-  add(row: KeyRow): void {
+  /** Call for all rows, in order. */
+  addAll(rows: readonly KeyRow[]): void {
+    const kvs = rows.map(decodeRow);
+    this.#ports.index.prefetch(kvs.map(({ key }) => key));
+    for (let at = 0; at < rows.length; at++) this.#add(rows[at] as KeyRow, kvs[at] as KeyValue);
+  }
+
+  #add(row: KeyRow, kv: KeyValue): void {
     const at = readRevisionKey(row.key);
     if (at.sub >= SUBS_MAX) {
       const message = `invalid revision ${at.main}/${at.sub} in the backend: the sub-revision is too large`;
@@ -93,7 +95,6 @@ class RowRestorer {
     this.#revision = at.main;
     const valueBytes = row.value.length + (row.omittedBytes ?? 0);
     this.#rowBytes += row.key.length + valueBytes;
-    const kv = decodeRow(row, at);
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
     if (kv.key.length === 0) return;
     if (!at.tombstone) checkCounters(kv, at);
@@ -124,11 +125,12 @@ function checkCounters({ createRevision, modRevision, version }: KeyValue, at: R
   throw new BackendError('BACKEND_CORRUPT', message);
 }
 
-function decodeRow({ value }: BackendRow, at: RevisionKey): KeyValue {
+function decodeRow({ key, value }: BackendRow): KeyValue {
   try {
     return KeyValue.decode(value);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
+    const at = readRevisionKey(key);
     const message = `failed to decode the KeyValue stored at revision ${at.main}/${at.sub}`;
     throw new BackendError('BACKEND_CORRUPT', message, error);
   }

@@ -1,120 +1,159 @@
 /**
- * Sorts slab entries by their bytes with an MSD radix sort. Its time is linear in the bytes that
- * distinguish the entries, whatever they are, and its loops read independent addresses, so the CPU
- * overlaps their cache misses.
+ * Sorts slab entries by their bytes with an in-place MSD radix sort. Its time is linear in the bytes
+ * that distinguish the entries, whatever they are. Reading an entry misses the CPU's caches, so four
+ * bytes are read at once, in loops of independent reads, whose misses the CPU overlaps.
  */
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
 import type { Steps } from '../../base/steps.ts';
 import { inSteps, STEP_KEYS } from './in-steps.ts';
 
-/** A digit is a byte plus one; 0 stands for the end of an entry. */
-const DIGITS = 257;
+const DIGITS = 256;
+const WORD_BYTES = 4;
 /** Segments up to this length are sorted by insertion. */
-const INSERTION_LENGTH_MAX = 12;
+const INSERTION_LENGTH_MAX = 32;
 
-/** `refs[start, end)`, whose first `depth` bytes are equal. */
+/** `refs[start, end)`, whose first `depth` bytes exist and are equal. */
 interface Segment {
   readonly start: number;
   readonly end: number;
   readonly depth: number;
+  /** How many bytes from `depth` on are in the entries' words. */
+  readonly loaded: number;
 }
 
 export class KeySort {
   readonly #slabs: ByteSlabs;
   readonly #refs: Uint32Array;
-  readonly #scattered: Uint32Array;
-  readonly #digits: Uint16Array;
-  /** For each digit its count, then the next position in `#scattered`. */
-  readonly #positions = new Uint32Array(DIGITS);
+  /** For each ref, four bytes of its entry, big-endian, with zeros after the entry's end. */
+  readonly #words: Uint32Array;
+  /** For each digit, the next position to be filled in its part of a segment, and the part's end. */
+  readonly #next = new Uint32Array(DIGITS);
+  readonly #ends = new Uint32Array(DIGITS);
+  /** The lowest digit whose part may not be complete yet. */
+  #digit = 0;
+  /** The unsorted segments, the leftmost last. */
   readonly #pending: Segment[] = [];
 
   /** The entries of `refs` must be distinct. */
   constructor(slabs: ByteSlabs, refs: Uint32Array) {
     this.#slabs = slabs;
     this.#refs = refs;
-    this.#scattered = new Uint32Array(refs.length);
-    this.#digits = new Uint16Array(refs.length);
+    this.#words = new Uint32Array(refs.length);
+    if (refs.length > 1) this.#pending.push({ start: 0, end: refs.length, depth: 0, loaded: 0 });
   }
 
-  /** Sorts `refs` in place. */
-  *run(): Steps {
-    this.#add({ start: 0, end: this.#refs.length, depth: 0 });
-    let keys = 0;
-    for (let segment = this.#pending.pop(); segment !== undefined; segment = this.#pending.pop()) {
-      yield* this.#partition(segment);
-      keys += segment.end - segment.start;
+  /** The refs before this position are in their final order. */
+  get sortedEnd(): number {
+    return this.#pending.at(-1)?.start ?? this.#refs.length;
+  }
+
+  /** Sorts `refs` in place, from left to right, until {@link sortedEnd} has reached `target`. */
+  *sortUpTo(target: number): Steps {
+    for (let keys = 0; this.sortedEnd < Math.min(target, this.#refs.length); ) {
+      const next = this.#pending.pop() as Segment;
+      const segment = next.loaded > 0 ? next : yield* this.#load(next);
+      const length = segment.end - segment.start;
+      if (length <= INSERTION_LENGTH_MAX) this.#sortByInsertion(segment);
+      else yield* this.#partition(segment);
+      keys += length;
       if (keys < STEP_KEYS) continue;
       keys = 0;
       yield;
     }
   }
 
-  /** Orders the segment by the first byte in which its entries differ. */
-  *#partition({ start, end, depth: equal }: Segment): Steps {
-    const positions = this.#positions.fill(0);
-    const first = this.#refs[start] as SlabRef;
-    let depth = this.#slabs.length(first);
+  /** Skips the common prefix of the entries, and reads the words that follow it. */
+  *#load({ start, end, depth: equal }: Segment): Steps<Segment> {
+    const [slabs, refs, words] = [this.#slabs, this.#refs, this.#words];
+    const first = refs[start] as SlabRef;
+    let depth = slabs.length(first);
     yield* inSteps(start + 1, end, (from, to) => {
       for (let at = from; at < to && depth > equal; at++) {
-        depth = this.#slabs.commonPrefix(first, this.#refs[at] as SlabRef, equal, depth);
+        depth = slabs.commonPrefix(first, refs[at] as SlabRef, equal, depth);
       }
     });
-    yield* inSteps(start, end, (from, to) => this.#count(from, to, depth));
+    yield* inSteps(start, end, (from, to) => {
+      for (let at = from; at < to; at++) words[at] = slabs.word(refs[at] as SlabRef, depth);
+    });
+    return { start, end, depth, loaded: WORD_BYTES };
+  }
+
+  /** Orders the segment by its byte at `depth`. */
+  *#partition({ start, end, depth, loaded }: Segment): Steps {
+    const shift = 8 * (loaded - 1);
+    const ends = this.#ends.fill(0);
+    yield* inSteps(start, end, (from, to) => this.#count(from, to, shift));
     for (let digit = 0, position = start; digit < DIGITS; digit++) {
-      const count = positions[digit] as number;
-      positions[digit] = position;
-      position += count;
+      this.#next[digit] = position;
+      position += ends[digit] as number;
+      ends[digit] = position;
     }
-    yield* inSteps(start, end, (from, to) => this.#scatter(from, to));
-    this.#refs.set(this.#scattered.subarray(start, end), start);
-    for (let digit = 0, from = start; from < end; digit++) {
-      const to = positions[digit] as number;
-      if (to - from > 1) this.#add({ start: from, end: to, depth: depth + 1 });
-      from = to;
+    this.#digit = 0;
+    yield* inSteps(start, end, (from, to) => this.#place(to - from, shift));
+    // Digit 0 is that of a NUL byte, and of the one entry that may end at `depth`.
+    let firstStart = start;
+    yield* inSteps(start, ends[0] as number, (from, to) => {
+      for (let at = from; at < to && firstStart === start; at++) {
+        if (this.#slabs.length(this.#refs[at] as SlabRef) === depth) this.#swap(at, firstStart++);
+      }
+    });
+    for (let digit = DIGITS - 1, to = end; to > firstStart; digit--) {
+      const from = digit === 0 ? firstStart : (ends[digit - 1] as number);
+      if (to - from > 1) {
+        this.#pending.push({ start: from, end: to, depth: depth + 1, loaded: loaded - 1 });
+      }
+      to = from;
     }
   }
 
-  #count(from: number, to: number, depth: number): void {
-    const digits = this.#digits;
-    const counts = this.#positions;
+  #count(from: number, to: number, shift: number): void {
+    const counts = this.#ends;
     for (let at = from; at < to; at++) {
-      digits[at] = this.#slabs.byteAt(this.#refs[at] as SlabRef, depth) + 1;
-    }
-    for (let at = from; at < to; at++) {
-      const digit = digits[at] as number;
+      const digit = ((this.#words[at] as number) >>> shift) & 0xff;
       counts[digit] = (counts[digit] as number) + 1;
     }
   }
 
-  #scatter(from: number, to: number): void {
-    const positions = this.#positions;
-    for (let at = from; at < to; at++) {
-      const digit = this.#digits[at] as number;
-      const position = positions[digit] as number;
-      positions[digit] = position + 1;
-      this.#scattered[position] = this.#refs[at] as SlabRef;
+  /** Moves `count` more entries into the part of their digit. */
+  #place(count: number, shift: number): void {
+    const next = this.#next;
+    for (let left = count; left > 0; left--) {
+      while (next[this.#digit] === this.#ends[this.#digit]) this.#digit++;
+      const from = next[this.#digit] as number;
+      const digit = ((this.#words[from] as number) >>> shift) & 0xff;
+      const to = next[digit] as number;
+      next[digit] = to + 1;
+      this.#swap(from, to);
     }
-  }
-
-  #add(segment: Segment): void {
-    if (segment.end - segment.start > INSERTION_LENGTH_MAX) this.#pending.push(segment);
-    else this.#sortByInsertion(segment);
   }
 
   #sortByInsertion({ start, end, depth }: Segment): void {
-    const refs = this.#refs;
     for (let next = start + 1; next < end; next++) {
-      const ref = refs[next] as SlabRef;
-      let at = next;
-      for (; at > start && this.#isBelow(ref, refs[at - 1] as SlabRef, depth); at--) {
-        refs[at] = refs[at - 1] as SlabRef;
+      for (let at = next; at > start && this.#isBelow(at, at - 1, depth); at--) {
+        this.#swap(at, at - 1);
       }
-      refs[at] = ref;
     }
   }
 
-  #isBelow(a: SlabRef, b: SlabRef, equal: number): boolean {
+  /** Compares the entries at two positions of one segment. */
+  #isBelow(at: number, other: number, equal: number): boolean {
+    const word = this.#words[at] as number;
+    const otherWord = this.#words[other] as number;
+    if (word !== otherWord) return word < otherWord;
+    const a = this.#refs[at] as SlabRef;
+    const b = this.#refs[other] as SlabRef;
     const depth = this.#slabs.commonPrefix(a, b, equal);
     return this.#slabs.byteAt(a, depth) < this.#slabs.byteAt(b, depth);
+  }
+
+  #swap(a: number, b: number): void {
+    const refs = this.#refs;
+    const words = this.#words;
+    const ref = refs[a] as SlabRef;
+    const word = words[a] as number;
+    refs[a] = refs[b] as SlabRef;
+    words[a] = words[b] as number;
+    refs[b] = ref;
+    words[b] = word;
   }
 }

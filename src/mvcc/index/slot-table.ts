@@ -19,6 +19,9 @@ const PAGE_BUCKETS = 2 ** PAGE_SHIFT;
 const PROBES_MAX = 16;
 /** Only this many trailing bytes of a key are hashed. Similar keys usually differ at the end. */
 const HASHED_BYTES_MAX = 256;
+/** How many keys a prefetch covers, and how many slots of each chain. */
+export const PREFETCHED_KEYS = 256;
+const PREFETCHED_SLOTS = 3;
 
 export class SlotTable {
   readonly #slabs: ByteSlabs;
@@ -32,6 +35,7 @@ export class SlotTable {
    */
   #half = 1;
   #size = 0;
+  readonly #prefetched = new Uint32Array(PREFETCHED_KEYS);
 
   constructor(slabs: ByteSlabs, columns: SlotColumns) {
     this.#slabs = slabs;
@@ -43,8 +47,7 @@ export class SlotTable {
   }
 
   /** The slot of `key`; NO_SLOT if it is absent; undefined if the chain exceeds PROBES_MAX. */
-  find(key: Uint8Array): Slot | undefined {
-    const hash = hashOf(key);
+  find(key: Uint8Array, hash: number = hashOf(key)): Slot | undefined {
     let slot = this.#head(this.#bucketOf(hash));
     for (let probes = 0; slot !== NO_NEXT; probes++) {
       if (probes === PROBES_MAX) return undefined;
@@ -57,10 +60,9 @@ export class SlotTable {
   }
 
   /** Adds a slot. Its key is stored by now, and no other slot has it. */
-  add(slot: Slot, key: Uint8Array): void {
+  add(slot: Slot, hash: number): void {
     this.#size++;
     if (this.#size > this.#buckets) this.#split();
-    const hash = hashOf(key);
     this.#columns.page(slot).setHash(rowOf(slot), hash);
     this.#link(slot, this.#bucketOf(hash));
   }
@@ -81,6 +83,27 @@ export class SlotTable {
     yield* inSteps(0, this.#size, (from, to) => {
       for (let slot = from; slot < to; slot++) this.#link(slot, this.#bucketOf(this.#hash(slot)));
     });
+  }
+
+  /**
+   * Brings the chains of `keys` into the CPU's cache. A lookup waits for one cache miss after the
+   * other; here each loop reads independent addresses, so the CPU overlaps their misses.
+   */
+  prefetch(keys: readonly Uint8Array[]): void {
+    const chain = this.#prefetched;
+    const count = Math.min(keys.length, chain.length);
+    for (let at = 0; at < count; at++) chain[at] = this.#bucketOf(hashOf(keys[at] as Uint8Array));
+    for (let at = 0; at < count; at++) chain[at] = this.#head(chain[at] as number);
+    for (let left = count, depth = 0; depth < PREFETCHED_SLOTS; depth++) {
+      const unfinished = left;
+      left = 0;
+      // Without a branch, whose misprediction would wait for the read.
+      for (let at = 0; at < unfinished; at++) {
+        chain[left] = chain[at] as Slot;
+        left += Number(chain[at] !== NO_NEXT);
+      }
+      for (let at = 0; at < left; at++) chain[at] = this.#nextOf(chain[at] as Slot);
+    }
   }
 
   /** Removes a slot that is in use. */

@@ -4,7 +4,7 @@
  */
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
 import type { Steps } from '../../base/steps.ts';
-import { inSteps } from './in-steps.ts';
+import { inSteps, STEP_KEYS } from './in-steps.ts';
 import { KeySort } from './key-sort.ts';
 import type { KeyTree } from './key-tree.ts';
 import { isTombstone } from './revision-tag.ts';
@@ -19,7 +19,6 @@ export function* loadTree(tree: KeyTree, slabs: ByteSlabs, columns: SlotColumns)
   yield* inSteps(0, refs.length, (from, to) => {
     for (let slot = from; slot < to; slot++) refs[slot] = columns.page(slot).key(rowOf(slot));
   });
-  yield* new KeySort(slabs, refs).run();
 
   // One loop for each dependent read, so that the cache misses of a leaf's keys overlap.
   const toLeafEntries = (entries: Uint32Array): Uint32Array => {
@@ -32,9 +31,11 @@ export function* loadTree(tree: KeyTree, slabs: ByteSlabs, columns: SlotColumns)
     }
     return entries;
   };
-  yield* inSteps(0, refs.length, (from, to) => {
-    for (let at = from; at < to; at += FANOUT) {
-      tree.appendLeaf(toLeafEntries(refs.subarray(at, Math.min(at + FANOUT, to))));
-    }
-  });
+  const sort = new KeySort(slabs, refs);
+  // A leaf is filled as soon as its keys are sorted, while they are still in the CPU's cache.
+  for (let at = 0; at < refs.length; at += FANOUT) {
+    if (at > 0 && at % STEP_KEYS === 0) yield;
+    if (sort.sortedEnd < at + FANOUT) yield* sort.sortUpTo(at + FANOUT);
+    tree.appendLeaf(toLeafEntries(refs.subarray(at, at + FANOUT)));
+  }
 }

@@ -35,7 +35,10 @@ function compareLoad(changes: readonly Change[]): number {
   const [loaded, expected] = [new KeyIndex(), new KeyIndex()];
   loaded.startLoading();
   for (const [at, change] of changes.entries()) {
-    if (at % 100 === 0) runSteps(loaded.reserve(100));
+    if (at % 100 === 0) {
+      runSteps(loaded.reserve(100));
+      loaded.prefetch(changes.slice(at, at + 300).map(({ key }) => fromLatin1(key)));
+    }
     for (const index of [loaded, expected]) restore(index, change, at + 1);
   }
   const steps = [...loaded.finishLoading()].length + 1;
@@ -78,6 +81,14 @@ describe('key index: loading', () => {
   it('IDX-I7 more keys than fit in one step', () => {
     const keyOf = (i: number): string => `/registry/pods/${Math.imul(i, 0x9e37_79b1) >>> 0}`;
     assert.ok(compareLoad(changesOf(2 * STEP_KEYS + 100, keyOf)) > 3);
+  });
+
+  it('IDX-I7 binary keys that differ only after many NUL bytes, or in their number', () => {
+    const keyOf = (i: number): string => {
+      const tail = i % 3 === 0 ? '' : String.fromCharCode(i % 256, (i >> 8) % 4);
+      return `${'ab'[i % 2]}${'\0'.repeat(i % 43)}${tail}`;
+    };
+    compareLoad(changesOf(STEP_KEYS + 5000, keyOf));
   });
 
   it('IDX-I7 keys with equal hashes end the load early', () => {

@@ -234,13 +234,13 @@ describe('restore: leases', () => {
 
 describe('restore: slices', () => {
   it('reports progress along the way', async () => {
-    const rows = Array.from({ length: 2500 }, (_, i) => ({ main: i + 2, key: `k${i % 7}` }));
+    const rows = Array.from({ length: 600 }, (_, i) => ({ main: i + 2, key: `k${i % 7}` }));
     const harness = await restored(rows);
     const reported = harness.now.progress.map(({ rows, revision }) => [rows, revision]);
     assert.deepEqual(reported, [
-      [1000, 1001],
-      [2000, 2001],
-      [2500, 2501],
+      [256, 257],
+      [512, 513],
+      [600, 601],
     ]);
     assert.equal(harness.now.progress.at(-1)?.rowBytes, harness.store.rowBytes);
     await harness.close();

@@ -14,7 +14,7 @@ function newTable() {
   const add = (key: Uint8Array): Slot => {
     const slot = columns.allocate();
     columns.page(slot).setKey(rowOf(slot), slabs.store(slot, key));
-    table.add(slot, key);
+    table.add(slot, hashOf(key));
     return slot;
   };
   return { table, add };
