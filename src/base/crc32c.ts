@@ -63,3 +63,25 @@ export function crc32c(bytes: Uint8Array, crc = 0, start = 0, end: number = byte
   for (; at < end; at++) c = (c >>> 8) ^ (t[(c ^ (bytes[at] as number)) & 0xff] as number);
   return ~c >>> 0;
 }
+
+/** The CRC of `a ‖ b`, from the CRCs of `a` and `b`, and the length of `b` in bytes. */
+export function combineCrc32c(first: number, second: number, secondBytes: number): number {
+  // Each byte after `a` multiplies its CRC by x^8. `power` is that factor for 1, 2, 4, … bytes.
+  let shifted = first;
+  let power = 1 << 23;
+  for (let left = secondBytes; left > 0; left = Math.floor(left / 2)) {
+    if (left % 2 === 1) shifted = product(shifted, power);
+    power = product(power, power);
+  }
+  return (shifted ^ second) >>> 0;
+}
+
+/** Multiplies modulo the polynomial. Bit 31 is the coefficient of x^0. */
+function product(a: number, b: number): number {
+  let sum = 0;
+  for (let bits = a | 0, term = b | 0; bits !== 0; bits <<= 1) {
+    sum ^= term & (bits >> 31);
+    term = (term >>> 1) ^ (POLYNOMIAL & -(term & 1));
+  }
+  return sum;
+}

@@ -11,7 +11,8 @@ import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
 import type { Hashes } from './hash/hashes.ts';
-import type { Slot } from './key-index.ts';
+import type { Stretches } from './hash/stretches.ts';
+import type { RevisionPair, Slot } from './key-index.ts';
 import { RemovalPass } from './removal-pass.ts';
 import type { StorePorts, StoreTask } from './store-ports.ts';
 
@@ -55,6 +56,8 @@ export class Compactor {
   /** Compactions by ascending revision. The first one is running. */
   readonly #jobs: Job[] = [];
   #pass: RemovalPass | undefined;
+  /** The rows that the last compaction of this store has kept. */
+  #stretches: Stretches | undefined;
   #removedBytes = 0;
   #isClosed = false;
   #isStalled = false;
@@ -174,6 +177,7 @@ export class Compactor {
     const pass = new RemovalPass(
       {
         span,
+        intactRuns: this.#stretches?.intactRuns() ?? [],
         batchLimit: this.#options.batchLimit,
         rowBytes: this.#options.rowBytes(),
         isAwaited: () => this.#onStall.size > 0,
@@ -188,6 +192,7 @@ export class Compactor {
     );
     this.#pass = pass;
     if (!(await pass.run())) return;
+    this.#stretches = pass.stretches;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
     const { hash, isComparable } = pass;
     if (isHashed) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
@@ -208,8 +213,8 @@ export class Compactor {
   }
 
   readonly #report = {
-    // Nothing to do: `RemovalPass` determines by itself which rows to delete.
-    removed: (): void => {},
+    // Only decides what is read: `RemovalPass` determines by itself which rows to delete.
+    removed: ({ main }: RevisionPair): void => this.#stretches?.markRemoved(main),
     freed: (slot: Slot): void => {
       assert(this.#ports.values.view(slot) === undefined, 'a deleted key has no value in memory');
     },

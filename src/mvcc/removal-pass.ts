@@ -1,16 +1,19 @@
 /**
  * The backend phase of a compaction: one pass over bucket `key` up to the compact revision, in
  * slices with pauses. It adds every row to the compaction hash, and deletes the superseded rows.
+ * Stretches of rows that stay as the previous compaction left them are not read.
  *
  * Nothing else changes these rows, so each batch resumes at the last key. No backend view is held,
  * since it would keep deleted rows on disk for the whole pass.
  */
 import { copyBytes, keySuccessor } from '../base/bytes.ts';
+import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import { KeptRows } from './hash/kept-rows.ts';
 import { type HashSpan, KvHash } from './hash/kv-hash.ts';
 import { SCAN_ROWS } from './hash/row-scan.ts';
+import { type IntactRun, Stretches } from './hash/stretches.ts';
 import type { StorePorts } from './store-ports.ts';
 
 /**
@@ -27,9 +30,13 @@ const LONG_PAUSE_FACTOR = 3;
  * Otherwise millions of rows would not be removed before the next compaction is due.
  */
 const THROTTLED_BATCHES_MAX = 500;
+/** About a millisecond of work. */
+const STRETCHES_PER_TURN = 512;
 
 export interface RemovalPassOptions {
   readonly span: HashSpan;
+  /** The rows that need not be read, by ascending revision. */
+  readonly intactRuns: readonly IntactRun[];
   /** Rows scanned between two pauses. */
   readonly batchLimit: number;
   /** The size of bucket `key`. */
@@ -47,11 +54,14 @@ export interface RemovalPassOptions {
 export class RemovalPass {
   /** The last revision scanned. */
   reached = 0;
+  /** The rows that the pass has kept. Complete once it has finished. */
+  readonly stretches: Stretches;
   readonly #options: RemovalPassOptions;
   readonly #ports: StorePorts;
   readonly #kept: KeptRows;
   readonly #hash: KvHash;
   #rows = 0;
+  #rowsUntilPause: number;
   #hasLiveRow = false;
   /** Bytes scanned since the last long pause, and the applied index when that pause started. */
   #sinceLongPause: { bytes: number; readonly appliedIndex: number };
@@ -62,6 +72,10 @@ export class RemovalPass {
     this.#ports = ports;
     this.#kept = new KeptRows(ports.index, options.span.revision);
     this.#hash = new KvHash(options.span);
+    const { batchLimit, rowBytes } = options;
+    const rows = ports.index.heldRevisions;
+    this.stretches = new Stretches({ rowBytes, rows, stretchRowsMin: batchLimit });
+    this.#rowsUntilPause = batchLimit;
     this.#sinceLongPause = { bytes: 0, appliedIndex: ports.buffer.appliedIndex };
   }
 
@@ -80,8 +94,30 @@ export class RemovalPass {
 
   /** Resolves to false if the pass was stopped early. Its deletes so far are not undone. */
   async run(): Promise<boolean> {
-    const to = revisionKey(this.#options.span.revision + 1, 0);
-    for (let from = revisionKey(0, 0); ; ) {
+    let next = 0;
+    for (const run of this.#options.intactRuns) {
+      if (!(await this.#scan(next, run.from)) || !(await this.#skip(run))) return false;
+      next = run.to;
+    }
+    return this.#scan(next, this.#options.span.revision + 1);
+  }
+
+  async #skip({ stretches }: IntactRun): Promise<boolean> {
+    for (const [at, stretch] of stretches.entries()) {
+      if (at % STRETCHES_PER_TURN === 0) await this.#ports.yieldTurn();
+      if (!this.#options.shouldContinue()) return false;
+      this.#hash.addLive(stretch);
+      this.#hasLiveRow = true;
+      this.reached = stretch.last;
+      this.stretches.addStretch(stretch);
+    }
+    return true;
+  }
+
+  /** Reads the rows with main revisions in [start, end). */
+  async #scan(start: Revision, end: Revision): Promise<boolean> {
+    const to = revisionKey(end, 0);
+    for (let from = revisionKey(start, 0); ; ) {
       if (!this.#hasAmpleSpace()) await this.#waitForSpace();
       if (!this.#options.shouldContinue()) return false;
       const pausing = this.#isUnthrottled ? this.#ports.compactionPause() : undefined;
@@ -89,6 +125,7 @@ export class RemovalPass {
       if (!this.#options.shouldContinue()) return false;
       if (last === undefined) return true;
       await (pausing ?? this.#pause());
+      this.#rowsUntilPause = this.#options.batchLimit;
       from = keySuccessor(last);
     }
   }
@@ -143,19 +180,19 @@ export class RemovalPass {
   /** Processes the next batch of rows. Returns its last key, or undefined at the end. */
   async #batch(from: Uint8Array, to: Uint8Array): Promise<Uint8Array | undefined> {
     const { backend, buffer } = this.#ports;
-    const { batchLimit, shouldContinue } = this.#options;
+    const { shouldContinue } = this.#options;
     let last: Uint8Array | undefined;
     const cursor = backend.scan({ bucket: Bucket.key, from, to, isTransient: true });
     try {
-      for (let left = batchLimit; left > 0; ) {
-        const rows = await cursor.next(Math.min(left, SCAN_ROWS));
+      while (this.#rowsUntilPause > 0) {
+        const rows = await cursor.next(Math.min(this.#rowsUntilPause, SCAN_ROWS));
         if (rows.length === 0) return undefined;
         await this.#ports.yieldTurn();
         if (!shouldContinue()) return undefined;
         this.#ports.compactionObserver.slice('rows', () => {
           for (const row of rows) this.#processRow(row);
         });
-        left -= rows.length;
+        this.#rowsUntilPause -= rows.length;
         last = copyBytes((rows.at(-1) as BackendRow).key);
         // Nothing else flushes between two entries: without this a large compaction on an idle
         // member would pile up its removals.
@@ -178,7 +215,10 @@ export class RemovalPass {
     const isKept = this.#kept.isKept(row);
     this.#hash.add(row, () => isKept);
     if (isKept && !tombstone) this.#hasLiveRow = true;
-    if (isKept) return;
+    if (isKept) {
+      this.stretches.addRow(row);
+      return;
+    }
     this.#ports.buffer.removeRevision(row);
     this.#options.removed(rowKey.length + value.length);
   }

@@ -7,7 +7,7 @@
  * exactly the compact revision is never included, because etcd before 3.5.16 removes it.
  */
 import { assert } from '../../base/assert.ts';
-import { crc32c } from '../../base/crc32c.ts';
+import { combineCrc32c, crc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { RevisionKey } from '../backend/revision-key.ts';
@@ -25,6 +25,12 @@ export interface KeyRow extends RevisionKey {
   readonly rowKey: Uint8Array;
   /** Encoded KeyValue. */
   readonly value: Uint8Array;
+}
+
+/** The CRC of the keys and values of consecutive rows, and their total length. */
+export interface RowsSum {
+  crc: number;
+  bytes: number;
 }
 
 /** CRC of the bucket's name, with which every hash begins. */
@@ -60,6 +66,12 @@ export class KvHash {
     if (kept || !isAtOrBelowCompactRev) this.#crc = withRow(this.#crc, row);
   }
 
+  /** The same as {@link add} for each of these rows, of which all are kept and none is a tombstone. */
+  addLive({ crc, bytes }: RowsSum): void {
+    this.#crcOfAll = undefined;
+    this.#crc = combineCrc32c(this.#crc, crc, bytes);
+  }
+
   /**
    * Whether members with the same history must have the same hash. False while all rows below the
    * compact revision are included, because members remove those at different times.
@@ -74,6 +86,6 @@ export class KvHash {
   }
 }
 
-function withRow(crc: number, { rowKey, value }: KeyRow): number {
+export function withRow(crc: number, { rowKey, value }: KeyRow): number {
   return crc32c(value, crc32c(rowKey, crc));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { crc32c } from '../../../src/base/crc32c.ts';
+import { combineCrc32c, crc32c } from '../../../src/base/crc32c.ts';
 
 const ascii = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
@@ -27,6 +27,15 @@ describe('crc32c', () => {
       for (let end = start; end <= bytes.length; end++) {
         assert.equal(crc32c(bytes, 7, start, end), bitwise(bytes.subarray(start, end), 7));
       }
+    }
+  });
+
+  it('the crcs of two parts combined -> the crc of the whole', () => {
+    const bytes = Uint8Array.from({ length: 70_000 }, (_, i) => (i * i + 11) % 251);
+    for (const length of [0, 1, 2, 3, 255, 256, 4097, 65_535, bytes.length]) {
+      const at = bytes.length - length;
+      const [first, second] = [crc32c(bytes, 0, 0, at), crc32c(bytes, 0, at)];
+      assert.equal(combineCrc32c(first, second, length), crc32c(bytes));
     }
   });
 

@@ -1,0 +1,115 @@
+/**
+ * Checksums of the rows that a compaction has kept, in _stretches_ of consecutive revisions. The next
+ * compaction adds a stretch to its hash without reading it, unless it removes one of its rows.
+ *
+ * Stretches are kept in memory only, so the first compaction of a store reads all rows.
+ */
+import { combineCrc32c } from '../../base/crc32c.ts';
+import type { Revision } from '../../base/ids.ts';
+import { type KeyRow, type RowsSum, withRow } from './kv-hash.ts';
+
+/** Skipping fewer bytes saves less than it costs to start another scan after them. */
+const STRETCH_BYTES_MIN = 128 * 1024;
+/** In a large store, stretches grow, so that their number stays at a small multiple of this. */
+const STRETCHES_PER_STORE = 32_768;
+
+/** All rows with main revisions from `first` to `last`. */
+export interface Stretch extends RowsSum {
+  readonly first: Revision;
+  last: Revision;
+  rows: number;
+  /** Whether the next compaction removes one of the rows. */
+  hasGarbage: boolean;
+}
+
+/** Consecutive stretches without garbage, and so all rows with main revisions in [from, to). */
+export interface IntactRun {
+  readonly from: Revision;
+  readonly to: Revision;
+  readonly stretches: readonly Stretch[];
+}
+
+export interface StretchOptions {
+  /** The size of bucket `key`. */
+  readonly rowBytes: number;
+  readonly rows: number;
+  /** So many rows make a stretch, even if they are short. */
+  readonly stretchRowsMin: number;
+}
+
+export class Stretches {
+  readonly #bytesMin: number;
+  readonly #rowsMin: number;
+  /** By ascending revision. */
+  readonly #stretches: Stretch[] = [];
+
+  constructor({ rowBytes, rows, stretchRowsMin }: StretchOptions) {
+    this.#bytesMin = Math.max(STRETCH_BYTES_MIN, rowBytes / STRETCHES_PER_STORE);
+    this.#rowsMin = Math.max(stretchRowsMin, rows / STRETCHES_PER_STORE);
+  }
+
+  /** Call in order for each row that a compaction keeps, or {@link addStretch} in its place. */
+  addRow(row: KeyRow): void {
+    const { main } = row;
+    let open = this.#stretches.at(-1);
+    if (open === undefined || (open.last < main && this.#isFull(open.bytes, open.rows))) {
+      open = { first: main, last: main, crc: 0, bytes: 0, rows: 0, hasGarbage: false };
+      this.#stretches.push(open);
+    }
+    open.last = main;
+    open.crc = withRow(open.crc, row);
+    open.bytes += row.rowKey.length + row.value.length;
+    open.rows++;
+    // The next compaction removes every tombstone, also one that the index no longer has.
+    if (row.tombstone) open.hasGarbage = true;
+  }
+
+  /** Takes over a stretch without garbage. Short neighbours are merged. */
+  addStretch(stretch: Stretch): void {
+    const open = this.#stretches.at(-1);
+    if (open === undefined || this.#isFull(open.bytes + stretch.bytes, open.rows + stretch.rows)) {
+      this.#stretches.push(stretch);
+      return;
+    }
+    open.last = stretch.last;
+    open.crc = combineCrc32c(open.crc, stretch.crc, stretch.bytes);
+    open.bytes += stretch.bytes;
+    open.rows += stretch.rows;
+  }
+
+  /** Call for each revision that the next compaction removes from the index. */
+  markRemoved(main: Revision): void {
+    const stretches = this.#stretches;
+    if (main > (stretches.at(-1)?.last ?? -1)) return;
+    let low = 0;
+    for (let high = stretches.length - 1; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if ((stretches[middle] as Stretch).last < main) low = middle + 1;
+      else high = middle;
+    }
+    (stretches[low] as Stretch).hasGarbage = true;
+  }
+
+  /** The runs that are worth skipping, by ascending revision. */
+  intactRuns(): IntactRun[] {
+    const all = this.#stretches;
+    const runs: IntactRun[] = [];
+    for (let start = 0; start < all.length; ) {
+      let [end, bytes, rows] = [start, 0, 0];
+      for (let next = all[end]; next?.hasGarbage === false; next = all[++end]) {
+        bytes += next.bytes;
+        rows += next.rows;
+      }
+      if (this.#isFull(bytes, rows)) {
+        const [from, to] = [(all[start] as Stretch).first, (all[end - 1] as Stretch).last + 1];
+        runs.push({ from, to, stretches: all.slice(start, end) });
+      }
+      start = end + 1;
+    }
+    return runs;
+  }
+
+  #isFull(bytes: number, rows: number): boolean {
+    return bytes >= this.#bytesMin || rows >= this.#rowsMin;
+  }
+}
