@@ -164,6 +164,15 @@ test('log writer (thread): only the main thread appends -> the second segment is
   await new Promise((resolve) => writer.close(resolve));
 });
 
+test('log writer (thread): a slow disk -> left to the thread once that has loaded', async () => {
+  const pace = new DiskPace();
+  pace.synced(1000);
+  const { writer } = threadLog(new WalMeters(), { pace });
+  assert.equal(pace.isQuick(0), true);
+  await new Promise((resolve) => writer.close(resolve));
+  assert.equal(pace.isQuick(0), false);
+});
+
 test('log writer (thread): first failure -> onFatal once, after the callbacks', async () => {
   const { files, snapshotDirectory, fatal, writer } = threadLog();
   files.removeTree(snapshotDirectory);

@@ -33,16 +33,22 @@ const PAUSE_MS_MAX = 60_000;
 const CALM_MS = 5000;
 
 /**
- * Says whether the disk is quick enough to wait for, going by its last syncs. At first it is assumed
- * to be, so that a starting member does not wait for the WAL thread to load.
+ * Says whether the disk is quick enough to wait for, going by its last syncs. Until the WAL thread
+ * has loaded, any disk is: a starting member would wait longer for the thread.
  */
 export class DiskPace {
+  #isThreadLoading = true;
   #averageMs = 0;
   #pausedUntilMs = -Infinity;
   #pauseMs = PAUSE_MS_MIN;
 
   isQuick(nowMs: number): boolean {
+    if (this.#isThreadLoading) return true;
     return this.#averageMs < QUICK_MS && nowMs >= this.#pausedUntilMs;
+  }
+
+  threadLoaded(): void {
+    this.#isThreadLoading = false;
   }
 
   /** Notes that a sync took `ms`, in whichever thread. */

@@ -20,11 +20,13 @@ export interface WalThreadData {
 /**
  * Sent by the thread:
  *
+ * - `loaded`: it is about to take commands
  * - `completed`: the next `count` commands are done, and what they wrote is synced
  * - `failed`: the log cannot go on; nothing follows
  * - `log`: a line for the log
  */
 export type WalThreadMessage =
+  | { readonly kind: 'loaded' }
   | { readonly kind: 'completed'; readonly count: number }
   | { readonly kind: 'failed'; readonly code: WalErrorCode; readonly text: string }
   | {

@@ -27,6 +27,7 @@ const session = guard(() => {
   const files = instrumentedFileSystem(new NodeFileSystem(data), data.snapshotDirectory, ports);
   return new LogSession({ ...data, files, logger, checkSpace });
 });
+post({ kind: 'loaded' });
 serve();
 
 /**

@@ -88,7 +88,8 @@ export class WalThread implements LogWriter {
       resourceLimits: { maxYoungGenerationSizeMb: 3 },
     });
     this.#worker.on('message', (message: WalThreadMessage) => {
-      this.#receive(message);
+      if (message.kind === 'loaded') pace.threadLoaded();
+      else this.#receive(message);
     });
     this.#worker.on('error', (cause) => {
       this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${cause.message}`, { cause }));
@@ -170,7 +171,7 @@ export class WalThread implements LogWriter {
     Atomics.notify(this.#sent, 0);
   }
 
-  #receive(message: WalThreadMessage): void {
+  #receive(message: Exclude<WalThreadMessage, { kind: 'loaded' }>): void {
     switch (message.kind) {
       case 'completed':
         this.#inline.threadSynced();

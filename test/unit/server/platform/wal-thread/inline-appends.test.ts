@@ -4,6 +4,7 @@ import { DiskPace } from '../../../../../src/server/platform/wal-thread/inline-a
 
 function paceAfter(syncsMs: readonly number[]): DiskPace {
   const pace = new DiskPace();
+  pace.threadLoaded();
   for (const ms of syncsMs) pace.synced(ms);
   return pace;
 }
@@ -14,6 +15,14 @@ describe('the pace of a disk', () => {
   it('nothing known of it -> quick, until the first slow sync', () => {
     assert.equal(paceAfter([]).isQuick(0), true);
     assert.equal(paceAfter([8]).isQuick(0), false);
+  });
+
+  it('the WAL thread is still loading -> quick, however slow', () => {
+    const pace = new DiskPace();
+    pace.waited(50, 0);
+    assert.equal(pace.isQuick(1), true);
+    pace.threadLoaded();
+    assert.equal(pace.isQuick(1), false);
   });
 
   it('short syncs -> quick; long ones on average -> not', () => {
