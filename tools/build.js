@@ -28,11 +28,12 @@ function compile(directory) {
 function compileElsewhere() {
   const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-build-'));
   process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
-  const demo = readdirSync(join(ROOT, 'tools/console'))
-    .filter((name) => /^demo.*\.ts$/.test(name))
-    .map((name) => `tools/console/${name}`);
+  // `npm run demo` and `npm run cluster` work without development packages.
+  const scripts = readdirSync(join(ROOT, 'tools'), { recursive: true })
+    .filter((path) => /^(console.demo|local-cluster).*\.ts$/.test(path))
+    .map((path) => join('tools', path));
   const sources = ['package.json', 'package-lock.json', 'tsconfig.json', 'bin', 'src'];
-  for (const path of [...sources, 'tools/bundle', ...demo])
+  for (const path of [...sources, 'tools/bundle', ...scripts])
     cpSync(join(ROOT, path), join(directory, path), { recursive: true });
   // npm passes its own options on to what it runs.
   const env = { ...process.env };

@@ -19,11 +19,20 @@ function stop(): void {
   for (const child of children) child.kill();
 }
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, stop);
 
-for (const { name, urls, flags } of members) {
+/** After an invalid flag, the log has the error and then the usage text. */
+function excerptOf(log: string): string {
+  const [beforeUsage = ''] = log.split(/^Usage: /m);
+  return beforeUsage.trimEnd().split('\n').slice(-3).join('\n');
+}
+
+// All before the first member starts, which a failure here would leave running.
+const logged = members.map((member) => ({ ...member, log: openSync(`${member.name}.log`, 'w') }));
+
+for (const { name, urls, flags, log } of logged) {
   const child = spawn(process.execPath, ['--enable-source-maps', COMMAND, ...flags], {
-    stdio: ['ignore', 'inherit', openSync(`${name}.log`, 'w')],
+    stdio: ['ignore', 'inherit', log],
     // Otherwise a member gets Ctrl-C and then the signal from `stop`, and a second one is fatal.
     detached: true,
   });
@@ -32,11 +41,10 @@ for (const { name, urls, flags } of members) {
     const status = signal === null ? code : 128 + constants.signals[signal];
     if (isStopping || status === 0) return;
     process.exitCode = status ?? 1;
-    const lastLines = readFileSync(`${name}.log`, 'utf8').trimEnd().split('\n').slice(-3);
     console.error(
-      `member ${name} ended with ${status}, and the others are stopped. The end of ${name}.log:`,
+      `member ${name} ended with ${status}, and the others are stopped. From ${name}.log:`,
     );
-    console.error(lastLines.join('\n'));
+    console.error(excerptOf(readFileSync(`${name}.log`, 'utf8')));
     stop();
   });
   console.log(`member ${name}: ${urls}, process ${child.pid}`);
