@@ -41,7 +41,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
     scheduler: realScheduler,
     random: realRandom,
     others: stored.others,
-    askVersions: askVersionsOf(stored.bootstrapPorts.remote, requestTimeoutMs(config)),
+    askVersions: askVersionsOf(peerClients.remoteCluster, requestTimeoutMs(config)),
     clientBuffers: stored.listeners.clientBuffers,
     fatal: attempt.fail,
   };

@@ -5,12 +5,14 @@ import type { PeerEnds } from '../member/member-options.ts';
 import { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import { HttpLeaderRequests } from '../peer/rpc/http-leader-requests.ts';
+import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
 import { HttpRemoteHashes } from '../peer/rpc/http-remote-hashes.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import type { Stored } from './storage.ts';
 
 export interface PeerClients {
   readonly atLeader: HttpLeaderRequests;
+  readonly remoteCluster: HttpRemoteCluster;
   readonly remoteHashes: HttpRemoteHashes;
   readonly extensionRpc: ExtensionRpcClient;
   /** Aborts the requests in flight. May be called again. */
@@ -22,6 +24,7 @@ export function openPeerClients({ config, storage, dialTls }: Stored): PeerClien
   const timeouts = { requestMs: requestTimeoutMs(config), dialMs: dialTimeoutMs(config) };
   const clients = {
     atLeader: new HttpLeaderRequests(timeouts, dialTls),
+    remoteCluster: new HttpRemoteCluster(dialTls),
     remoteHashes: new HttpRemoteHashes(timeouts.requestMs, dialTls),
     extensionRpc: new ExtensionRpcClient(storage.cluster, electionTimeoutMs(config), dialTls),
   };

@@ -18,6 +18,7 @@ interface TextResponse {
 export class HttpRemoteCluster implements RemoteCluster {
   /** No keep-alive: these requests are rare. */
   readonly #agents: PeerAgents;
+  #isClosed = false;
 
   /** `tls` is used for `https` URLs. */
   constructor(tls?: DialTls) {
@@ -48,7 +49,14 @@ export class HttpRemoteCluster implements RemoteCluster {
     return { server, cluster };
   }
 
+  /** Aborts the requests in flight, and rejects all later ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.#agents.destroy();
+  }
+
   async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
+    if (this.#isClosed) throw new ServerError('SERVER_STOPPED', 'the member has stopped');
     const request = { peerURL, path, method: 'GET', timeoutMs } as const;
     const { status, headers, body } = await requestPeer(request, this.#agents);
     if (status !== 200) throw invalidResponse(`the peer responded with HTTP status ${status}`);
