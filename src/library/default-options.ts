@@ -1,16 +1,25 @@
 /** The defaults in which the library differs from the command line. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { resolve } from 'node:path';
+import { backupLocation } from '../server/config/backup-url.ts';
 import type { CloseStack } from '../server/start/close-stack.ts';
 import type { FlagOptions } from './flag-options.ts';
 import { LOOPBACK, releasePort, reservePort } from './free-ports.ts';
+
+/** If these are empty, the command line's defaults would apply: fixed ports, or a lasting directory. */
+const DEFAULTED_OPTION =
+  /^(name|dataDir|(listen|advertise)ClientUrls|(listen|initialAdvertise)PeerUrls)$/;
+const PATH_OPTION = /(Dir|File|Path)$/;
 
 /**
  * Adds free ports and a temporary directory, unless `options` names others. `stack` releases them.
  * If only one of a listen URL and its advertised URL is given, it serves as both.
  */
-export async function withDefaults(options: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
+export async function withDefaults(given: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
+  const options: FlagOptions = Object.fromEntries(
+    Object.entries(given).map(([name, value]) => [name, normalize(name, value)]),
+  );
   const freeUrl = async (certFile = '', autoTls = false): Promise<string> => {
     const port = await reservePort();
     stack.push(() => releasePort(port));
@@ -36,9 +45,19 @@ export async function withDefaults(options: FlagOptions, stack: CloseStack): Pro
   };
 }
 
+/** Paths become absolute, because the host may change its working directory while a member runs. */
+function normalize(name: string, value: unknown): unknown {
+  const isEmpty = value === '' || (Array.isArray(value) && value.length === 0);
+  if (isEmpty) return DEFAULTED_OPTION.test(name) ? undefined : value;
+  if (typeof value !== 'string') return value;
+  if (name !== 'backupUrl') return PATH_OPTION.test(name) ? resolve(value) : value;
+  const location = backupLocation(value);
+  return 'folder' in location ? resolve(location.folder) : value;
+}
+
 /** Data that is removed at the stop need not survive a power loss, nor be left to an etcd. */
 async function temporaryData(options: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
-  const dataDir = await mkdtemp(join(tmpdir(), 'etcd-ts-'));
+  const dataDir = await mkdtemp(resolve(tmpdir(), 'etcd-ts-'));
   stack.push(() => rm(dataDir, { recursive: true, force: true }));
   return {
     dataDir,

@@ -1,4 +1,6 @@
 /** The members of one `startEtcd` or `startCluster`, with the ports and directories they were given. */
+import { ConfigError } from '../server/config/errors.ts';
+import { writeLastLines } from '../server/platform/logging/last-lines.ts';
 import { CloseStack } from '../server/start/close-stack.ts';
 import type { Etcd, EtcdOptions } from './api.ts';
 import { EmbeddedMember } from './embedded-member.ts';
@@ -27,6 +29,8 @@ export class MemberGroup {
    * is closed before this rejects.
    */
   async start(plan: () => Promise<readonly FlagOptions[]>, log: EtcdOptions['log']): Promise<Etcd> {
+    if (log !== undefined && typeof log !== 'function')
+      throw new ConfigError('CONFIG_USAGE', 'option log must be a function');
     const onFatal = (error: unknown): void => {
       this.#errors.push(error);
       this.#beginClose();
@@ -58,6 +62,8 @@ export class MemberGroup {
     const followers = this.members.filter(({ server }) => server?.isLeader !== true);
     for (const members of [followers, this.members])
       await Promise.all(members.map((member) => member.close().catch(note)));
+    // Summaries of repeated lines are due later, and test runners reject output after a test.
+    writeLastLines();
     await this.resources.close().catch(note);
     if (this.#errors.length > 0) throw this.#errors[0];
   }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/assert.ts';
 import { ConfigError } from '../server/config/errors.ts';
+import { FLAGS } from '../server/config/flag-table.ts';
 import { loadConfig, type RunInvocation } from '../server/config/load-config.ts';
 import { nearestName } from '../server/config/nearest-name.ts';
 import { findDefaultHost } from '../server/platform/default-host.ts';
@@ -38,6 +39,9 @@ function argumentsOf(name: string, value: unknown): string[] {
     throw error.withHint(meant === undefined ? undefined : `did you mean ${meant}?`);
   }
   if (value === undefined) return [];
+  // `dataDir: keep && path` must not create a directory that is named "false".
+  if (typeof value === 'boolean' && typeof FLAGS[flag].defaultValue !== 'boolean')
+    throw new ConfigError('CONFIG_USAGE', `option ${name} must not be a boolean`);
   const items: unknown[] = Array.isArray(value) ? value : [value];
   if (!items.every((item) => ['string', 'number', 'boolean'].includes(typeof item))) {
     const expected = 'a string, a number, a boolean or an array of strings';

@@ -1,7 +1,9 @@
 /** `startEtcd` and `startCluster` from the bundle, in this process and in hosts of their own. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type * as Library from '../../src/library/index.ts';
@@ -85,6 +87,19 @@ describe('startEtcd', () => {
     assert.ok(lines.some((line) => JSON.parse(line).msg === 'ready to serve client requests'));
   });
 
+  it('uses its own defaults for an empty name, directory or list of URLs', async () => {
+    const etcd = await startEtcd({
+      name: '',
+      dataDir: '',
+      listenClientUrls: [],
+      listenPeerUrls: '',
+    });
+    const directories = readdirSync(temporary);
+    await etcd.stop();
+    assert.equal(directories.length, 1);
+    assert.match(etcd.endpoints.join(), /^http:\/\/127\.0\.0\.1:\d{5}$/);
+  });
+
   it('rejects invalid options as the command line does, and leaves no directory', async () => {
     const cases: readonly [object, RegExp][] = [
       [{ electionTimeout: 200 }, /--election-timeout\[200ms\] should be at least as 5 times/],
@@ -95,9 +110,33 @@ describe('startEtcd', () => {
       [{ 'data-dir': 'x' }, /unknown option data-dir \(did you mean dataDir\?\)/],
       [{ configFile: 'x' }, /unknown option configFile/],
       [{ walDir: null }, /option walDir must be a string/],
+      [{ dataDir: false }, /option dataDir must not be a boolean/],
+      [{ log: true }, /option log must be a function/],
     ];
     for (const [options, error] of cases) await assert.rejects(startEtcd(options), error);
     assert.deepEqual(readdirSync(temporary), []);
+  });
+
+  it('LIBRARY-I2 has logged its last line when `stop` resolves', async () => {
+    const lines: string[] = [];
+    const listeners = process.listenerCount('exit');
+    const etcd = await startEtcd({ autoTls: true, log: (line) => lines.push(line) });
+    const port = Number(new URL(etcd.endpoints[0] ?? '').port);
+    const sendPlainText = () =>
+      new Promise((closed) =>
+        connect(port, '127.0.0.1')
+          .on('error', closed)
+          .on('close', closed)
+          .resume()
+          .end('no TLS here'),
+      );
+    await until('lines are left out', async () => {
+      await Promise.all(Array.from({ length: 30 }, sendPlainText));
+      return process.listenerCount('exit') > listeners;
+    });
+    await etcd.stop();
+    assert.equal(process.listenerCount('exit'), listeners);
+    assert.ok(lines.some((line) => line.includes('not-logged-before')));
   });
 
   it('rejects `closed` and `stop` after a fatal error, and releases the directory', async () => {
@@ -206,6 +245,73 @@ describe('the host program', () => {
       stdout: 'etcd-ts true\n',
       stderr: '',
     });
+  });
+
+  it('LIBRARY-I2 is not kept alive by a request to a peer that never responds', async (t) => {
+    const asked = join(root, 'asked');
+    const peer = createServer((socket) =>
+      socket
+        .on('error', () => undefined)
+        .on('data', (bytes) => {
+          if (bytes.includes('GET /version')) writeFileSync(asked, '');
+        }),
+    ).listen(0, '127.0.0.1');
+    t.after(() => peer.close());
+    await once(peer, 'listening');
+    const url = `http://127.0.0.1:${(peer.address() as AddressInfo).port}`;
+    const script = `
+      const { existsSync } = await import('node:fs');
+      const { request } = await import('node:http');
+      const { setTimeout: sleep } = await import('node:timers/promises');
+      const etcd = await startEtcd();
+      request(etcd.endpoints[0] + '/v3/cluster/member/add', { method: 'POST', agent: false }, (response) => response.resume())
+        .end(JSON.stringify({ peerURLs: ['${url}', '${url.replace('127.0.0.1', 'localhost')}'], isLearner: true }));
+      while (!existsSync(${JSON.stringify(asked)})) await sleep(20);
+      await etcd.stop();
+      console.log(process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP')));`;
+    assert.deepEqual(await runHost(script), { code: 0, stdout: '[]\n', stderr: '' });
+  });
+
+  it('LIBRARY-I3 may change its working directory', async () => {
+    const [first, second] = [join(root, 'first'), join(root, 'second')];
+    for (const directory of [join(first, 'tmp'), second]) mkdirSync(directory, { recursive: true });
+    const script = `
+      process.chdir(${JSON.stringify(first)});
+      const cluster = await startCluster(1);
+      const starting = startEtcd({ dataDir: 'data', walDir: 'wal', backupUrl: 'backup', auditLogPath: 'audit' });
+      process.chdir('../second');
+      const etcd = await starting;
+      await cluster.members[0].stop();
+      await cluster.members[0].start();
+      const { existsSync } = await import('node:fs');
+      const { setTimeout: sleep } = await import('node:timers/promises');
+      while (!existsSync('backup') && !existsSync('../first/backup')) await sleep(20);
+      await Promise.all([etcd.stop(), cluster.stop()]);`;
+    const { code, stderr } = await runHost(script, { env: { TMPDIR: 'tmp' } });
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(readdirSync(second), []);
+    assert.deepEqual(readdirSync(first).sort(), ['audit', 'backup', 'data', 'tmp', 'wal']);
+    assert.deepEqual(readdirSync(join(first, 'tmp')), []);
+  });
+
+  it('LIBRARY-I4 may use fake timers, before or after a start', async () => {
+    const script = `
+      const { mock } = await import('node:test');
+      const { request } = await import('node:http');
+      const post = (to, path, body) => new Promise((resolve) =>
+        request(to.endpoints[0] + '/v3/kv/' + path, { method: 'POST', agent: false }, (response) =>
+          resolve(response.resume().statusCode)).end(JSON.stringify(body)));
+      const etcd = await startEtcd();
+      mock.timers.enable();
+      const cluster = await startCluster(3);
+      for (const to of [etcd, await cluster.leader()]) {
+        console.log(await post(to, 'put', { key: 'aw==' }), await post(to, 'put', { key: 'aw==' }));
+        console.log(await post(to, 'compaction', { revision: 3, physical: true }));
+      }
+      await Promise.all([etcd.stop(), cluster.stop()]);`;
+    const { code, stdout, stderr } = await runHost(script);
+    assert.equal(code, 0, stderr);
+    assert.equal(stdout, '200 200\n200\n'.repeat(2));
   });
 
   it('LIBRARY-I2 leaks no descriptors, threads or memory in 200 starts', async () => {

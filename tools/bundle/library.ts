@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'rolldown';
 import { isolatedDeclarationSync } from 'rolldown/experimental';
+import { REAL_TIMERS } from './real-timers.ts';
 
 /** The modules whose types are public, and their names in the package. */
 const DECLARED = { index: 'library', api: 'library-api', 'flag-options': 'library-options' };
@@ -15,7 +16,7 @@ export async function bundleLibrary(dir: string): Promise<void> {
   await build({
     input: { library: resolve('src/library/index.ts') },
     platform: 'node',
-    external: /^[^./]/,
+    ...REAL_TIMERS,
     optimization: { inlineConst: true },
     output: {
       dir,
