@@ -31,6 +31,8 @@ export class KeySort {
   readonly #ends = new Uint32Array(DIGITS);
   /** The lowest digit whose part may not be complete yet. */
   #digit = 0;
+  /** The entries handled since the last step ended. */
+  #stepKeys = 0;
   /** The unsorted segments, the leftmost last. */
   readonly #pending: Segment[] = [];
 
@@ -49,15 +51,15 @@ export class KeySort {
 
   /** Sorts `refs` in place, from left to right, until {@link sortedEnd} has reached `target`. */
   *sortUpTo(target: number): Steps {
-    for (let keys = 0; this.sortedEnd < Math.min(target, this.#refs.length); ) {
+    while (this.sortedEnd < Math.min(target, this.#refs.length)) {
       const next = this.#pending.pop() as Segment;
       const segment = next.loaded > 0 ? next : yield* this.#load(next);
       const length = segment.end - segment.start;
       if (length <= INSERTION_LENGTH_MAX) this.#sortByInsertion(segment);
       else yield* this.#partition(segment);
-      keys += length;
-      if (keys < STEP_KEYS) continue;
-      keys = 0;
+      this.#stepKeys += length;
+      if (this.#stepKeys < STEP_KEYS) continue;
+      this.#stepKeys = 0;
       yield;
     }
   }
