@@ -83,11 +83,16 @@ export function missingCipherSuites(names: readonly string[]): string[] {
   return names.filter((name) => TLS12_SUITES.has(name) && TLS12_SUITES.get(name) === undefined);
 }
 
+/** Allows RSA keys of 1,024 bits, as Go does. The default level of newer Node.js versions does not. */
+const SECURITY_LEVEL = '@SECLEVEL=1';
+
 /** The `ciphers` of Node's TLS for these names of Go, in the same order; none means the default. */
 export function openSslCiphers(names: readonly string[]): string {
   const chosen = names.length === 0 ? DEFAULT_SUITES : names;
   const suites = chosen
     .map((name) => TLS12_SUITES.get(name))
     .filter((suite) => suite !== undefined);
-  return [...TLS13_SUITES, ...new Set(suites)].join(':');
+  // OpenSSL reads the level from the list for TLS 1.2, which must then have a suite.
+  const level = suites.length === 0 ? [] : [SECURITY_LEVEL];
+  return [...TLS13_SUITES, ...new Set(suites), ...level].join(':');
 }

@@ -89,7 +89,7 @@ function privateKeyOf(contents: Buffer): KeyObject {
 /** Has OpenSSL judge the credentials now: it refuses, for instance, keys that are too short. */
 function checkUsable({ cert, key, ca = [] }: Credentials): void {
   try {
-    createSecureContext({ cert, key, ca });
+    createSecureContext({ cert, key, ca, ciphers: openSslCiphers([]) });
   } catch (error) {
     throw invalid(`tls: ${messageOf(error)}`, error);
   }

@@ -15,7 +15,7 @@ describe('cipher-suites', () => {
     for (const name of CIPHER_SUITE_NAMES) {
       const suites = openSslCiphers([name]).split(':');
       assert.deepEqual(suites.slice(0, 3).join(':'), TLS13, name);
-      const own = suites.slice(3);
+      const own = suites.slice(3, -1);
       const isTls13 = TLS13.split(':').includes(name);
       const isMissing = missingCipherSuites([name]).length === 1;
       assert.equal(own.length, isTls13 || isMissing ? 0 : 1, name);
@@ -32,11 +32,11 @@ describe('cipher-suites', () => {
       'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256',
     ];
     const suites = 'ECDHE-RSA-AES256-GCM-SHA384:ECDHE-RSA-CHACHA20-POLY1305';
-    assert.equal(openSslCiphers(names), `${TLS13}:${suites}`);
+    assert.equal(openSslCiphers(names), `${TLS13}:${suites}:@SECLEVEL=1`);
   });
 
   it('none -> those of Go: forward secret ones only', () => {
-    const suites = openSslCiphers([]).split(':').slice(3);
+    const suites = openSslCiphers([]).split(':').slice(3, -1);
     assert.equal(suites.length, 10);
     for (const suite of suites) assert.match(suite, /^ECDHE-(?:RSA|ECDSA)-/);
     createSecureContext({ ciphers: openSslCiphers([]) });
