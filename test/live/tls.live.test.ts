@@ -340,7 +340,11 @@ for (const kind of KINDS) {
             ciphers: 'ALL:@SECLEVEL=0',
           }),
           allowed: await of({ ...tls12, ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384' }),
-          refused: await of({ ...tls12, ciphers: 'ECDHE-ECDSA-AES128-SHA' }),
+          // OpenSSL 3.2 has renamed the alerts of SSL 3.
+          refused: (await of({ ...tls12, ciphers: 'ECDHE-ECDSA-AES128-SHA' })).replace(
+            'SSL/TLS',
+            'SSLV3',
+          ),
           tls13: await of({ ALPNProtocols: ['h2'] }),
           both: await of({ ...tls12, ALPNProtocols: ['http/1.1', 'h2'] }),
           foreign: await of({ ALPNProtocols: ['foo'] }),
