@@ -60,7 +60,7 @@ describe('the manual', () => {
   it('has every result of the README in docs/performance.md', () => {
     const measured = tableRowsOf('docs/performance.md').map((cells) => cells.slice(1, 3).join());
     const results = tableRowsOf('README.md')
-      .filter((cells) => /^etcd(-ts)?$/.test(cells.at(-1) ?? ''))
+      .filter((cells) => /^(etcd(-ts)?|neither)$/.test(cells.at(-1) ?? ''))
       .map((cells) => cells.slice(-3, -1).join());
     assert.ok(results.length > 0);
     assert.deepEqual(
