@@ -280,7 +280,7 @@ export class RaftLog {
     assert(this.#unappliedBytes === totalBytes(unapplied), 'unappliedBytes is the sum over them');
     let number = 0;
     for (const write of this.#inflightWrites) {
-      assert(write.number > number, 'writes under way are in the order they were handed out');
+      assert(write.number > number, 'writes in flight are in the order of their Ready');
       assert(write.index <= this.#handedOut, 'a write vouches for handed-out entries only');
       number = write.number;
     }
