@@ -29,8 +29,6 @@ export interface FlagOptions {
   readonly maxWals?: number | undefined;
   /** `--quota-backend-bytes`: Database size in bytes at which the NOSPACE alarm is raised and puts are rejected. 0 means 2 GiB; a negative value disables the quota. */
   readonly quotaBackendBytes?: number | undefined;
-  /** `--backend-bbolt-freelist-type`: Freelist type of etcd's bbolt backend. No effect: the backend is LevelDB. */
-  readonly backendBboltFreelistType?: string | undefined;
   /** `--backend-batch-interval`: Maximum time before applied writes are committed to the backend. They are already durable in the WAL. 0 means 100ms. */
   readonly backendBatchInterval?: string | undefined;
   /** `--backend-batch-limit`: Number of buffered operations at which they are committed to the backend. 0 means 10000. */
@@ -57,10 +55,6 @@ export interface FlagOptions {
   readonly socketReuseAddress?: boolean | undefined;
   /** `--enable-grpc-gateway`: Also serve the v3 API as JSON over HTTP, at /v3/ (the gRPC gateway). */
   readonly enableGrpcGateway?: boolean | undefined;
-  /** `--raft-read-timeout`: Read timeout of peer connections. No effect: peer connections have fixed timeouts of 5s. */
-  readonly raftReadTimeout?: string | undefined;
-  /** `--raft-write-timeout`: Write timeout of peer connections. No effect: peer connections have fixed timeouts of 5s. */
-  readonly raftWriteTimeout?: string | undefined;
   /** `--initial-advertise-peer-urls`: URLs at which the other members reach this member. Must match its entry in --initial-cluster. */
   readonly initialAdvertisePeerUrls?: string | readonly string[] | undefined;
   /** `--advertise-client-urls`: URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls. */
@@ -83,8 +77,6 @@ export interface FlagOptions {
   readonly v2Deprecation?: string | undefined;
   /** `--discovery`: URL of this cluster at a v2 discovery service. Replaces --initial-cluster. */
   readonly discovery?: string | undefined;
-  /** `--discovery-proxy`: HTTP proxy for requests to the v2 discovery service. The member fails to start with it: an HTTP proxy for the discovery service is not implemented. */
-  readonly discoveryProxy?: string | undefined;
   /** `--discovery-srv`: Domain whose DNS SRV records list the initial members. Replaces --initial-cluster. */
   readonly discoverySrv?: string | undefined;
   /** `--discovery-srv-name`: Suffix for the SRV service names, to tell apart clusters in one domain: "x" looks up _etcd-server-x and _etcd-server-ssl-x. */
@@ -119,10 +111,6 @@ export interface FlagOptions {
   readonly certFile?: string | undefined;
   /** `--key-file`: Path to the private key (PEM) for --cert-file. */
   readonly keyFile?: string | undefined;
-  /** `--client-cert-file`: Path to the client certificate that etcd uses to connect to its own client URLs. No effect: the member calls its own API in-process, without a connection. */
-  readonly clientCertFile?: string | undefined;
-  /** `--client-key-file`: Path to the private key for --client-cert-file. No effect: the member calls its own API in-process, without a connection. */
-  readonly clientKeyFile?: string | undefined;
   /** `--client-cert-auth`: Require clients to present a certificate signed by --trusted-ca-file (mutual TLS, mTLS). With auth enabled, its common name (CN) is the user name. */
   readonly clientCertAuth?: boolean | undefined;
   /** `--client-crl-file`: Path to a certificate revocation list (CRL) for client certificates. */
@@ -233,8 +221,6 @@ export interface FlagOptions {
   readonly memoryBudget?: number | string | undefined;
   /** `--bootstrap-defrag-threshold-megabytes`: Defragment at startup if that frees at least this many megabytes. 0 disables. */
   readonly bootstrapDefragThresholdMegabytes?: number | undefined;
-  /** `--memory-mlock`: Lock the database's pages in memory. No effect: memory locking is not implemented. */
-  readonly memoryMlock?: boolean | undefined;
   /** `--max-learners`: Maximum number of learners in the cluster. */
   readonly maxLearners?: number | undefined;
   /** `--compaction-batch-limit`: Maximum number of revisions deleted in one compaction batch. 0 means 1000. */

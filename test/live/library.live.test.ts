@@ -108,6 +108,7 @@ describe('startEtcd', () => {
         /invalid value "5" for flag -compaction-sleep-interval.*with a unit/,
       ],
       [{ 'data-dir': 'x' }, /unknown option data-dir \(did you mean dataDir\?\)/],
+      [{ memoryMlock: true }, /unknown option memoryMlock/],
       [{ configFile: 'x' }, /unknown option configFile/],
       [{ walDir: null }, /option walDir must be a string/],
       [{ dataDir: false }, /option dataDir must not be a boolean/],

@@ -1,6 +1,6 @@
 /** Renders the library's option types from the flag table. */
 import { OPTION_FLAGS } from '../../src/library/option-names.ts';
-import { type Flag, flagDescription } from '../../src/server/config/flag.ts';
+import type { Flag } from '../../src/server/config/flag.ts';
 import { FLAGS } from '../../src/server/config/flag-table.ts';
 
 export const FLAG_OPTIONS = 'src/library/flag-options.ts';
@@ -8,7 +8,7 @@ export const FLAG_OPTIONS = 'src/library/flag-options.ts';
 export function flagOptions(): string {
   const fields = [...OPTION_FLAGS].map(([option, name]) => {
     const flag: Flag<unknown> = FLAGS[name];
-    const help = `\`--${name}\`: ${flagDescription(flag)}`.replaceAll('*/', '*\\/');
+    const help = `\`--${name}\`: ${flag.help}`.replaceAll('*/', '*\\/');
     return `  /** ${help} */\n  readonly ${option}?: ${typeOf(flag)} | undefined;\n`;
   });
   const header = '// Generated from src/server/config/flags/ by npm run generate. Do not edit.';
