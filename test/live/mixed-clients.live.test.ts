@@ -1,6 +1,6 @@
 /**
  * Heavy, slow, stalled and impatient clients at once, drawn from a seed (`LIVE_SEED`), against a small
- * memory budget. Clients that read get no error, and no member takes more than its budget and 100 MiB.
+ * memory budget. Clients that read get no error, and no member takes more than its budget and 200 MiB.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -17,7 +17,8 @@ import { until } from '../support/until.ts';
 const SEED = Number(process.env['LIVE_SEED'] ?? 1);
 /** A member starts one connection thread for each 256 MiB of its budget. */
 const BUDGET_MIB = CONNECTION_THREADS > 0 ? 512 : 128;
-const OVER_BUDGET_MIB_MAX = 100;
+/** The runtime takes 70 MiB, and dead buffers 70 to 110. */
+const OVER_BUDGET_MIB_MAX = 200;
 const VALUE = randomBytes(10_000);
 /** 60 MB. */
 const KEYS = 6000;
