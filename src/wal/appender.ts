@@ -12,16 +12,20 @@ import type { WalTail } from './wal-tail.ts';
  */
 const WRITE_BYTES_MAX = 1024 * 1024;
 
+const PAGE_BYTES = 4096;
+
 /** Weight of the latest append in the exponential moving average `WalTail.meanAppendBytes`. */
 const APPEND_AVERAGE_WEIGHT = 1 / 16;
 
 /** Appends records at the tail of the WAL, and syncs them. Methods throw FileError. */
 export class Appender {
   readonly #tail: WalTail;
+  readonly #segmentBytes: number;
   readonly #framer = new RecordFramer(0);
 
-  constructor(tail: WalTail) {
+  constructor(tail: WalTail, segmentBytes: number) {
     this.#tail = tail;
+    this.#segmentBytes = segmentBytes;
   }
 
   /**
@@ -82,9 +86,22 @@ export class Appender {
     const tail = this.#tail;
     tail.crc = this.#framer.crc;
     if (this.#framer.length === 0) return;
-    file.write(this.#framer.frames(), tail.offset);
+    file.write(this.#framer.frames(this.#restOfNewPage()), tail.offset);
     tail.offset += this.#framer.length;
     this.#framer.clear();
     tail.isSynced = false;
+  }
+
+  /**
+   * The bytes from the end of the framed records to the end of their last page, if they are the
+   * first in that page. The zeros of a segment soon leave the page cache, and before a write to
+   * part of a page, the kernel would read them back from the disk.
+   */
+  #restOfNewPage(): number {
+    const start = this.#tail.offset;
+    const end = start + this.#framer.length;
+    const pageEnd = Math.ceil(end / PAGE_BYTES) * PAGE_BYTES;
+    const isNewPage = start <= pageEnd - PAGE_BYTES;
+    return isNewPage && pageEnd <= this.#segmentBytes ? pageEnd - end : 0;
   }
 }

@@ -64,9 +64,14 @@ export class RecordFramer {
     this.#frame(RecordType.crc, EMPTY_BYTES);
   }
 
-  /** The frames added since the last `clear`. The view is valid until the next call. */
-  frames(): Uint8Array {
-    return this.#buffer.subarray(0, this.#length);
+  /**
+   * The frames added since the last `clear`, followed by `zeroBytes` zeros. The view is valid until
+   * the next call.
+   */
+  frames(zeroBytes = 0): Uint8Array {
+    this.#reserve(zeroBytes);
+    const end = this.#length + zeroBytes;
+    return this.#buffer.fill(0, this.#length, end).subarray(0, end);
   }
 
   clear(): void {

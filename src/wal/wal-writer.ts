@@ -69,7 +69,7 @@ export class WalWriter {
     this.#metadata = position.metadata;
     this.#tail = new WalTail(options.tail ?? new ArrayBuffer(TAIL_BYTES));
     if (options.tail === undefined) this.#tail.begin(position);
-    this.#appender = new Appender(this.#tail);
+    this.#appender = new Appender(this.#tail, this.#segmentBytes);
     const { files } = options;
     const segmentBytes = this.#segmentBytes;
     try {

@@ -24,7 +24,7 @@ const append = (index: number, text?: string): LogCommand => ({
   batch: encodeBatch([entry(index, 1, text)]),
 });
 
-/** The counts passed to `completed`, and the sequence of mutating file system calls. */
+/** The counts passed to `completed`, and the sequence of file system calls, without those for zeros. */
 function execute(commands: readonly LogCommand[]): { groups: number[]; calls: string } {
   const { files, session: made } = session();
   const before = files.calls;
@@ -32,7 +32,7 @@ function execute(commands: readonly LogCommand[]): { groups: number[]; calls: st
   made.execute(commands, (count) => groups.push(count));
   made.checkInvariants();
   const calls = files.trace.slice(before).map((call) => call.split(' ')[0]);
-  return { groups, calls: calls.join(' ') };
+  return { groups, calls: calls.filter((call) => call !== 'preallocate').join(' ') };
 }
 
 test('log session: consecutive appends -> one group commit: one write, one sync', () => {

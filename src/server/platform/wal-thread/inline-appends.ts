@@ -94,7 +94,7 @@ export class InlineAppends {
     this.#options = options;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#tail = new WalTail(options.tail);
-    this.#appender = new Appender(this.#tail);
+    this.#appender = new Appender(this.#tail, this.#segmentBytes);
     this.#pace = options.pace ?? new DiskPace();
   }
 
