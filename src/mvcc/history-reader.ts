@@ -38,6 +38,7 @@ export class HistoryReader {
     to: Revision,
     bytesMax: number,
   ): HistoryRow[] | Promise<HistoryRow[]> {
+    this.#ports.buffer.noteHistoryRead();
     const collector = new RowCollector(bytesMax);
     if (from.main < this.#ports.buffer.memoryFrom)
       return this.#track(this.#fromDisk(from, to, collector));

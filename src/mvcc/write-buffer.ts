@@ -2,8 +2,8 @@
  * The write buffer: applied changes that are not yet committed to the backend.
  *
  * It has two generations: one being filled, and at most one being committed. The rows of both stay
- * readable, so that reads see every applied write. After the commit they are retained for a while,
- * so that watchers that are slightly behind need no disk read.
+ * readable, so that reads see every applied write. While watchers read history, rows are retained
+ * after their commit, so that those that are slightly behind need no disk read.
  *
  * Operations go into the backend's batch as they arrive, and rows of bucket `key` are also stored
  * here. The invariants (WB-I1 and following) are in `backend/README.md`.
@@ -166,6 +166,11 @@ export class WriteBuffer implements BucketWriter {
    */
   rowsInMemory(from: Revision, to: Revision, part?: RowsPart): HistoryRow[] {
     return this.#rows.between(from, to, part);
+  }
+
+  /** Renews the retention of flushed rows, which ends after `keptBytesMax` without a call. */
+  noteHistoryRead(): void {
+    this.#rows.noteHistoryRead();
   }
 
   /** Pins the unflushed rows and a view of the backend in one turn. */

@@ -21,6 +21,8 @@ export class RecentRows {
   /** The generations that are on disk, in ascending order; none is empty. */
   readonly #kept: RevisionRows[] = [];
   #keptBytes = 0;
+  /** Bytes that have become durable since a watcher last read history. */
+  #unreadBytes = 0;
   #committing: RevisionRows | undefined;
   #filling = new RevisionRows();
   #from: Revision;
@@ -89,7 +91,15 @@ export class RecentRows {
     this.#committing = undefined;
     this.#kept.push(durable);
     this.#keptBytes += durable.bytesUsed;
-    while (this.#keptBytes > this.#keptBytesMax) this.#dropOldest();
+    this.#unreadBytes += durable.bytesUsed;
+    // Retained rows outlive V8's young generation, so only a full collection can free them.
+    const bytesMax = this.#unreadBytes > this.#keptBytesMax ? 0 : this.#keptBytesMax;
+    while (this.#keptBytes > bytesMax) this.#dropOldest();
+  }
+
+  /** Called when a watcher reads history. Without such reads, durable rows are not retained. */
+  noteHistoryRead(): void {
+    this.#unreadBytes = 0;
   }
 
   /** A point-in-time view of the rows that are not yet known to be on disk. */

@@ -37,6 +37,23 @@ describe('history: changes', () => {
     await harness.close();
   });
 
+  it('a read from disk -> later rows are retained in memory again', async () => {
+    const harness = await StoreHarness.open({
+      buffer: { backendBatchLimit: 1000, batchBytesMax: 1 << 20, keptBytesMax: 30_000 },
+    });
+    const isReadFromMemory = async (valueBytes: number): Promise<boolean> => {
+      harness.put('a', 'x'.repeat(valueBytes));
+      await harness.now.buffer.flush();
+      const revision = harness.store.currentRevision;
+      const rows = harness.store.changes(revision, revision, 1 << 20);
+      assert.equal((await rows).length, 1);
+      return !(rows instanceof Promise);
+    };
+    assert.equal(await isReadFromMemory(40_000), false);
+    assert.equal(await isReadFromMemory(10), true);
+    await harness.close();
+  });
+
   it('partly on disk -> returns all changes, despite concurrent flushes', async () => {
     const harness = await forgetful();
     const { buffer } = harness.now;

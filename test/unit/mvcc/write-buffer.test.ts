@@ -230,12 +230,31 @@ describe('write buffer: rows in memory', () => {
     for (let main = 2; main < 12; main++) {
       buffer.putRevision({ main, sub: 0, tombstone: false, kv: new Uint8Array(8_000) });
       buffer.setApplied(main, 1);
+      buffer.noteHistoryRead();
       await buffer.flush();
       buffer.checkInvariants();
     }
     assert.equal(buffer.memoryFrom, 9);
     assert.equal(buffer.row(8, 0), undefined);
     assert.equal(buffer.rowsInMemory(9, 11).length, 3);
+  });
+
+  test('no watcher reads history -> flushed rows are not retained, until one does (WB-I6)', async () => {
+    const { buffer } = await opened(undefined, {
+      backendBatchLimit: BATCH_OPERATIONS_MAX,
+      batchBytesMax: BATCH_BYTES_MAX,
+      keptBytesMax: 30_000,
+    });
+    const memoryFrom = [];
+    for (let main = 2; main < 9; main++) {
+      if (main === 7) buffer.noteHistoryRead();
+      buffer.putRevision({ main, sub: 0, tombstone: false, kv: new Uint8Array(8_000) });
+      buffer.setApplied(main, 1);
+      await buffer.flush();
+      buffer.checkInvariants();
+      memoryFrom.push(buffer.memoryFrom);
+    }
+    assert.deepEqual(memoryFrom, [2, 2, 2, 6, 7, 7, 7]);
   });
 
   test('rows that do not ascend -> assertion', async () => {
