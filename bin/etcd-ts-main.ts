@@ -7,6 +7,7 @@ import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
 import {
   collectGarbagePeriodically,
+  MAIN_THREAD_GARBAGE_BYTES,
   releaseStartMemory,
   trimMallocPeriodically,
 } from '../src/server/platform/memory-release.ts';
@@ -29,7 +30,7 @@ void runEtcd(processHost(), async (config, logger) => {
   const flagsDue = isNew ? firstThreadOnline() : Promise.resolve();
   void flagsDue.then(letHeapGrow);
   limitYoungGeneration(config.memory.shares.youngGeneration, flagsDue);
-  collectGarbagePeriodically();
+  collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES);
   const server = await Server.start(config, logger);
   releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');

@@ -13,6 +13,11 @@ const CHECK_INTERVAL_MS = 1000;
 const QUIET_CHECKS_MIN = 4;
 /** Less growth than this, or than half of the heap, is not worth a collection. */
 const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
+/**
+ * The growth for which the main thread does not wait until `QUIET_CHECKS_MAX`. A collection delays
+ * the requests of about 30 ms, so one every few seconds would decide the p99 of a steady load.
+ */
+export const MAIN_THREAD_GARBAGE_BYTES: number = 32 * 1024 * 1024;
 /** Memory also becomes garbage without any growth, as when a stalled client leaves. */
 const QUIET_CHECKS_MAX = 30;
 
@@ -34,7 +39,7 @@ export function releaseStartMemory(): void {
 }
 
 /** To be called once in each thread that serves requests. */
-export function collectGarbagePeriodically(): void {
+export function collectGarbagePeriodically(urgentBytes: number = GARBAGE_BYTES_MIN): void {
   let [lowestBytes, recentLowestBytes] = [Infinity, Infinity];
   let quietChecks = 0;
   const plan = (): void => void setTimeout(check, CHECK_INTERVAL_MS).unref();
@@ -43,8 +48,11 @@ export function collectGarbagePeriodically(): void {
     const bytes = heapBytes + bufferBytes;
     lowestBytes = Math.min(lowestBytes, bytes);
     recentLowestBytes = Math.min(recentLowestBytes, bytes);
-    const grownBytes = bytes - (++quietChecks < QUIET_CHECKS_MAX ? recentLowestBytes : lowestBytes);
-    const isWorthIt = grownBytes >= Math.max(GARBAGE_BYTES_MIN, heapBytes / 2);
+    const [grownBytes, bytesMin] =
+      ++quietChecks < QUIET_CHECKS_MAX
+        ? [bytes - recentLowestBytes, urgentBytes]
+        : [bytes - lowestBytes, GARBAGE_BYTES_MIN];
+    const isWorthIt = grownBytes >= Math.max(bytesMin, heapBytes / 2);
     if (!isWorthIt || quietChecks < QUIET_CHECKS_MIN) return plan();
     [recentLowestBytes, quietChecks] = [Infinity, 0];
     // A Node.js without this API is left to its own collections.
