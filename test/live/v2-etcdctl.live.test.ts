@@ -27,6 +27,18 @@ interface Printed {
 interface Side {
   readonly member: MemberProcess;
   readonly aliases: Aliases;
+  /** The other members of its cluster. */
+  readonly peers?: readonly MemberProcess[];
+}
+
+/** etcdctl asks any member of the cluster, and a follower applies a change a little later. */
+function untilMemberListsAgree({ member, peers = [] }: Side): Promise<unknown> {
+  const listOf = async ({ endpoint }: MemberProcess): Promise<string> =>
+    (await fetch(`http://${endpoint}/v2/members`)).text();
+  return until('all members list the same members', async () => {
+    const lists = await Promise.all([member, ...peers].map(listOf));
+    return new Set(lists).size === 1;
+  });
 }
 
 async function watchersOf({ endpoint }: MemberProcess): Promise<number> {
@@ -94,6 +106,7 @@ async function differences(steps: readonly Step[], side: Side): Promise<object[]
   for (const step of steps) {
     const { command, stdout, stderr, exit } = step;
     const wanted = comparable({ command, stdout, stderr, exit });
+    if (side.peers !== undefined) await untilMemberListsAgree(side);
     const printed = await runStep(step, side);
     const id = /^Added member named m4 with ID ([\da-f]+)/.exec(printed.stdout)?.[1];
     if (id !== undefined) {
@@ -193,7 +206,8 @@ describe('etcdctl with ETCDCTL_API=2', {
       await sleep(SETTLING_MS);
       const steps = stepsOf('Cluster, three members (m1, m2, m3)');
       assert.equal(steps.length, 13);
-      assert.deepEqual(await differences(steps, { member: leader, aliases }), []);
+      const peers = members.slice(1);
+      assert.deepEqual(await differences(steps, { member: leader, aliases, peers }), []);
     } finally {
       await cluster.dispose();
     }
