@@ -107,7 +107,7 @@ export class EtcdDbFiles {
         this.#files.remove(path);
         this.#files.syncDirectory(this.#directory);
       }
-      this.#logger.info('removed the database of etcd, which is taken over', {
+      this.#logger.info('removed the database file, whose data is in the backend', {
         folder: this.#directory,
         files: inOrder,
       });
