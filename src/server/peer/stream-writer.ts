@@ -27,11 +27,14 @@ export const HEARTBEAT_PERIOD_MS = 5000 / 3;
 /** A connection that stays blocked for this long is considered broken. */
 export const STREAM_WRITE_TIMEOUT_MS = 5000;
 
+/** Shared by all streams: each writes its frames to the sink before it returns. */
+const frames = new FrameBuffer();
+
 /** The destination of a stream's bytes, normally the response to the peer's GET. */
 export interface StreamSink {
   /** Bytes that are buffered and not yet sent. */
   readonly writableLength: number;
-  /** Returns false if the caller should wait for `drain` before it writes more. */
+  /** Copies `bytes`. Returns false if the caller should wait for `drain` before it writes more. */
   write(bytes: Uint8Array): boolean;
   end(): unknown;
   destroy(): unknown;
@@ -54,7 +57,6 @@ export class StreamWriter {
   readonly #context: PeerContext;
   /** Rate-limited per stream, since the peer's other streams log the same messages. */
   readonly #log: BoundedLog;
-  readonly #frames = new FrameBuffer();
   #connection: OutgoingConnection | undefined;
   #queue: Message[] = [];
   #queuedBytes = 0;
@@ -116,10 +118,10 @@ export class StreamWriter {
     if (connection === undefined || this.#queue.length === 0) return;
     const capacity = WRITE_AHEAD_BYTES - connection.sink.writableLength;
     let taken = 0;
-    while (taken < this.#queue.length && this.#frames.length < capacity) {
+    while (taken < this.#queue.length && frames.length < capacity) {
       const message = this.#queue[taken++] as Message;
       this.#queuedBytes -= bytesOf(message);
-      connection.encoder.encode(message, this.#frames);
+      connection.encoder.encode(message, frames);
     }
     if (taken === this.#queue.length) this.#queue = [];
     else this.#queue.splice(0, taken);
@@ -136,12 +138,12 @@ export class StreamWriter {
     const bytes = this.#queue.reduce((total, message) => total + bytesOf(message), 0);
     assert(bytes === this.#queuedBytes, 'the queued bytes are those of the queue');
     assert(this.isWorking || this.#queue.length === 0, 'without a connection nothing waits');
-    assert(this.#frames.length === 0, 'what is encoded is written');
+    assert(frames.length === 0, 'what is encoded is written');
   }
 
   #write(connection: OutgoingConnection): void {
-    if (this.#frames.length === 0) return;
-    const bytes = this.#frames.take();
+    if (frames.length === 0) return;
+    const bytes = frames.take();
     this.#peer.counters.sentBytes += bytes.length;
     if (connection.sink.write(bytes)) return;
     connection.blockedSinceMs ??= this.#context.clock.monotonicMs();
@@ -150,7 +152,7 @@ export class StreamWriter {
   #sendHeartbeat(connection: OutgoingConnection): void {
     const { blockedSinceMs } = connection;
     if (blockedSinceMs === undefined) {
-      connection.encoder.heartbeat(this.#frames);
+      connection.encoder.heartbeat(frames);
       this.#write(connection);
     } else if (this.#context.clock.monotonicMs() - blockedSinceMs >= STREAM_WRITE_TIMEOUT_MS) {
       this.#onConnectionLost(connection, 'write timed out');

@@ -7,23 +7,30 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { StreamSink } from '../stream-writer.ts';
 
-/** Chunks up to this size are copied into one buffer with their framing. Larger ones are not. */
-const COPIED_BYTES_MAX = 64 * 1024;
 const LINE_END = '\r\n';
+const INITIAL_BYTES = 16_384;
+/** A longer chunk gets a buffer that is not reused. */
+const RETAINED_BYTES_MAX = 1024 * 1024;
 
 /** Returns a sink for the body of a response whose headers have been sent. */
 export function bodyOf(response: ServerResponse): StreamSink {
-  const { socket, chunkedEncoding } = response;
-  return socket === null || !chunkedEncoding ? response : new ChunkedBody(response, socket);
+  return new ChunkedBody(response);
 }
 
 class ChunkedBody implements StreamSink {
   readonly #response: ServerResponse;
-  readonly #socket: Socket;
+  /** Null if the body has no chunks, as in HTTP/1.0. Node then writes it. */
+  readonly #socket: Socket | null;
+  /**
+   * Reused for chunks, since every 40 MB of new buffers cost a full garbage collection. Its first
+   * `#lentBytes` belong to the socket until that has no write pending.
+   */
+  #buffer = Buffer.alloc(0);
+  #lentBytes = 0;
 
-  constructor(response: ServerResponse, socket: Socket) {
+  constructor(response: ServerResponse) {
     this.#response = response;
-    this.#socket = socket;
+    this.#socket = response.chunkedEncoding ? response.socket : null;
   }
 
   get writableLength(): number {
@@ -31,29 +38,29 @@ class ChunkedBody implements StreamSink {
   }
 
   write(bytes: Uint8Array): boolean {
+    const [response, socket] = [this.#response, this.#socket];
     // Let Node report the error of writing to a finished or destroyed response.
-    const isOpen = !this.#response.writableEnded && !this.#response.destroyed;
-    if (!isOpen) return this.#response.write(bytes);
+    const isOpen = !response.writableEnded && !response.destroyed;
+    if (socket === null || !isOpen) return response.write(Buffer.from(bytes));
+    if (socket.writableLength === 0) this.#lentBytes = 0;
     const head = bytes.length.toString(16) + LINE_END;
-    if (bytes.length > COPIED_BYTES_MAX) return this.#writeLong(head, bytes);
-    const chunk = Buffer.allocUnsafe(head.length + bytes.length + LINE_END.length);
+    const chunk = this.#lend(head.length + bytes.length + LINE_END.length);
     chunk.write(head, 0, 'latin1');
     chunk.set(bytes, head.length);
     chunk.write(LINE_END, head.length + bytes.length, 'latin1');
-    return this.#socket.write(chunk);
+    return socket.write(chunk);
   }
 
-  /**
-   * Writes straight to the socket. `ServerResponse` may buffer, and a later small chunk, which also
-   * goes to the socket, would then overtake this one.
-   */
-  #writeLong(head: string, bytes: Uint8Array): boolean {
-    this.#socket.cork();
-    this.#socket.write(head, 'latin1');
-    this.#socket.write(bytes);
-    const isReady = this.#socket.write(LINE_END, 'latin1');
-    this.#socket.uncork();
-    return isReady;
+  /** Returns `length` bytes that no pending write refers to. */
+  #lend(length: number): Buffer {
+    if (length > RETAINED_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
+    if (this.#lentBytes + length > this.#buffer.length) {
+      const wanted = Math.max(INITIAL_BYTES, 2 * (this.#lentBytes + length));
+      this.#buffer = Buffer.allocUnsafeSlow(Math.min(wanted, RETAINED_BYTES_MAX));
+      this.#lentBytes = 0;
+    }
+    this.#lentBytes += length;
+    return this.#buffer.subarray(this.#lentBytes - length, this.#lentBytes);
   }
 
   end(): void {
@@ -65,13 +72,14 @@ class ChunkedBody implements StreamSink {
   }
 
   on(event: 'drain' | 'close' | 'error', listener: (error: Error) => void): void {
-    if (event !== 'drain') {
+    const socket = this.#socket;
+    if (event !== 'drain' || socket === null) {
       this.#response.on(event, listener);
       return;
     }
     const drained = listener as () => void;
-    this.#socket.on('drain', drained);
+    socket.on('drain', drained);
     // The socket may outlive the response.
-    this.#response.once('close', () => this.#socket.off('drain', drained));
+    this.#response.once('close', () => socket.off('drain', drained));
   }
 }

@@ -2,6 +2,8 @@
 import { EMPTY_BYTES, writeU64Be } from '../../../base/bytes.ts';
 
 const INITIAL_BYTES = 16_384;
+/** A buffer that has grown beyond this size is not reused. */
+const RETAINED_BYTES_MAX = 4 * 1024 * 1024;
 
 export class FrameBuffer {
   #buffer: Uint8Array = EMPTY_BYTES;
@@ -36,11 +38,10 @@ export class FrameBuffer {
     this.#length += bytes.length;
   }
 
-  /** Removes and returns the buffered frames. Later frames never overwrite the returned bytes. */
+  /** Removes and returns the buffered frames. The next frame overwrites the returned bytes. */
   take(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
-    const isLong = this.#length > INITIAL_BYTES;
-    this.#buffer = isLong ? EMPTY_BYTES : this.#buffer.subarray(this.#length);
+    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#buffer = EMPTY_BYTES;
     this.#length = 0;
     return written;
   }
@@ -48,7 +49,8 @@ export class FrameBuffer {
   #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#buffer.length) return;
-    const grown = new Uint8Array(Math.max(INITIAL_BYTES, needed, this.#buffer.length * 2));
+    // A long frame gets space for the few bytes that follow it, which would double the buffer.
+    const grown = new Uint8Array(Math.max(needed + INITIAL_BYTES, this.#buffer.length * 2));
     grown.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = grown;
   }

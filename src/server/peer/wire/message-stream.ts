@@ -1,5 +1,5 @@
 /** The codec of the stream for all message types. Each message has a 64-bit length prefix. */
-import { encodeBrief, Message } from '../../../pb/index.ts';
+import { Message, Writer } from '../../../pb/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 import { checkLength, decodeAs, isLinkHeartbeat, LINK_HEARTBEAT } from './message-bytes.ts';
@@ -7,9 +7,13 @@ import type { StreamDecoder, StreamEncoder } from './stream-codec.ts';
 
 const LENGTH_BYTES = 8;
 
+const writer = new Writer();
+
 export const messageEncoder: StreamEncoder = {
   encode(message: Message, to: FrameBuffer): void {
-    to.delimited(encodeBrief(Message, message));
+    writer.reset();
+    Message.write(message, writer);
+    to.delimited(writer.view());
   },
   heartbeat(to: FrameBuffer): void {
     to.delimited(Message.encode(LINK_HEARTBEAT));

@@ -2,10 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { u64BeBytes } from '../../../../../src/base/bytes.ts';
 import { Entry } from '../../../../../src/pb/index.ts';
-import {
-  ENTRIES_CACHE_BYTES_MAX,
-  EncodedEntriesCache,
-} from '../../../../../src/server/peer/wire/encoded-entries-cache.ts';
+import { EncodedEntriesCache } from '../../../../../src/server/peer/wire/encoded-entries-cache.ts';
 
 function entriesOf(count: number, bytes = 10): Entry[] {
   return Array.from({ length: count }, (_, at) =>
@@ -34,10 +31,13 @@ describe('encoded entries cache', () => {
   it('the same entries for another follower -> the same bytes, not encoded again', () => {
     const cache = new EncodedEntriesCache();
     const entries = entriesOf(5);
-    const bytes = cache.encode(entries);
-    assert.equal(cache.encode([...entries]), bytes);
+    const expected = framed(entries);
+    cache.encode(entries);
+    // Only a second encoding would see this change.
+    entries[2]?.data?.fill(9);
+    assert.ok(expected.equals(cache.encode([...entries])));
     cache.clear();
-    assert.notEqual(cache.encode(entries), bytes);
+    assert.ok(framed(entries).equals(cache.encode(entries)));
   });
 
   it('a batch that overlaps a cached batch -> gets its own encoding', () => {
@@ -50,9 +50,11 @@ describe('encoded entries cache', () => {
     }
   });
 
-  it('more bytes than the cache holds -> still encoded correctly (PEER-I2)', () => {
+  it('a large batch -> its buffer is not retained (PEER-I2)', () => {
     const cache = new EncodedEntriesCache();
-    const large = entriesOf(3, ENTRIES_CACHE_BYTES_MAX / 2);
-    for (const entry of large) assert.ok(framed([entry]).equals(cache.encode([entry])));
+    const large = entriesOf(3, 1 << 20);
+    assert.ok(framed(large).equals(cache.encode(large)));
+    cache.clear();
+    assert.ok(cache.encode([]).buffer.byteLength < 1 << 20);
   });
 });
