@@ -14,6 +14,11 @@ import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
 /** How many groups of commands are carried out between two turns of the thread's event loop. */
 const GROUPS_PER_TURN = 64;
+/**
+ * Between two steps of preallocation, unless a command arrives. Without a pause they occupy the disk
+ * for most of a second, and delay the appends of the main thread.
+ */
+const IDLE_STEP_PAUSE_MS = 10;
 
 assert(parentPort !== null, 'runs as a worker thread');
 useHardwareCrc();
@@ -50,9 +55,10 @@ function serve(): void {
       });
       for (const command of commands)
         if (command.kind === 'append') freeBuffer(command.batch.bytes);
-    } else if (guard(() => session?.idle()) !== true) {
+    } else {
+      const pauseMs = guard(() => session?.idle()) === true ? IDLE_STEP_PAUSE_MS : Infinity;
       // A command that came after the count was read has changed it: then this does not wait.
-      if (!hasFailed) Atomics.wait(sentCount, 0, count);
+      if (!hasFailed) Atomics.wait(sentCount, 0, count, pauseMs);
     }
   }
   if (!hasFailed) setImmediate(serve);
