@@ -26,6 +26,7 @@ import {
 } from '../pb/index.ts';
 import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
+import { type CheckpointAttempt, Checkpointer } from './checkpoint/checkpointer.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
@@ -82,6 +83,7 @@ export class Store implements History {
   readonly #hashes: Hashes;
   readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
+  readonly #checkpointer: Checkpointer;
   readonly #walkOptions: KeySizesOptions;
   /** Background reads in progress, other than ranges, hashes and history. */
   readonly #reads = new Set<Promise<unknown>>();
@@ -92,7 +94,7 @@ export class Store implements History {
   private constructor(options: StoreOptions, given: StorePorts, restored: RestoredState) {
     const slices = new SliceRunner(() => given.yieldTurn());
     const ports = { ...given, yieldTurn: slices.yieldTurn };
-    const { rowBytes, ...revisions } = restored;
+    const { rowBytes, checkpoint: loaded, ...revisions } = restored;
     this.#ports = ports;
     this.browser = new KeyBrowser(ports);
     this.counters = ports.counters ?? new StoreCounters();
@@ -121,6 +123,8 @@ export class Store implements History {
     this.#history = new HistoryReader(ports, this.#values, revisions);
     this.#hashes = new Hashes(ports, revisions);
     this.#defragmenter = new Defragmenter(ports, revisions);
+    const checkpoints = { ...options, ...this.#walkOptions, loaded };
+    this.#checkpointer = new Checkpointer(checkpoints, ports, revisions);
     this.#compactor = new Compactor(
       {
         batchLimit: options.compactionBatchLimit,
@@ -404,6 +408,11 @@ export class Store implements History {
   async verifyRows(from: Uint8Array, last: Revision): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
     return this.#track(verifyRows(this.#ports.backend, from, last));
+  }
+
+  /** See `Checkpointer.update`. */
+  updateCheckpoint(): Promise<CheckpointAttempt | undefined> {
+    return this.#track(this.#checkpointer.update());
   }
 
   /** Makes {@link close} wait for `read`. */

@@ -31,6 +31,13 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     breaks: 'a lease that ends leaves a key behind',
   },
   {
+    name: 'loads-stale-checkpoint',
+    file: 'src/mvcc/checkpoint/load-checkpoint.ts',
+    text: ' && compactRev <= header.revision;',
+    replacement: ';',
+    breaks: 'a restart brings back keys whose deletes were compacted after the checkpoint',
+  },
+  {
     name: 'restart-detaches-keys',
     file: 'src/mvcc/restore.ts',
     text: 'leases.attach(kv.lease, slot, kv.key);',

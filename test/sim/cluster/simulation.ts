@@ -64,6 +64,8 @@ const CRAMPED = {
  * selects them, since a draw would change the runs of all other seeds.
  */
 const SLICED = { sliceKeysMax: 1 };
+/** A quarter of the seeds: members restart from checkpoints of their key index. */
+const CHECKPOINTED = { checkpointKeysMin: 0, checkpointIntervalMs: 150 };
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -97,6 +99,7 @@ class Simulation {
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),
         ...(isCramped && CRAMPED),
+        ...(seed % 4 === 1 && CHECKPOINTED),
         ...(seed % 5 === 2 && SLICED),
         snapshots: {
           snapshotCount: 5 + random.below(60),

@@ -12,6 +12,7 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type CheckpointFile,
   type KeyRow,
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
@@ -19,6 +20,8 @@ import { BackendMeters } from '../../meters/disk-meters.ts';
 import type { SharedStore, StoreReader } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
+import { NodeCheckpointFile, removeCheckpointFile } from './checkpoint-file.ts';
+import { ROW_HEAD_BYTES } from './chunk.ts';
 import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
 import { KeyCursor } from './key-cursor.ts';
 import { KeyFiles, removeKeyFile } from './key-files.ts';
@@ -42,6 +45,7 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
 }
 
 export class PackedBackend implements Backend, SharedStore {
+  readonly checkpointFile: CheckpointFile | undefined;
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
   readonly #entries: LevelBackend;
   readonly #files: RowFiles;
@@ -62,6 +66,7 @@ export class PackedBackend implements Backend, SharedStore {
     options: PackedBackendOptions,
   ) {
     const { unsafeNoFsync = false, meters = new BackendMeters(), onKeyFileError } = options;
+    const isMember = onKeyFileError !== undefined;
     const directory = this.#directory;
     const space = new BackendSpace(folder, options);
     const files = new RowFiles(folder, {
@@ -70,7 +75,10 @@ export class PackedBackend implements Backend, SharedStore {
       // Without its key file, the next start reads a corrupt row file and fails as it should.
       onUnusable: (number) =>
         isShared ? removeKeyFile(folder, number) : this.#keyFiles.discard(number),
+      onCorrupt: () => (isShared || isMember ? removeCheckpointFile(folder) : undefined),
     });
+    const hasCorruptRows = (): boolean => files.hasCorruptRows;
+    if (isMember) this.checkpointFile = new NodeCheckpointFile(folder, { space, hasCorruptRows });
     this.#entries = entries;
     this.#files = files;
     this.#keyFiles = new KeyFiles(folder, { directory, files, space, onKeyFileError });
@@ -158,10 +166,14 @@ export class PackedBackend implements Backend, SharedStore {
     return new PackedCursor(ports, scan, async () => own?.close());
   }
 
-  scanKeys(): BackendCursor<KeyRow> {
+  scanKeys(from?: Uint8Array): BackendCursor<KeyRow> {
     this.#assertUsable();
     const [directory, files, keyFiles] = [this.#directory, this.#files, this.#keyFiles];
-    return new KeyCursor({ directory, files, keyFiles });
+    return new KeyCursor({ directory, files, keyFiles }, from);
+  }
+
+  rowBytes(rows: number): number {
+    return this.#files.liveBytes - rows * ROW_HEAD_BYTES;
   }
 
   verify(): Promise<void> {

@@ -29,6 +29,8 @@ export interface RowFilesOptions {
   readonly fileBytes?: number | undefined;
   /** Called with the number of a file that is being removed, or has a corrupt chunk. */
   readonly onUnusable?: (number: number) => void;
+  /** Called when a corrupt chunk was read. */
+  readonly onCorrupt?: () => void;
 }
 
 /** A row file, and how much of it is in use. */
@@ -139,6 +141,10 @@ export class RowFiles {
     return this.#corrupt.has(number);
   }
 
+  get hasCorruptRows(): boolean {
+    return this.#corrupt.size > 0;
+  }
+
   hasChunks(number: number): boolean {
     return (this.#files.get(number)?.liveBytes ?? 0) > 0;
   }
@@ -165,6 +171,13 @@ export class RowFiles {
     });
     if (!this.#options.unsafeNoFsync) await file.sync();
     return { file: number, offset };
+  }
+
+  /** The size of all chunks that count. */
+  get liveBytes(): number {
+    let bytes = 0;
+    for (const { liveBytes } of this.#files.values()) bytes += liveBytes;
+    return bytes;
   }
 
   /** How many bytes of all files are garbage: they belong to no chunk that counts. */
@@ -324,6 +337,7 @@ export class RowFiles {
     if (bytes.length === address.length && crc32(bytes) === address.crc) return bytes;
     this.#corrupt.add(address.file);
     this.#options.onUnusable?.(address.file);
+    this.#options.onCorrupt?.();
     const place = `${address.file}.rows, offset ${address.offset}`;
     throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are corrupt: checksum mismatch`);
   }
