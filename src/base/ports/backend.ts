@@ -175,6 +175,11 @@ export interface Backend {
    * cursor is closed.
    */
   scanKeys(from?: Uint8Array): BackendCursor<KeyRow>;
+  /**
+   * For filling a new backend that a crash discards: commits resolve before they are durable, until
+   * the returned function is called. That resolves when they all are, or rejects with BackendError.
+   */
+  deferSyncs?(): () => Promise<void>;
   /** Only a member's backend has one. */
   readonly checkpointFile?: CheckpointFile | undefined;
   /** With a checkpoint: the size of the keys and values in bucket `key`, which has so many rows. */

@@ -67,16 +67,21 @@ export async function importSnapshot(
   await importer.finish(place);
 }
 
-/** Fills an empty backend. One batch is filled while the previous one is being written. */
+/**
+ * Fills an empty backend, which must be discarded after a crash or a failure. One batch is filled
+ * while the previous one is being written, and the one before that synced.
+ */
 export class SnapshotImporter {
   readonly buffer: WriteBuffer;
   readonly #beforeCommit: ((bytes: number) => void) | undefined;
+  readonly #completeSyncs: (() => Promise<void>) | undefined;
   #committing: Promise<void> = Promise.resolve();
 
   /** `beforeCommit` is given the size of each batch, and may throw to abort the import. */
   constructor(backend: Backend, beforeCommit?: (bytes: number) => void) {
     this.buffer = new WriteBuffer(EMPTY_STATE, backend);
     this.#beforeCommit = beforeCommit;
+    this.#completeSyncs = backend.deferSyncs?.();
   }
 
   get bytes(): number {
@@ -97,6 +102,7 @@ export class SnapshotImporter {
   /** Marks the state as complete up to `place`; resolves when it is on disk. */
   async finish(place: SnapshotMetadata): Promise<void> {
     await this.#committing;
+    await this.#completeSyncs?.();
     this.buffer.setApplied(place.index, place.term);
     this.buffer.setConfState(confStateJson(place.confState));
     await this.#startCommit();

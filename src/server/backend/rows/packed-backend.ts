@@ -172,6 +172,10 @@ export class PackedBackend implements Backend, SharedStore {
     return new KeyCursor({ directory, files, keyFiles }, from);
   }
 
+  deferSyncs(): () => Promise<void> {
+    return this.#files.deferSyncs();
+  }
+
   rowBytes(rows: number): number {
     return this.#files.liveBytes - rows * ROW_HEAD_BYTES;
   }

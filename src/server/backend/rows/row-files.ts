@@ -59,6 +59,9 @@ export class RowFiles {
   #last = 0;
   /** Settles when the removals and truncations that have begun are done. */
   #freeing: Promise<void> = Promise.resolve();
+  /** The last sync of appended pages. */
+  #syncing: Promise<void> = Promise.resolve();
+  #defersSyncs = false;
   readonly #scratch = new Uint8Array(SCRATCH_BYTES);
   #lastRead: { readonly address: ChunkAddress; readonly chunk: Uint8Array } | undefined;
 
@@ -169,8 +172,24 @@ export class RowFiles {
       if (optional) await file.truncate(offset);
       fail(error);
     });
-    if (!this.#options.unsafeNoFsync) await file.sync();
+    if (!this.#options.unsafeNoFsync) await this.#sync(file);
     return { file: number, offset };
+  }
+
+  /** See `Backend.deferSyncs`. Each sync then overlaps the next append, which reports its failure. */
+  deferSyncs(): () => Promise<void> {
+    this.#defersSyncs = true;
+    return () => {
+      this.#defersSyncs = false;
+      return this.#syncing;
+    };
+  }
+
+  async #sync(file: RowFile): Promise<void> {
+    await this.#syncing;
+    this.#syncing = file.sync();
+    if (this.#defersSyncs) this.#syncing.catch(() => undefined);
+    else await this.#syncing;
   }
 
   /** The size of all chunks that count. */

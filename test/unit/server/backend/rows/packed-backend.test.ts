@@ -210,6 +210,33 @@ describe('packed backend', () => {
     await again.close();
   });
 
+  test('deferred syncs -> a commit does not wait for its sync, but the end of the import does', async (t) => {
+    const backend = await PackedBackend.open(await newFolder(t), 'create');
+    const ends: (() => void)[] = [];
+    t.mock.method(RowFile.prototype, 'sync', () => new Promise<void>((end) => ends.push(end)));
+    const completeSyncs = backend.deferSyncs();
+    await write(backend, 0, 100);
+    let isComplete = false;
+    const completing = completeSyncs().then(() => (isComplete = true));
+    await backend.sizeBytes();
+    assert.deepEqual([ends.length, isComplete], [1, false]);
+    ends[0]?.();
+    await completing;
+    await backend.close();
+  });
+
+  test('ROWS-I5: a deferred sync fails -> so do the next commit and the end of the import', async (t) => {
+    const backend = await PackedBackend.open(await newFolder(t), 'create');
+    const failed = new BackendError('BACKEND_IO', 'backend: sync: EIO');
+    const sync = t.mock.method(RowFile.prototype, 'sync', () => Promise.reject(failed));
+    const completeSyncs = backend.deferSyncs();
+    await write(backend, 0, 100);
+    sync.mock.restore();
+    await assert.rejects(write(backend, 100, 200), failed);
+    await assert.rejects(completeSyncs(), failed);
+    await backend.close();
+  });
+
   test('a view from before a removal: rows that are gone by now, one by one and in order', async (t) => {
     const backend = await PackedBackend.open(await newFolder(t), 'create');
     await write(backend, 0, 500);
