@@ -31,11 +31,11 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     breaks: 'a lease that ends leaves a key behind',
   },
   {
-    name: 'loads-stale-checkpoint',
+    name: 'checkpoint-loses-history',
     file: 'src/mvcc/checkpoint/load-checkpoint.ts',
-    text: ' && compactRev <= header.revision;',
-    replacement: ';',
-    breaks: 'a restart brings back keys whose deletes were compacted after the checkpoint',
+    text: 'this.#isCut = main <= this.#compactRev;',
+    replacement: 'this.#isCut = true;',
+    breaks: 'a restart from a checkpoint forgets the older revisions of keys',
   },
   {
     name: 'restart-detaches-keys',

@@ -65,7 +65,7 @@ const CRAMPED = {
  */
 const SLICED = { sliceKeysMax: 1 };
 /** A quarter of the seeds: members restart from checkpoints of their key index. */
-const CHECKPOINTED = { checkpointKeysMin: 0, checkpointIntervalMs: 150 };
+const CHECKPOINTED = { checkpointKeysMin: 0, checkpointIntervalMs: 400 };
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {

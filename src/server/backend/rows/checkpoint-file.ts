@@ -8,6 +8,7 @@ import fs, { type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32c } from '../../../base/crc32c.ts';
 import type { CheckpointFile } from '../../../base/ports/backend.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
 import { asFileError, FILE_MODE } from '../../platform/node-file-system.ts';
 import type { BackendSpace } from '../backend-space.ts';
 
@@ -130,15 +131,19 @@ async function* readBlocks(path: string, checksum: number): AsyncGenerator<Uint8
       const bytes = await readAt(file, at, length + HEAD_BYTES);
       const block = new Uint8Array(bytes.buffer, bytes.byteOffset, Math.min(length, bytes.length));
       crc = crc32c(block, crc);
-      if (crc !== head.readUInt32LE(4)) throw new Error('checksum mismatch');
+      if (crc !== head.readUInt32LE(4)) throw corrupt(path);
       yield block;
       head = bytes.subarray(length);
       at += length + HEAD_BYTES;
     }
-    if (crc !== checksum) throw new Error('checksum mismatch');
+    if (crc !== checksum) throw corrupt(path);
   } finally {
     await file.close();
   }
+}
+
+function corrupt(path: string): FileError {
+  return new FileError('FILE_IO', { path, message: `read ${path}: checksum mismatch` });
 }
 
 async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {

@@ -28,6 +28,11 @@ class SlowSink extends Writable {
   readonly written: Buffer[] = [];
   #pending: (() => void) | undefined;
 
+  /** Copies the bytes, as a `StreamSink` must. */
+  override write(bytes: Uint8Array): boolean {
+    return super.write(Buffer.from(bytes));
+  }
+
   override _write(chunk: Buffer, _: BufferEncoding, done: () => void): void {
     this.written.push(chunk);
     this.#pending = done;

@@ -87,6 +87,31 @@ describe('long-lived chunked response body (PEER-I1)', () => {
     assert.ok(read.length > 100 * chunk.length);
   });
 
+  for (const version of ['1.1', '1.0'] as const) {
+    it(`writes that are pending, HTTP/${version} -> no later write changes their bytes`, async () => {
+      const lengths = Array.from({ length: 400 }, (_, at) => 1 + ((at * 7919) % 150_000));
+      lengths.push(3 << 20, 5);
+      let pendingWrites = 0;
+      const read = await served(version, (response) => {
+        const body = bodyOf(response);
+        const reused = new Uint8Array(3 << 20);
+        const writeFrom = (first: number): void => {
+          // In turns of 100, which exceed the kernel's buffers, so that they stay pending.
+          for (const [at, length] of lengths.slice(first, first + 100).entries()) {
+            if (body.writableLength > 0) pendingWrites++;
+            body.write(reused.fill(first + at, 0, length).subarray(0, length));
+          }
+          if (first + 100 < lengths.length) setTimeout(writeFrom, 20, first + 100);
+          else body.end();
+        };
+        writeFrom(0);
+      });
+      assert.ok(pendingWrites > 0);
+      const expected = Buffer.concat(lengths.map((length, at) => new Uint8Array(length).fill(at)));
+      assert.ok(bodyIn(read, version).equals(expected));
+    });
+  }
+
   it('a write after end -> ERR_STREAM_WRITE_AFTER_END, and no further chunk', async () => {
     const codes: unknown[] = [];
     const read = await served('1.1', (response) => {
