@@ -466,6 +466,7 @@ export class Store implements History {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#checkpointer.wake();
     await Promise.all([
       this.#compactor.close(),
       this.#ranges.ended(),

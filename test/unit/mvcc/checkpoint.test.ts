@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY_BYTES, latin1 } from '../../../src/base/bytes.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
 
 /** Too long for the cache. */
 const VALUE = 'v'.repeat(2000);
@@ -129,4 +129,30 @@ describe('checkpoints of the key index (MVCC-I15)', () => {
     assert.equal((await attempt)?.revision, undefined);
     assert.equal(harness.now.backend.crash().checkpoint, undefined);
   });
+
+  for (const isPausing of [true, false]) {
+    it(`the store closes ${isPausing ? 'during' : 'before'} a pause -> does not wait for it`, async () => {
+      const harness = await withKeys(20);
+      const { turns } = harness.now;
+      turns.hold();
+      void harness.store.updateCheckpoint();
+      await turn();
+      assert.equal(turns.waiting, 1);
+      if (!isPausing) {
+        // Close as soon as the next slice is walked, while its block is being written.
+        const { index } = harness.now;
+        const walk = index.walk.bind(index);
+        await new Promise<void>((resolve) => {
+          index.walk = (...parameters) => {
+            resolve();
+            return walk(...parameters);
+          };
+          void turns.step();
+        });
+        assert.equal(turns.waiting, 0);
+      }
+      const closed = harness.store.close().then(() => true);
+      assert.equal(await Promise.race([closed, turn()]), true);
+    });
+  }
 });
