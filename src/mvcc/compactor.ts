@@ -168,7 +168,10 @@ export class Compactor {
   async #compact({ compactRev, prevCompactRev, isHashed }: Job): Promise<void> {
     const { buffer, compactionObserver } = this.#ports;
     // A range that started before this compaction still needs the uncompacted index.
-    while (this.#options.hasReadBelow(compactRev)) await this.#ports.compactionPause();
+    while (this.#options.hasReadBelow(compactRev)) {
+      if (this.#isClosed) return;
+      await this.#ports.compactionPause();
+    }
     compactionObserver.began();
     await this.#compactIndex(compactRev);
     await buffer.flush();

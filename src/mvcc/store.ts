@@ -35,6 +35,7 @@ import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
+import { Pauses } from './pauses.ts';
 import type { Caller, History, HistoryRow } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
 import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
@@ -84,6 +85,7 @@ export class Store implements History {
   readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
   readonly #checkpointer: Checkpointer;
+  readonly #pauses: Pauses;
   readonly #walkOptions: KeySizesOptions;
   /** Background reads in progress, other than ranges, hashes and history. */
   readonly #reads = new Set<Promise<unknown>>();
@@ -93,7 +95,8 @@ export class Store implements History {
 
   private constructor(options: StoreOptions, given: StorePorts, restored: RestoredState) {
     const slices = new SliceRunner(() => given.yieldTurn());
-    const ports = { ...given, yieldTurn: slices.yieldTurn };
+    this.#pauses = new Pauses(() => given.compactionPause());
+    const ports = { ...given, yieldTurn: slices.yieldTurn, compactionPause: this.#pauses.take };
     const { rowBytes, checkpoint: loaded, ...revisions } = restored;
     this.#ports = ports;
     this.browser = new KeyBrowser(ports);
@@ -466,7 +469,7 @@ export class Store implements History {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#checkpointer.wake();
+    this.#pauses.endAll();
     await Promise.all([
       this.#compactor.close(),
       this.#ranges.ended(),

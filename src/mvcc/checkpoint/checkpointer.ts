@@ -29,7 +29,6 @@ export class Checkpointer {
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   #last: CheckpointHeader | undefined;
-  #endPause: (() => void) | undefined;
 
   constructor(options: CheckpointerOptions, ports: StorePorts, revisions: RevisionState) {
     this.#options = options;
@@ -60,11 +59,6 @@ export class Checkpointer {
     return { records, revision };
   }
 
-  /** Ends the pause between two slices, which a flag can make longer than a stop may take. */
-  wake(): void {
-    this.#endPause?.();
-  }
-
   get #isDue(): boolean {
     const { index, values } = this.#ports;
     // Keys with cached values do not count: only a start that scans the rows fills the cache.
@@ -79,10 +73,7 @@ export class Checkpointer {
     const { sliceKeysMax, shouldContinue } = this.#options;
     const writer = new Writer();
     while (!walk.isDone && shouldContinue()) {
-      await new Promise<void>((resolve, reject) => {
-        this.#endPause = resolve;
-        this.#ports.compactionPause().then(resolve, reject);
-      });
+      await this.#ports.compactionPause();
       if (!shouldContinue() || this.#revisions.compact > revision) return;
       yield encodeRecords(walk.nextSlice(sliceKeysMax), writer);
     }

@@ -228,6 +228,19 @@ describe('compaction: interrupted', () => {
     await harness.close();
   });
 
+  it('close during a pause -> does not wait for its end', async () => {
+    const harness = await StoreHarness.open({ store: { compactionBatchLimit: 1 } });
+    for (let i = 0; i < 40; i++) harness.put('k', '');
+    const { turns, backend } = harness.now;
+    turns.hold();
+    ok(harness.compact(41));
+    // The first batch has removed its row, and the pass pauses.
+    while (harness.store.tasks[0]?.done !== 3) await turns.step();
+    assert.equal(turns.waiting, 1);
+    assert.equal(await Promise.race([harness.store.close().then(() => true), turn()]), true);
+    await backend.close();
+  });
+
   it('close -> stops between two slices, and waiters get MVCC_CLOSED', async () => {
     const harness = await StoreHarness.open({ store: { sliceKeysMax: 1 } });
     for (let i = 0; i < 40; i++) harness.put(`k${i % 10}`, '');
