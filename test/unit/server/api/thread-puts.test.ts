@@ -150,7 +150,12 @@ describe('puts in a connection thread', () => {
       // Each costly call takes 10 ms of the main thread.
       monotonicMs: () => 10 * costlyDone,
     });
-    const costly = { kind: 'unary', handler: () => void costlyDone++ } as const;
+    const handler = (): void => {
+      costlyDone++;
+      // Otherwise the whole backlog would run before the WAL's next millisecond.
+      sim.scheduler.skip(1);
+    };
+    const costly = { kind: 'unary', handler } as const;
     const services = new Map([...main, ['costly', costly]]);
     const { table } = new SimThreads(1, sim.member, services, { time, random: sim.random });
     const get = (call: FakeUnaryCall): FakeUnaryCall => {

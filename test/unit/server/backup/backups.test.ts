@@ -154,7 +154,7 @@ describe('backups: histories', () => {
 
 describe('backups: retention', () => {
   it('BACKUP-I2: every moment within it stays, and older files go', async () => {
-    const { files } = await production(20, { backupRetentionMs: 10_500 });
+    const { files } = await production(20, { backupRetentionMs: 12_000 });
     assert.deepEqual(snapshotsOf(files), [[8, 11, 14, 17, 20]]);
     await assertRestores(files, upTo(8, 20));
     await assert.rejects(valueAt(files, { revision: 7 }), /does not cover the requested time/);

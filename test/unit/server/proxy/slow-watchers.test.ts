@@ -18,7 +18,8 @@ async function flood(bench: ProxyBench, follow: () => void = () => undefined): P
   const events: string[] = [];
   for (let count = 0; count < 40; count++) {
     events.push(`a@${await written(bench.sim, 'a', VALUE)}`);
-    await bench.sim.pass(10);
+    // `pass` would run until the member's next timer, and a feed waits only for a second.
+    await bench.sim.settled(new Promise<void>((done) => bench.sim.scheduler.after(10, done)));
     follow();
   }
   return events;
