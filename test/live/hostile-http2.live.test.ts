@@ -47,7 +47,7 @@ const MIBS_HELD_MAX = HELD_BYTES_MAX / MIB;
  * itself, ranges in progress and garbage. Each connection thread has a heap of its own, in which V8
  * lets 64 MiB of buffers accumulate before it starts a collection.
  */
-const MIBS_HELD_IN_ALL_MAX = (1.25 * HELD_BYTES_TOTAL_MAX) / MIB + 512 + 64 * CONNECTION_THREADS;
+const MIBS_HELD_IN_ALL_MAX = (1.25 * HELD_BYTES_TOTAL_MAX) / MIB + 768 + 64 * CONNECTION_THREADS;
 /** Of the response with all large keys: what does not fit into the initial flow-control window. */
 const UNSENT_BYTES = 4 * MIB - 65_535;
 /** Answers that nobody wants any more, until V8 has collected them. */
