@@ -18,6 +18,8 @@ const TEMPORARY_NAME = 'index.tmp.keys';
 const HEAD_BYTES = 8;
 /** Synced at a time, so that the kernel's writeback does not delay the syncs of the WAL. */
 const SYNC_BYTES = 4 * 1024 * 1024;
+/** Left free beyond what other optional writes leave: with less, spooled responses would fail. */
+const SPARED_BYTES = 512 * 1024 * 1024;
 
 export interface CheckpointFilePorts {
   readonly space: Pick<BackendSpace, 'hasPlenty'>;
@@ -93,7 +95,7 @@ export class NodeCheckpointFile implements CheckpointFile {
     const head = Buffer.alloc(HEAD_BYTES);
     let [checksum, unsyncedBytes] = [0, 0];
     for await (const block of blocks) {
-      if (unsyncedBytes === 0 && (hasCorruptRows() || !space.hasPlenty(SYNC_BYTES)))
+      if (unsyncedBytes === 0 && (hasCorruptRows() || !space.hasPlenty(SPARED_BYTES)))
         return undefined;
       checksum = crc32c(block, checksum);
       head.writeUInt32LE(block.length, 0);

@@ -88,7 +88,7 @@ describe('checkpoint file (ROWS-I9)', () => {
     let freeBytes = 2 ** 40;
     const { file, read, names } = await opened(t, () => freeBytes);
     assert.equal(await file.write(blocksOf(BLOCKS.slice(1)), () => false), undefined);
-    freeBytes = 100 << 20;
+    freeBytes = 600 << 20;
     assert.equal(await file.write(blocksOf(BLOCKS.slice(1)), () => true), undefined);
     assert.deepEqual(names(), ['index.keys']);
     assert.deepEqual(await read(), BLOCKS);
