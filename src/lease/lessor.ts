@@ -26,6 +26,7 @@ import {
 import { CheckpointSchedule } from './checkpoint-schedule.ts';
 import { LeaseError } from './errors.ts';
 import { ExpiryHeap, type HeapEntry, NOT_IN_HEAP } from './expiry-heap.ts';
+import { LeaseClock } from './lease-clock.ts';
 import { promoteExpiries } from './promotion.ts';
 
 /** Longest TTL a client may ask for, in seconds; a longer one is refused. */
@@ -69,7 +70,7 @@ interface Lease extends HeapEntry, KeyHolder {
   /** Seconds left at the last checkpoint; 0 = the whole TTL. */
   remainingTtlS: number;
   /**
-   * When the lease ends, in milliseconds on the caller's clock. Meaningful on the primary alone.
+   * When the lease ends, in milliseconds on {@link Lessor.clock}. Meaningful on the primary alone.
    */
   expiryMs: number;
   /** For each check, the `attachCount` at which it last accepted all keys. */
@@ -89,6 +90,8 @@ export interface LeaseCounters {
 
 export class Lessor {
   readonly counters: LeaseCounters;
+  /** The owner lets it run only while renewals can be served. */
+  readonly clock: LeaseClock = new LeaseClock();
   readonly #options: LessorOptions;
   readonly #rows: BucketWriter;
   readonly #leases = new Map<LeaseId, Lease>();
@@ -154,9 +157,9 @@ export class Lessor {
     const lease = this.#insert(id, this.#raised(ttlS));
     this.#persist(lease);
     if (this.#expiries !== undefined) {
-      lease.expiryMs = nowMs + lease.ttlS * 1000;
+      lease.expiryMs = this.clock.at(nowMs) + lease.ttlS * 1000;
       this.#expiries.add(lease, lease.expiryMs);
-      this.#checkpoints?.add(lease, nowMs);
+      this.#checkpoints?.add(lease, this.clock.at(nowMs));
     }
     this.counters.granted++;
     this.counters.grantedTtlsS.observe(lease.ttlS);
@@ -247,18 +250,29 @@ export class Lessor {
    * expired and about to be revoked. Throws LEASE_NOT_PRIMARY.
    */
   renew(id: LeaseId, nowMs: number): number {
-    const expiries = this.#primaryExpiries();
+    this.#primaryExpiries();
+    const ttlS = this.extend(id, nowMs);
+    if (ttlS > 0) this.counters.renewed++;
+    return ttlS;
+  }
+
+  /**
+   * Like {@link renew}, but is not counted, and returns 0 unless primary. For a renewal that has
+   * arrived and may have to wait: its lease must not expire meanwhile.
+   */
+  extend(id: LeaseId, nowMs: number): number {
+    const expiries = this.#expiries;
     const lease = this.#leases.get(id);
-    if (lease === undefined || lease.expiryMs <= nowMs) return 0;
-    lease.expiryMs = nowMs + lease.ttlS * 1000;
+    const leaseMs = this.clock.at(nowMs);
+    if (expiries === undefined || lease === undefined || lease.expiryMs <= leaseMs) return 0;
+    lease.expiryMs = leaseMs + lease.ttlS * 1000;
     expiries.reschedule(lease, lease.expiryMs);
-    this.counters.renewed++;
     return lease.ttlS;
   }
 
   /** Whether the lease exists, and its time is over. Only the primary can tell: elsewhere false. */
   isExpired(id: LeaseId, nowMs: number): boolean {
-    return this.isPrimary && (this.#leases.get(id)?.expiryMs ?? Infinity) <= nowMs;
+    return this.isPrimary && (this.#leases.get(id)?.expiryMs ?? Infinity) <= this.clock.at(nowMs);
   }
 
   /** Whether the lease has a checkpointed remainder, which is to be reset before a renewal. */
@@ -271,7 +285,7 @@ export class Lessor {
    * where no checkpoints are scheduled.
    */
   dueCheckpoints(nowMs: number, leasesMax: number): LeaseCheckpoint[] {
-    return this.#checkpoints?.take(nowMs, leasesMax) ?? [];
+    return this.#checkpoints?.take(this.clock.at(nowMs), leasesMax) ?? [];
   }
 
   /**
@@ -284,7 +298,7 @@ export class Lessor {
     return {
       grantedTtlS: lease.ttlS,
       // Adding 0 turns a negative zero into a plain one.
-      remainingTtlS: Math.trunc((lease.expiryMs - nowMs) / 1000) + 0,
+      remainingTtlS: Math.trunc((lease.expiryMs - this.clock.at(nowMs)) / 1000) + 0,
       keys: withKeys ? this.keys(id) : [],
     };
   }
@@ -306,10 +320,11 @@ export class Lessor {
     const expiries = new ExpiryHeap<Lease>();
     const isCheckpointing = this.#options.checkpoints !== undefined;
     const checkpoints = isCheckpointing ? new CheckpointSchedule<Lease>() : undefined;
-    for (const lease of promoteExpiries(this.#leases.values(), nowMs + extensionMs)) {
+    const leaseMs = this.clock.at(nowMs);
+    for (const lease of promoteExpiries(this.#leases.values(), leaseMs + extensionMs)) {
       lease.heapIndex = NOT_IN_HEAP;
       expiries.add(lease, lease.expiryMs);
-      checkpoints?.add(lease, nowMs);
+      checkpoints?.add(lease, leaseMs);
     }
     this.#expiries = expiries;
     this.#checkpoints = checkpoints;
@@ -329,11 +344,12 @@ export class Lessor {
     const expired: LeaseId[] = [];
     const expiries = this.#expiries;
     if (expiries === undefined) return expired;
+    const leaseMs = this.clock.at(nowMs);
     while (expired.length < leasesMax) {
       const lease = expiries.peek();
-      if (lease === undefined || lease.dueMs > nowMs) break;
+      if (lease === undefined || lease.dueMs > leaseMs) break;
       expired.push(lease.id);
-      expiries.reschedule(lease, nowMs + REVOKE_RETRY_MS);
+      expiries.reschedule(lease, leaseMs + REVOKE_RETRY_MS);
     }
     return expired;
   }

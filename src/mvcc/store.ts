@@ -253,6 +253,10 @@ export class Store implements History {
     return fetching && this.#track(fetching);
   }
 
+  get prefetchedValues(): number {
+    return this.#values.prefetched;
+  }
+
   /** Applies a validated put. header.revision is the new revision. */
   put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> {
     const error = this.#executor.checkPut(request);

@@ -23,6 +23,8 @@ const PREFETCH_ROWS = 16;
 const PREFETCH_SHARE = 1 / 4;
 
 export class StoredValues {
+  /** The number of values that prefetches have read. */
+  prefetched = 0;
   readonly #ports: StorePorts;
 
   constructor(ports: StorePorts) {
@@ -84,6 +86,7 @@ export class StoredValues {
       const keys = step.map(({ main, sub }) => revisionKey(main, sub));
       for (const [i, row] of (await backend.getMany(Bucket.key, keys)).entries()) {
         if (row !== undefined) this.keep(step[i] as Miss, row, true);
+        this.prefetched++;
         bytesLeft -= row?.length ?? 0;
       }
     }

@@ -253,6 +253,10 @@ export class WriteBuffer implements BucketWriter {
     );
   }
 
+  get isCommitting(): boolean {
+    return this.#committing !== undefined;
+  }
+
   /** Both generations are at their bound: apply no entry until the commit in flight has ended. */
   get isBlocked(): boolean {
     return this.#committing !== undefined && this.isFull;

@@ -14,6 +14,6 @@ export type { DropReason, ProposeOutcome } from './proposals.ts';
 export { type MemberProgress, Raft, type RaftBoot } from './raft.ts';
 export type { ReadState } from './read-only-queue.ts';
 export type { ReadOutcome } from './reads.ts';
-export type { Ready, SoftState } from './ready.ts';
+export type { Ready, SoftState, VolatileReady } from './ready.ts';
 export { NO_MEMBER, type RoleName } from './role.ts';
 export type { TransferOutcome } from './transfer.ts';

@@ -24,6 +24,11 @@ export class Progress {
    * window is full. A response from the follower clears it.
    */
   #isFlowPaused = false;
+  /**
+   * In `probe`: entries were sent, so repeated probes are empty. A follower with a slow link or a
+   * hung disk responds to heartbeats, and would otherwise get the entries again for each.
+   */
+  #hasProbed = false;
   readonly #window: InflightWindow;
   /** In `snapshot`: index of the last entry that the snapshot covers. */
   #snapshotIndex: LogIndex = 0;
@@ -71,14 +76,15 @@ export class Progress {
 
   /** Whether an append may hold entries. */
   get canSendEntries(): boolean {
-    return this.#state !== 'replicate' || !this.#window.isFull;
+    return !this.#hasProbed && !this.#window.isFull;
   }
 
   /** Records an append of `count` entries starting at `next`, with a total size of `bytes`. */
   sentEntries(count: number, bytes: number): void {
     assert(!this.isPaused, 'nothing is sent to a paused member');
     if (this.#state === 'probe') {
-      this.#isFlowPaused = count > 0;
+      this.#hasProbed ||= count > 0;
+      this.#isFlowPaused = this.#hasProbed;
       return;
     }
     if (count > 0) {
@@ -191,6 +197,7 @@ export class Progress {
     this.#state = state;
     this.#next = next;
     this.#isFlowPaused = false;
+    this.#hasProbed = false;
     this.#window.clear();
     this.#sentCommit = Math.min(this.#sentCommit, next - 1);
     this.checkInvariants();

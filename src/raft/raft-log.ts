@@ -111,6 +111,11 @@ export class RaftLog {
     return this.#buffer.term(index);
   }
 
+  /** Undefined if the entry is compacted or beyond the end of the log. */
+  at(index: LogIndex): Entry | undefined {
+    return this.#buffer.at(index);
+  }
+
   matches(id: EntryId): boolean {
     return this.#buffer.term(id.index) === id.term;
   }
@@ -254,7 +259,16 @@ export class RaftLog {
 
   /** Whether an entry after `applied` and up to `commit` changes the configuration. */
   get hasUnappliedConfChange(): boolean {
-    for (let index = this.#applied + 1; index <= this.#commit; index++) {
+    return this.#hasConfChange(this.#applied + 1, this.#commit);
+  }
+
+  /** Whether {@link takeApplicable} has a configuration change to return. */
+  get hasApplicableConfChange(): boolean {
+    return this.#hasConfChange(this.#applying + 1, this.#applicable);
+  }
+
+  #hasConfChange(first: LogIndex, last: LogIndex): boolean {
+    for (let index = first; index <= last; index++) {
       if (this.#buffer.at(index)?.type !== EntryType.EntryNormal) return true;
     }
     return false;

@@ -34,7 +34,7 @@ import {
 import { RaftLog } from './raft-log.ts';
 import { RaftState } from './raft-state.ts';
 import { type ReadOutcome, requestRead } from './reads.ts';
-import { type Ready, ReadyBuilder } from './ready.ts';
+import { type Ready, ReadyBuilder, type VolatileReady } from './ready.ts';
 import { acknowledgeOwnLog } from './replication.ts';
 import { NO_MEMBER, type RoleName } from './role.ts';
 import { step } from './step.ts';
@@ -156,6 +156,22 @@ export class Raft {
     return requestRead(this.#state, { context, from: this.#state.id });
   }
 
+  /**
+   * Gives this leader's next heartbeats a new number, and returns it. Once {@link confirmedHeartbeat}
+   * reaches it, a quorum was still in this term after the call. Sends nothing.
+   */
+  numberHeartbeats(): number {
+    const { role } = this.#state;
+    assert(role.name === 'leader', 'only a leader sends heartbeats');
+    return role.reads.nextNumber();
+  }
+
+  /** The highest heartbeat number of this term that a quorum has echoed; 0 unless leader. */
+  get confirmedHeartbeat(): number {
+    const { role, configuration } = this.#state;
+    return role.name === 'leader' ? role.reads.confirmedNumber(configuration) : 0;
+  }
+
   /** Whether this leader has deferred a commit index; see {@link RaftOptions.defersCommit}. */
   get hasUnsentCommit(): boolean {
     const { role } = this.#state;
@@ -182,6 +198,14 @@ export class Raft {
       if (type !== EntryType.EntryNormal) this.#confChanges.push(index);
     }
     return ready;
+  }
+
+  /**
+   * Takes what needs no write out of the next Ready, for a caller that cannot start another write.
+   * Undefined if that Ready commits a configuration change, whose messages a caller may hold back.
+   */
+  volatileReady(): VolatileReady | undefined {
+    return this.#state.log.hasApplicableConfChange ? undefined : this.#ready.takeVolatile();
   }
 
   /** Reports that all Readys up to `number` are persisted. */
@@ -343,6 +367,11 @@ export class Raft {
   /** Term of the entry at `index`; undefined if it is compacted or beyond the end of the log. */
   termOf(index: LogIndex): Term | undefined {
     return this.#state.log.term(index);
+  }
+
+  /** The entry at `index`; undefined if it is compacted or beyond the end of the log. */
+  entryAt(index: LogIndex): Entry | undefined {
+    return this.#state.log.at(index);
   }
 
   checkInvariants(): void {

@@ -39,8 +39,12 @@ export interface ReadState {
 export class ReadOnlyQueue {
   readonly #leader: MemberId;
   readonly #pending: PendingRead[] = [];
-  /** The number of the newest read, counted from 1. */
+  /** Parallel to `#pending`. */
+  readonly #numbers: number[] = [];
+  /** The newest number, counted from 1. */
   #newest = 0;
+  /** Set by {@link nextNumber}: from then on, every heartbeat has a context. */
+  #numbersAll = false;
   /** `match` is the highest read number that the member has acknowledged. */
   readonly #acknowledged = new Map<MemberId, { readonly match: number }>();
 
@@ -52,9 +56,9 @@ export class ReadOnlyQueue {
     return this.#pending.length;
   }
 
-  /** The context for a heartbeat that is sent now; undefined if no read is pending. */
+  /** The context for a heartbeat that is sent now; undefined if nothing needs confirming. */
   get heartbeatContext(): Uint8Array | undefined {
-    if (this.#pending.length === 0) return undefined;
+    if (this.#pending.length === 0 && !this.#numbersAll) return undefined;
     const context = new Uint8Array(HEARTBEAT_CONTEXT_BYTES);
     writeU64Be(context, 0, this.#newest);
     return context;
@@ -64,7 +68,23 @@ export class ReadOnlyQueue {
   add({ from, context }: ReadRequest, index: LogIndex): void {
     assert(index >= (this.#pending.at(-1)?.index ?? 0), 'commit indexes of reads never go back');
     this.#pending.push({ from, context, index });
+    this.#numbers.push(this.#advance());
+  }
+
+  /** Takes a number without a read, for a caller that polls {@link confirmedNumber}. */
+  nextNumber(): number {
+    this.#numbersAll = true;
+    return this.#advance();
+  }
+
+  #advance(): number {
     this.#acknowledged.set(this.#leader, { match: ++this.#newest });
+    return this.#newest;
+  }
+
+  /** The highest number that a quorum of `voters` has acknowledged. */
+  confirmedNumber(voters: Voters): number {
+    return quorumIndex(voters, this.#acknowledged);
   }
 
   /** Records a heartbeat response. Ignores a context that this queue cannot have generated. */
@@ -77,8 +97,11 @@ export class ReadOnlyQueue {
 
   /** Removes and returns, oldest first, the reads that a quorum of `voters` has acknowledged. */
   takeConfirmed(voters: Voters): readonly PendingRead[] {
-    const unconfirmed = this.#newest - quorumIndex(voters, this.#acknowledged);
-    return this.#pending.splice(0, Math.max(0, this.#pending.length - unconfirmed));
+    const confirmed = this.confirmedNumber(voters);
+    let count = 0;
+    while (count < this.size && (this.#numbers[count] as number) <= confirmed) count++;
+    this.#numbers.splice(0, count);
+    return this.#pending.splice(0, count);
   }
 
   checkInvariants(): void {

@@ -52,6 +52,9 @@ export interface Ready {
   readonly softState: SoftState | undefined;
 }
 
+/** The parts of a {@link Ready} that do not depend on its write. */
+export type VolatileReady = Pick<Ready, 'messages' | 'readStates' | 'softState'>;
+
 /** Builds Readys from a RaftState, and tracks which of them are persisted. */
 export class ReadyBuilder {
   readonly #state: RaftState;
@@ -102,6 +105,14 @@ export class ReadyBuilder {
       messagesAfterPersist,
       committedEntries: state.log.takeApplicable(state.options.readyBytesMax),
       readStates,
+      softState: this.#takeSoftState(),
+    };
+  }
+
+  takeVolatile(): VolatileReady {
+    return {
+      messages: this.#state.messages.splice(0),
+      readStates: this.#state.readStates.splice(0),
       softState: this.#takeSoftState(),
     };
   }

@@ -148,7 +148,10 @@ export async function served(dataDir: string): Promise<string> {
   const log = new SimLogWriter({ ...common, ...time, session, onPowerLoss: assert.fail });
   const storage = opened.isNew ? await bootstrap(opened, PLAN, log) : opened;
   const ports = { ...common, ...time, former: opened.former, log, fatal };
-  const member = await Member.start(OPTIONS_DEFAULT, storage, ports);
+  const member = await Member.start(OPTIONS_DEFAULT, storage, {
+    ...ports,
+    callPeer: () => Promise.reject(new Error('it has no peers')),
+  });
   try {
     return await Promise.race([stateOf(member), failed]);
   } finally {

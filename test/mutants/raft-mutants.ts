@@ -124,21 +124,22 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'reads-unconfirmed',
     file: 'src/raft/read-only-queue.ts',
-    text: 'const unconfirmed = this.#newest - quorumIndex(voters, this.#acknowledged);',
-    replacement: 'const unconfirmed = 0;',
+    text: 'const confirmed = this.confirmedNumber(voters);',
+    replacement: 'const confirmed = Infinity;',
     breaks: 'a leader answers reads without knowing that it still leads',
   },
   {
     name: 'reads-by-repeated-context',
     file: 'src/raft/read-only-queue.ts',
     text: 'writeU64Be(context, 0, this.#newest);',
-    replacement: 'context.set(this.#pending.at(-1).context);',
+    replacement: `if (this.size > 0) context.set(this.#pending.at(-1).context);
+      else writeU64Be(context, 0, this.#newest);`,
     moreEdits: [
       {
         file: 'src/raft/read-only-queue.ts',
         text: 'const match = readU64Be(context, 0);',
         replacement: `const at = this.#pending.findIndex((read) => read.context.join() === context.join());
-          const match = at < 0 ? 0 : this.#newest - this.#pending.length + at + 1;`,
+          const match = at < 0 ? readU64Be(context, 0) : this.#numbers[at];`,
       },
       {
         file: 'src/server/member/node/reads.ts',

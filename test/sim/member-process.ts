@@ -58,6 +58,7 @@ export type ClusterPorts = Partial<
     | 'connect'
     | 'others'
     | 'atLeader'
+    | 'callPeer'
     | 'askVersions'
     | 'remoteHashes'
     | 'snapshotStorage'
@@ -163,6 +164,7 @@ export class MemberProcess {
     const common = { logger, clock: time, scheduler: time, random };
     const member = await Member.start(this.#options, storage, {
       ...common,
+      callPeer: () => Promise.reject(new Error('no peer serves this request')),
       ...cluster,
       former: opened.former,
       log,

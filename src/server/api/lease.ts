@@ -41,7 +41,8 @@ const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
 
 export interface LeaseOptions {
   /**
-   * The feature gate `FastLeaseKeepAlive`: a known lease is renewed before all entries are applied.
+   * The feature gate `FastLeaseKeepAlive`: a renewal waits for unapplied entries only if they grant
+   * or revoke its lease.
    */
   readonly fastLeaseKeepAlive: boolean;
 }
@@ -93,8 +94,13 @@ function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service):
     response.header = completeHeader(member, response.header);
     return LeaseRevokeResponse.encode(response);
   });
+  // No renewal may succeed after the response, even at a leader that has just been replaced.
+  const respond: typeof done = (outcome) => {
+    if (outcome.error !== undefined && !isNotFound(outcome.error)) done(outcome);
+    else member.leadership.afterPredecessors(() => done(outcome));
+  };
   admitHolder(call, request.ID, service, (identity) =>
-    member.propose('leaseRevoke', request, done, identity),
+    member.propose('leaseRevoke', request, respond, identity),
   );
 }
 
@@ -135,6 +141,7 @@ function askTimeToLive(
   const { clock, atLeader } = member;
   const question: LeaderRequest<LeaseInfo | undefined> = {
     here: () => member.lessor.timeToLive(ID, clock.monotonicMs(), keys),
+    isReady: () => !keys && !member.unappliedLeases.has(ID),
     there: (leader, peerURLs) => leader.timeToLive(peerURLs, ID, keys),
   };
   atLeader.ask(question, (answer) => {
@@ -244,10 +251,10 @@ class KeepAliveStream {
     const question: LeaderRequest<number> = {
       before: (done) => this.#member.leaseCheckpoints.reset(ID, done),
       here: () => this.#member.lessor.renew(ID, clock.monotonicMs()),
-      // An unknown lease may have been granted by an entry that is still to be applied.
-      isReady: () => fastLeaseKeepAlive && this.#member.lessor.exists(ID),
+      isReady: () => fastLeaseKeepAlive && !this.#member.unappliedLeases.has(ID),
       there: (leader, peerURLs) => leader.renew(peerURLs, ID),
     };
+    this.#member.lessor.extend(ID, clock.monotonicMs());
     atLeader.ask(question, ({ value, error }) => {
       if (error !== undefined && !isNotFound(error)) {
         this.#call.fail(unexpectedFailure(error, this.#member));

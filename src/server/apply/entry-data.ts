@@ -6,6 +6,7 @@
 
 import { type Identity, NOBODY } from '../../auth/index.ts';
 import { defined } from '../../base/assert.ts';
+import type { LeaseId } from '../../base/ids.ts';
 import {
   type FieldDescriptor,
   InternalRaftRequest,
@@ -39,7 +40,8 @@ const KINDS = [...REQUESTS.values()]
   .map(({ name }) => name)
   .filter((name) => name !== HEADER.name) as RequestKind[];
 
-const LOGIN_TAG = tagOf(FIELDS.get('authenticate') as FieldDescriptor);
+const LOGIN_TAGS = tagsOf('authenticate');
+const LEASE_TAGS = tagsOf('leaseGrant', 'leaseRevoke');
 
 const writer = new Writer();
 
@@ -71,6 +73,10 @@ function writeField(field: FieldDescriptor, value: object): void {
 
 function messageOf({ message }: FieldDescriptor): MessageCodec<object> {
   return defined(message, 'requests are messages')();
+}
+
+function tagsOf(...kinds: RequestKind[]): readonly number[] {
+  return kinds.map((kind) => tagOf(FIELDS.get(kind) as FieldDescriptor));
 }
 
 function tagOf({ number }: FieldDescriptor): number {
@@ -117,10 +123,27 @@ function usualRequest(data: Uint8Array): LoggedRequest | undefined {
 
 /** Whether an entry's data, which has been applied, is a login. Cheap for all others: none is decoded. */
 export function isLogin(data: Uint8Array): boolean {
+  return hasField(data, LOGIN_TAGS);
+}
+
+/** The lease that an entry's data grants or revokes, if any. Other requests are not decoded. */
+export function changedLease(data: Uint8Array): LeaseId | undefined {
+  try {
+    const logged = hasField(data, LEASE_TAGS) ? decodeEntry(data) : undefined;
+    const isChange = logged?.kind === 'leaseGrant' || logged?.kind === 'leaseRevoke';
+    return isChange ? logged.request.ID : undefined;
+  } catch (error) {
+    // Applying the entry reports that it is malformed.
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}
+
+function hasField(data: Uint8Array, tags: readonly number[]): boolean {
   const reader = new Reader(data);
   while (!reader.done) {
     const tag = reader.tag();
-    if (tag === LOGIN_TAG) return true;
+    if (tags.includes(tag)) return true;
     reader.skipUnknown(tag, []);
   }
   return false;

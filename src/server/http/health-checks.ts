@@ -48,9 +48,12 @@ interface CheckResults {
 async function run({ type, names }: CheckGroup, probe: HealthProbe): Promise<CheckResults> {
   let isHealthy = true;
   let lines = '';
+  const isStalled = names.includes('stall');
   for (const name of names) {
     // While one of etcd's checks fails, the response is etcd's.
     if (name === 'started' && !isHealthy) continue;
+    // The read would wait for the disk until it times out.
+    if (name === 'linearizable_read' && isStalled) continue;
     const failure = await failureOf(name, probe);
     probe.meters.checked({ type, name }, failure === undefined);
     if (failure !== undefined) isHealthy = false;
@@ -71,6 +74,7 @@ async function failureOf(name: CheckName, probe: HealthProbe): Promise<string | 
       return new Promise((done) => probe.read(false, done));
     case 'space':
     case 'state':
+    case 'stall':
       return probe.conditions?.[name];
     case 'started':
       return probe.isStarting === true ? 'the client port is not served yet' : undefined;

@@ -1,7 +1,7 @@
 /**
  * Makes the parts of a member and connects them, in the order in which they need one another. If a
  * part needs one that is made later, it asks `member` for it, in callbacks alone: they run when the
- * member is complete. Only `member.clock` and `member.meters` are there from the beginning.
+ * member is complete. Only its `clock`, `meters` and `conditions` are there from the beginning.
  */
 
 import { defined } from '../../base/assert.ts';
@@ -29,11 +29,14 @@ import { ConfChangeProposals } from './node/conf-change-proposals.ts';
 import { MemberNode } from './node/member-node.ts';
 import { MemberRequests } from './node/member-requests.ts';
 import { RequestIds } from './node/request-ids.ts';
+import { UnappliedLeases } from './node/unapplied-leases.ts';
 import { Leadership } from './peers/leadership.ts';
 import { MemberPeers, peerEnds } from './peers/member-peers.ts';
 import { NO_TRANSPORT } from './peers/peer-links.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
+import { StallDetector } from './stall/stall-detector.ts';
+import { StalledLeader } from './stall/stalled-leader.ts';
 import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
 import { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
@@ -49,11 +52,14 @@ interface LogParts {
   readonly removal: Removal;
   readonly transport: PeerTransport<Message>;
   readonly raft: MemberNode;
+  readonly leadership: Leadership;
+  readonly unappliedLeases: UnappliedLeases;
 }
 
 /** All parts of a member; `README.md` says what each is for. */
 export interface MemberParts extends LogParts {
-  readonly leadership: Leadership;
+  readonly stalls: StallDetector;
+  readonly stalledLeader: StalledLeader;
   readonly peers: MemberPeers;
   readonly requests: MemberRequests;
   readonly reconfiguration: Reconfiguration;
@@ -80,12 +86,7 @@ export function assembleMember(
     electionTimeoutMs: electionTimeoutMs(options),
   };
   const parts = logParts(member, options, { ...beginning, times }, ports);
-  const { raft, transport, state } = parts;
-  const leadership = new Leadership(options, {
-    raft,
-    clock,
-    linearizable: (read) => member.linearizable(read),
-  });
+  const { raft, transport, state, leadership } = parts;
   const peers = new MemberPeers(
     times,
     {
@@ -127,8 +128,25 @@ export function assembleMember(
   });
   const { proposals } = requests;
   const leaseCheckpoints = new LeaseCheckpoints({ member, clock, proposals });
-  const asked = { leadership, peers, requests, reconfiguration };
+  const asked = { peers, requests, reconfiguration, ...stallParts(member, options, parts, ports) };
   return { ...parts, ...asked, publisher, tasks, leaseCheckpoints };
+}
+
+function stallParts(
+  member: Member,
+  options: MemberOptions,
+  { raft, state, transport }: LogParts,
+  { logger, callPeer }: MemberPorts,
+): Pick<MemberParts, 'stalls' | 'stalledLeader'> {
+  const positions = () => ({
+    WAL: raft.walPosition,
+    apply: state.machine.applyPosition,
+    backend: state.machine.backendPosition,
+  });
+  return {
+    stalls: new StallDetector(options, { positions, conditions: member.conditions, logger }),
+    stalledLeader: new StalledLeader(options, { member, peers: transport, callPeer, logger }),
+  };
 }
 
 function logParts(
@@ -177,7 +195,9 @@ function logParts(
       },
     },
   );
-  return { ids, confChanges, quota, state, removal, transport, raft };
+  const leadership = new Leadership(times, { raft: engine, clock, scheduler });
+  const unappliedLeases = new UnappliedLeases(engine);
+  return { ids, confChanges, quota, state, removal, transport, raft, leadership, unappliedLeases };
 }
 
 /** Starts raft where the log and the state on disk end. */

@@ -4,10 +4,10 @@
  */
 
 /**
- * The conditions that fail `/readyz`: `space` (NOSPACE is active) and `state` (the state is
- * outvoted or disputed). With `state`, the member also rejects clients.
+ * The conditions that fail `/readyz`: `space` (NOSPACE is active), `state` (the state is outvoted
+ * or disputed) and `stall` (a disk hangs). With `state`, the member also rejects clients.
  */
-export const UNREADY_CONDITIONS = ['space', 'state'] as const;
+export const UNREADY_CONDITIONS = ['space', 'state', 'stall'] as const;
 
 /** The others are warnings: an absent member, slow WAL fsyncs, a failing backup. */
 export type HealthCondition = (typeof UNREADY_CONDITIONS)[number] | 'members' | 'disk' | 'backup';

@@ -30,6 +30,7 @@ import type { ClientBuffers, Spooling } from './response-gate.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
 import type { RestoreState } from './state/state-restorer.ts';
+import type { CallPeer } from './tasks/task-ports.ts';
 import type { AskVersions } from './tasks/version-monitor.ts';
 
 export type ReplicationBounds = Partial<
@@ -85,6 +86,7 @@ export interface MemberPorts {
   readonly others?: readonly ClusterMember[];
   /** Carries a follower's questions to the leader; without it they wait until this member leads. */
   readonly atLeader?: LeaderRequests;
+  readonly callPeer: CallPeer;
   /** Keeps snapshots on their way between members; without it none is sent or taken in. */
   readonly snapshotStorage?: SnapshotStorage;
   /**

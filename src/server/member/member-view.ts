@@ -14,10 +14,12 @@ import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import type { WaitingRead } from './node/reads.ts';
+import type { UnappliedLeases } from './node/unapplied-leases.ts';
 import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Leadership } from './peers/leadership.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
+import type { StallDetector } from './stall/stall-detector.ts';
 import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 
 /** Where this member stands in the log, and who leads as far as it knows. */
@@ -45,7 +47,9 @@ export interface MemberView {
   readonly reconfiguration: Reconfiguration;
   /** To be asked before the leader renews a lease. */
   readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
-  readonly leadership: Pick<Leadership, 'confirm'>;
+  readonly leadership: Pick<Leadership, 'confirm' | 'afterPredecessors'>;
+  readonly unappliedLeases: Pick<UnappliedLeases, 'has'>;
+  readonly stalls: Pick<StallDetector, 'recentWaitMs'>;
   /** Asks the leader, which may be this member, for what only a leader can tell. */
   readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
   /** Hands leadership over to a voter, as leader; `done` is called once. */

@@ -28,6 +28,7 @@ import type { MemberNode } from './node/member-node.ts';
 import type { MemberRequests } from './node/member-requests.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { warningOfSlowEntries } from './node/slow-applies.ts';
+import type { UnappliedLeases } from './node/unapplied-leases.ts';
 import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Leadership } from './peers/leadership.ts';
@@ -35,6 +36,8 @@ import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
 import { ResponseGate } from './response-gate.ts';
+import type { StallDetector } from './stall/stall-detector.ts';
+import type { StalledLeader } from './stall/stalled-leader.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentStarting } from './state/defragmentation.ts';
@@ -65,6 +68,9 @@ export class Member implements MemberView {
   readonly raft: MemberNode;
   readonly requests: MemberRequests;
   readonly leadership: Leadership;
+  readonly unappliedLeases: UnappliedLeases;
+  readonly stalls: StallDetector;
+  readonly stalledLeader: StalledLeader;
   readonly peers: MemberPeers;
   readonly removal: Removal;
   readonly quota: Quota;
@@ -146,6 +152,9 @@ export class Member implements MemberView {
     this.raft = parts.raft;
     this.requests = parts.requests;
     this.leadership = parts.leadership;
+    this.unappliedLeases = parts.unappliedLeases;
+    this.stalls = parts.stalls;
+    this.stalledLeader = parts.stalledLeader;
     this.peers = parts.peers;
     this.removal = parts.removal;
     this.quota = parts.quota;
@@ -338,6 +347,7 @@ export class Member implements MemberView {
     this.#state.halt();
     this.removal.stop();
     this.peers.stop();
+    this.leadership.stop();
     this.requests.end();
     this.#slowApplies.flush();
   }

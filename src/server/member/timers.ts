@@ -15,6 +15,12 @@ const MEASURE_MS = 5000;
 /** Interval between removals of obsolete WAL and snapshot files. */
 const PURGE_MS = 30_000;
 
+/**
+ * A leader's lease clock stops this many ticks after it last could serve all renewals: when it is
+ * paused, cut off or stalled. Ticks and heartbeat responses that are merely late do not stop it.
+ */
+const LEASE_CLOCK_TICKS = 3;
+
 /** Interval between checks of whether a starting member is connected to its peers. */
 const CONNECTED_POLL_MS = 50;
 /** After 5 s there is nothing to gain, and the election timeout takes its course. */
@@ -37,7 +43,7 @@ export function startTimers(
   options: MemberOptions,
   { scheduler, transport, state }: TimersPorts,
 ): Timer | undefined {
-  const { raft, requests, leadership, peers, leaseCheckpoints } = member;
+  const { raft, requests, leadership, peers, leaseCheckpoints, stalls, stalledLeader } = member;
   const { periodic, expiringLeases } = member.tasks;
   const propose = revocation(member, requests.proposals);
   const revoke: typeof propose = (lease, done) => {
@@ -47,12 +53,20 @@ export function startTimers(
       done();
     });
   };
-  const expiry = new LeaseExpiry({ member, clock: member.clock, leadership, revoke });
+  const expiry = new LeaseExpiry({ member, clock: member.clock, revoke });
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
 
   every(options.heartbeatIntervalMs, 'tick raft', () => {
-    leadership.ticked();
+    stalls.tick();
+    stalledLeader.tick(stalls.stall);
+    const canRenew = leadership.tick() && !stalls.blocksApply;
+    if (canRenew || !raft.isLeader) {
+      member.lessor.clock.run(
+        member.clock.monotonicMs(),
+        LEASE_CLOCK_TICKS * options.heartbeatIntervalMs,
+      );
+    }
     raft.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {

@@ -1,7 +1,6 @@
 /**
- * `--slow-disk-threshold`: a leader whose WAL fsyncs are slow, or hang, transfers leadership to the
- * voter with the lowest fsync latency. Raft does not do that by itself as long as the leader's
- * heartbeats arrive.
+ * `--slow-disk-threshold`: a leader whose WAL fsyncs are slow transfers leadership to the voter with
+ * the lowest fsync latency. Without the flag, only a stalled leader does (`member/stall`).
  *
  * Every member samples its own latency. The leader collects the others' with the peer request
  * `sync-ms`.
@@ -37,8 +36,7 @@ export interface SlowDiskPorts extends TaskPorts {
 export class SlowDisk implements PeriodicTask {
   readonly purpose = 'transfer leadership away from a slow disk';
   readonly intervalMs = 500;
-  /** Completed leadership transfers. */
-  handOvers = 0;
+  #transfers = 0;
   readonly #thresholdMs: number;
   readonly #ports: SlowDiskPorts;
   /** The latest results of `#measure`, in ms, oldest first. An idle disk adds none. */
@@ -61,6 +59,11 @@ export class SlowDisk implements PeriodicTask {
     return this.#ports.member.conditions.state === undefined
       ? Math.max(0, ...this.#samples)
       : Infinity;
+  }
+
+  /** Completed leadership transfers, including those for a stall, which is detected sooner. */
+  get handOvers(): number {
+    return this.#transfers + this.#ports.member.stalledLeader.transfers;
   }
 
   get isSlow(): boolean {
@@ -133,6 +136,6 @@ export class SlowDisk implements PeriodicTask {
     logger.warn('transferring leadership, since WAL fsync is slow on this member', fields);
     this.#cooldownUntilMs = member.clock.monotonicMs() + COOLDOWN_MS;
     await transferLeadership(member, best.voter.id);
-    this.handOvers++;
+    this.#transfers++;
   }
 }

@@ -41,6 +41,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
     scheduler: realScheduler,
     random: realRandom,
     others: stored.others,
+    callPeer: peerClients.extensionRpc.askText,
     askVersions: askVersionsOf(peerClients.remoteCluster, requestTimeoutMs(config)),
     clientBuffers: stored.listeners.clientBuffers,
     fatal: attempt.fail,

@@ -292,6 +292,7 @@ export class SimMachine {
       ...(repair && { inspect: repair.inspect }),
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
+      callPeer,
       askVersions: askVersionsOf(questions, requestTimeoutMs(options)),
       remoteHashes: questions,
     });

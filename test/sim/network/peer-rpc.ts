@@ -35,10 +35,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   renew(peerURLs: readonly string[], id: LeaseId): Promise<number> {
-    return this.#askAboutLease(peerURLs, async ({ leases }) => {
-      await leases.whenApplied();
-      return leases.renew(id);
-    });
+    return this.#askAboutLease(peerURLs, ({ leases }) => leases.renew(id));
   }
 
   timeToLive(
@@ -46,10 +43,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     id: LeaseId,
     withKeys: boolean,
   ): Promise<LeaseInfo | undefined> {
-    return this.#askAboutLease(peerURLs, async ({ leases }) => {
-      await leases.whenApplied();
-      return leases.timeToLive(id, { withKeys });
-    });
+    return this.#askAboutLease(peerURLs, ({ leases }) => leases.timeToLive(id, { withKeys }));
   }
 
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
@@ -97,6 +91,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
             (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable())
           );
         if (transport?.clusterId !== cluster) throw unusable();
+        if (question === 'wait-ms') return String(services.recentWaitMs());
         const response =
           backups?.serve(question, text) ?? (await selfHealing?.serve(question, text));
         return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));

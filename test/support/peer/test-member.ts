@@ -18,11 +18,11 @@ export const NO_SERVICES: PeerServices = {
   membership: { members: () => [], promote: unavailable },
   hashes: { hashAt: unavailable },
   leases: {
-    whenApplied: unavailable,
     renew: unavailable,
-    timeToLive: () => undefined,
+    timeToLive: unavailable,
     visitKeys: (keys, visit) => Promise.resolve([...keys].forEach(visit)),
   },
+  recentWaitMs: () => 0,
   downgradeEnabled: unavailable,
 };
 

@@ -211,6 +211,7 @@ export class PairMember {
         { ...OPTIONS, ...this.#pair.options, attributes: { name, clientURLs } },
         storage,
         {
+          callPeer: () => Promise.reject(new Error('no peer serves this request')),
           logger,
           clock: life,
           scheduler: life,

@@ -203,4 +203,14 @@ describe('progress: the commit index sent to the follower', () => {
     progress.maybeUpdate(7);
     assert.equal(progress.canBumpCommit(7), true);
   });
+
+  it('a probe is in flight -> a heartbeat response allows one more, without entries', () => {
+    const progress = make.probe();
+    progress.resume();
+    assert.deepEqual([progress.isPaused, progress.canSendEntries], [false, false]);
+    progress.sentEntries(0, 0);
+    assert.equal(progress.isPaused, true);
+    progress.maybeUpdate(9);
+    assert.deepEqual([progress.next, progress.canSendEntries], [10, true]);
+  });
 });

@@ -16,7 +16,7 @@ import {
   type Snapshot,
   type SnapshotMetadata,
 } from '../../../pb/index.ts';
-import { NO_MEMBER, type Ready, type SoftState } from '../../../raft/index.ts';
+import { NO_MEMBER, type Ready, type SoftState, type VolatileReady } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
@@ -135,6 +135,11 @@ export class MemberNode {
   /** `Progress.Match` of member `id`; undefined if it is unknown or this member is not leader. */
   matchOf(id: MemberId): LogIndex | undefined {
     return this.#ports.raft.progressOf(id)?.match;
+  }
+
+  /** Changes with each completed sync of the WAL; undefined if none is outstanding. */
+  get walPosition(): number | undefined {
+    return this.#afterPersist.writingAfter;
   }
 
   /** `etcd_server_heartbeat_send_failures_total`. */
@@ -309,6 +314,9 @@ export class MemberNode {
   #advance(): void {
     const { raft } = this.#ports;
     while (this.#hasReady) this.#handle(raft.ready());
+    // With a full WAL queue, heartbeats, reads and a leadership transfer must still proceed.
+    const volatile = raft.hasReady() && !this.#membership.isSyncing && raft.volatileReady();
+    if (volatile) this.#handleVolatile(volatile);
     this.#commitBroadcast.check();
     this.#applySlice();
     this.resync.check();
@@ -333,16 +341,11 @@ export class MemberNode {
 
   /** Starts the I/O of one Ready and queues its committed entries. Never waits for the disk. */
   #handle(taken: Ready): void {
-    const { log, transport } = this.#ports;
+    const { log } = this.#ports;
     const ready = this.#membership.guard(taken);
     const { snapshot } = ready;
     if (snapshot !== undefined) this.#saveSnapshot(snapshot);
-    if (ready.softState !== undefined) this.#handleSoftState(ready.softState);
-    // These do not depend on the write: a leader replicates while it syncs (Raft thesis §10.2.1).
-    if (ready.messages.length > 0) {
-      this.#heartbeats.sent(ready.messages);
-      transport.send(ready.messages);
-    }
+    this.#handleVolatile(ready);
     this.#afterPersist.add(ready, ready.mustSync);
     // Without `mustSync` only the commit index changed, which raft relearns after a crash.
     this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
@@ -357,7 +360,16 @@ export class MemberNode {
     // A Ready without a write is never reported as persisted: raft would conclude that all earlier
     // Readys are durable, while one of them may still be in flight (NODE-I1).
     for (const entry of ready.committedEntries) this.#committed.push(entry);
-    for (const state of ready.readStates) {
+  }
+
+  #handleVolatile({ softState, messages, readStates }: VolatileReady): void {
+    if (softState !== undefined) this.#handleSoftState(softState);
+    // These do not depend on the write: a leader replicates while it syncs (Raft thesis §10.2.1).
+    if (messages.length > 0) {
+      this.#heartbeats.sent(messages);
+      this.#ports.transport.send(messages);
+    }
+    for (const state of readStates) {
       this.#reads.confirmed(readContextId(state.context), state.index);
     }
   }

@@ -10,7 +10,7 @@ import type { Ready } from '../../../raft/index.ts';
 interface HeldMessages {
   /** The number of the Ready that must be durable first. */
   readonly write: number;
-  readonly messages: readonly Message[];
+  messages: readonly Message[];
 }
 
 export class MessagesAfterPersist {
@@ -26,6 +26,11 @@ export class MessagesAfterPersist {
     this.#transport = transport;
   }
 
+  /** The number of the last durable Ready, if a later one is being written. */
+  get writingAfter(): number | undefined {
+    return this.#lastWrite > this.#persisted ? this.#persisted : undefined;
+  }
+
   /**
    * Sends the Ready's `messagesAfterPersist` once it and all earlier Readys are durable, which may
    * be now. `isWritten` says whether this Ready has a write of its own. Even without one its
@@ -36,7 +41,9 @@ export class MessagesAfterPersist {
     if (isWritten) this.#lastWrite = ready.number;
     const messages = ready.messagesAfterPersist;
     if (messages.length === 0) return;
+    const last = this.#held.at(-1);
     if (this.#lastWrite <= this.#persisted) this.#transport.send(messages);
+    else if (last?.write === this.#lastWrite) last.messages = supersede(last.messages, messages);
     else this.#held.push({ write: this.#lastWrite, messages });
   }
 
@@ -50,4 +57,12 @@ export class MessagesAfterPersist {
     }
     if (due.length > 0) this.#transport.send(due);
   }
+}
+
+/** Drops repeated responses, which would otherwise pile up for as long as a write hangs. */
+function supersede(older: readonly Message[], newer: readonly Message[]): Message[] {
+  const kept = older.filter(
+    (old) => !newer.some(({ type, to }) => type === old.type && to === old.to),
+  );
+  return [...kept, ...newer];
 }

@@ -141,7 +141,8 @@ export class LeaderRequestHandler {
     if (clock.monotonicMs() >= deadlineMs) {
       done({ error: this.#nobodyAnswered(wasAsked) });
     } else if (raft.isLeader && here !== undefined) {
-      const fail = (error: ServerError): void => done({ error });
+      // A stalled leader transfers leadership at about the time at which the wait for apply fails.
+      const fail = (error: ServerError): void => (raft.isLeader ? done({ error }) : again());
       const goOn = (error?: Error): void => {
         if (error === undefined) answerHere(here, { done, again });
         else again();

@@ -1,64 +1,129 @@
 /**
- * Says whether a leader can be sure that it still leads. After a pause, because of a slow disk or a
- * stopped process, the others may have elected a new leader without its knowledge. Then it must not
- * answer from its own state alone, for example that a lease is over.
+ * Tracks whether a quorum still follows this leader. Lease requests do not go through the raft log,
+ * so a leader that was replaced without its knowledge would serve them from a stale state.
+ *
+ * The heartbeats of each tick are numbered. A quorum's responses prove that no other leader existed
+ * when they were sent, and the leader relies on that for half an election timeout. A successor can
+ * appear sooner, for example by a leadership transfer, which {@link Leadership.afterPredecessors}
+ * allows for.
  */
+import type { Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { NO_MEMBER, type Raft } from '../../../raft/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { WaitingRead } from '../node/reads.ts';
 
-/** Longest pause, in ticks, after which a leader is still sure: an election takes longer. */
-const TICKS_MISSING_MAX = 3;
+/** How much faster one member's clock may run than another's. */
+const CLOCK_RATE_RATIO_MAX = 1.1;
 
 export interface LeadershipPorts {
-  readonly raft: { readonly isLeader: boolean };
+  readonly raft: Pick<
+    Raft,
+    | 'role'
+    | 'term'
+    | 'leader'
+    | 'transferee'
+    | 'isSoleVoter'
+    | 'numberHeartbeats'
+    | 'confirmedHeartbeat'
+  >;
   readonly clock: Clock;
-  /** Runs a read when this member's state is at least as new as now. */
-  readonly linearizable: (read: WaitingRead) => void;
+  readonly scheduler: Scheduler;
+}
+
+/** The heartbeats of one tick, and the reads that arrived before they were sent. */
+interface Round {
+  readonly number: number;
+  readonly sentMs: number;
+  readonly reads: readonly WaitingRead[];
 }
 
 export class Leadership {
   readonly #ports: LeadershipPorts;
-  readonly #missingMsMax: number;
-  #tickedMs: number;
-  /** Whether there was a longer pause since a majority confirmed the last time that it leads. */
-  #isDoubtful = false;
+  readonly #validMs: number;
+  /** Unconfirmed rounds, oldest first. Without responses, CheckQuorum soon ends the term. */
+  readonly #rounds: Round[] = [];
+  #nextRound: WaitingRead[] = [];
+  #confirmedUntilMs = -Infinity;
+  /** The term to which the fields above belong; 0 while it has no known leader. */
+  #term: Term = 0;
+  /** When this member learned that `#term` has a leader. */
+  #termKnownMs = 0;
+  #isStopped = false;
 
-  constructor(options: { readonly heartbeatIntervalMs: number }, ports: LeadershipPorts) {
-    this.#missingMsMax = TICKS_MISSING_MAX * options.heartbeatIntervalMs;
+  constructor(options: { readonly electionTimeoutMs: number }, ports: LeadershipPorts) {
+    this.#validMs = options.electionTimeoutMs / 2;
     this.#ports = ports;
-    this.#tickedMs = ports.clock.monotonicMs();
-  }
-
-  /** To be called at every tick of raft: notices pauses. */
-  ticked(): void {
-    this.#isDoubtful ||= this.#isHeldUp;
-    this.#tickedMs = this.#ports.clock.monotonicMs();
-  }
-
-  /** False when a leader has to {@link confirm} that it still leads before it acts as one. */
-  get isSure(): boolean {
-    return !this.#isDoubtful && !this.#isHeldUp;
   }
 
   /**
-   * Runs `read` if this member leads: at once when that is sure, else after a majority has
-   * confirmed it. Fails `read` with SERVER_NOT_LEADER when it does not lead, and as other reads
-   * when nobody answers.
+   * To be called before each tick of raft. Returns whether a quorum has confirmed this member as
+   * its leader since the previous call.
    */
-  confirm(read: WaitingRead): void {
-    if (this.isSure) return read.run();
-    this.#ports.linearizable({
-      run: () => {
-        this.#isDoubtful = false;
-        if (this.#ports.raft.isLeader) read.run();
-        else read.fail(new ServerError('SERVER_NOT_LEADER', 'not leader'));
-      },
-      fail: (error) => read.fail(error),
-    });
+  tick(): boolean {
+    const { raft, clock } = this.#ports;
+    this.#followTerm();
+    if (raft.role !== 'leader') return false;
+    const reads = this.#nextRound;
+    this.#nextRound = [];
+    this.#rounds.push({ number: raft.numberHeartbeats(), sentMs: clock.monotonicMs(), reads });
+    const { confirmedHeartbeat } = raft;
+    const count = this.#rounds.findLastIndex(({ number }) => number <= confirmedHeartbeat) + 1;
+    for (const round of this.#rounds.splice(0, count)) {
+      this.#confirmedUntilMs = round.sentMs + this.#validMs;
+      for (const read of round.reads) read.run();
+    }
+    return count > 0;
   }
 
-  get #isHeldUp(): boolean {
-    return this.#ports.clock.monotonicMs() - this.#tickedMs > this.#missingMsMax;
+  /**
+   * Runs `read` if this member leads: at once if a quorum has confirmed that recently, else after
+   * the next confirmation. Otherwise fails it with SERVER_NOT_LEADER. Needs no disk.
+   */
+  confirm(read: WaitingRead): void {
+    const { raft, clock } = this.#ports;
+    this.#followTerm();
+    if (raft.role !== 'leader' || this.#isStopped) return read.fail(notLeader());
+    const isConfirmed =
+      clock.monotonicMs() < this.#confirmedUntilMs && raft.transferee === NO_MEMBER;
+    if (isConfirmed || raft.isSoleVoter) read.run();
+    else this.#nextRound.push(read);
   }
+
+  /**
+   * Calls `run` once no leader of an earlier term can rely on its last confirmation. That is at
+   * once, except just after an election.
+   */
+  afterPredecessors(run: () => void): void {
+    const { raft, clock, scheduler } = this.#ports;
+    this.#followTerm();
+    const waitMs = this.#termKnownMs + this.#validMs * CLOCK_RATE_RATIO_MAX - clock.monotonicMs();
+    if (waitMs <= 0 || raft.isSoleVoter || this.#isStopped) run();
+    else scheduler.after(waitMs, run);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#failWaiting();
+  }
+
+  #followTerm(): void {
+    const { raft, clock } = this.#ports;
+    const term = raft.leader === NO_MEMBER ? 0 : raft.term;
+    if (term !== 0 && term === this.#term) return;
+    this.#term = term;
+    this.#termKnownMs = clock.monotonicMs();
+    this.#confirmedUntilMs = -Infinity;
+    this.#failWaiting();
+  }
+
+  #failWaiting(): void {
+    const inRounds = this.#rounds.splice(0).flatMap(({ reads }) => reads);
+    for (const read of [...inRounds, ...this.#nextRound.splice(0)]) read.fail(notLeader());
+  }
+}
+
+function notLeader(): ServerError {
+  return new ServerError('SERVER_NOT_LEADER', 'not leader');
 }

@@ -87,6 +87,24 @@ export class StateMachine implements EntrySink {
     return !this.state.buffer.isBlocked && !this.#isPrefetching && this.#suspended === undefined;
   }
 
+  /**
+   * Changes whenever apply makes progress; undefined unless it waits for the disk. A suspended entry
+   * does not: it takes a step in every turn.
+   */
+  get applyPosition(): number | undefined {
+    const { buffer, store } = this.state;
+    const { appliedIndex, commitIndex } = this.#ports.raft;
+    if (this.hasRoom || this.#suspended !== undefined || appliedIndex === commitIndex)
+      return undefined;
+    return appliedIndex + buffer.bytesFlushed + store.prefetchedValues;
+  }
+
+  /** Changes with each completed backend commit; undefined if none is in flight. */
+  get backendPosition(): number | undefined {
+    const { buffer } = this.state;
+    return buffer.isCommitting ? buffer.bytesFlushed : undefined;
+  }
+
   prefetch(entries: readonly Entry[], start: number, end: number): number {
     const prefetched = this.#prefetchedIndex - (entries[start] as Entry).index + 1;
     if (prefetched > 0) return Math.min(end, start + prefetched);

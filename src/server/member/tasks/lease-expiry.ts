@@ -6,7 +6,6 @@ import type { Lessor } from '../../../lease/index.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { Proposals } from '../node/proposals.ts';
-import type { Leadership } from '../peers/leadership.ts';
 
 /** Leases that one loop ends, as in etcd; more wait for the next loop. */
 const EXPIRED_PER_LOOP = 500;
@@ -24,7 +23,6 @@ export const EXPIRY_LOOP_MS = 500;
 export interface LeaseExpiryPorts {
   readonly member: { readonly lessor: Lessor };
   readonly clock: Clock;
-  readonly leadership: Pick<Leadership, 'isSure' | 'confirm'>;
   /** Proposes to revoke a lease; `done` is called when that has been applied or has failed. */
   revoke(lease: LeaseId, done: () => void): void;
 }
@@ -48,9 +46,6 @@ export function revocation(
   };
 }
 
-/** A read that does nothing: only its round matters, which confirms that this member leads. */
-const NOTHING = { run: (): void => undefined, fail: (): void => undefined };
-
 export class LeaseExpiry {
   readonly #ports: LeaseExpiryPorts;
   /** Leases of this loop that are still to be revoked. */
@@ -64,14 +59,11 @@ export class LeaseExpiry {
 
   /** To be called every {@link EXPIRY_LOOP_MS}; does nothing on a member that does not lead. */
   loop(): void {
-    const { member, clock, leadership } = this.#ports;
+    const { member, clock } = this.#ports;
     if (!member.lessor.isPrimary) {
       this.#expired = [];
       return;
     }
-    // A new leader may have renewed leases that are over here: first find out whether there is one.
-    // The next loop goes on.
-    if (!leadership.isSure) return leadership.confirm(NOTHING);
     // The leases of the last loop come first. The lessor names those again that are still there.
     this.#revokeNext(OVERDUE_REVOKES_IN_FLIGHT);
     if (this.#expired.length > 0) return;
@@ -80,9 +72,7 @@ export class LeaseExpiry {
   }
 
   #revokeNext(inFlightMax = REVOKES_IN_FLIGHT): void {
-    // A member that leads no more must not end leases: the new leader may have renewed them.
-    const { member, clock, leadership } = this.#ports;
-    if (!leadership.isSure) this.#expired = [];
+    const { member, clock } = this.#ports;
     while (this.#inFlight < inFlightMax) {
       const lease = this.#expired.shift();
       if (lease === undefined) return;

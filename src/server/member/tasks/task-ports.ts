@@ -6,7 +6,14 @@ import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import type { Member } from '../member.ts';
 
 /** Peer requests that only etcd-ts serves. The names are on the wire, and must not change. */
-export type ExtensionRpc = 'sync-ms' | 'archived' | 'send-state' | 'join' | 'rejoin' | 'report';
+export type ExtensionRpc =
+  | 'sync-ms'
+  | 'wait-ms'
+  | 'archived'
+  | 'send-state'
+  | 'join'
+  | 'rejoin'
+  | 'report';
 
 /** Sends a short text to a peer, and resolves to the text of its response. */
 export type CallPeer = (member: ClusterMember, rpc: ExtensionRpc, text: string) => Promise<string>;

@@ -24,8 +24,10 @@ export async function serveExtensionRpc(call: PeerCall): Promise<void> {
   }
   const body = await readWholeBody(call, REQUEST_BYTES_MAX);
   if (body === undefined) return;
+  const name = path.slice(EXTENSION_PREFIX.length);
+  if (name === 'wait-ms') return sendText(response, 200, String(call.services.recentWaitMs()));
   try {
-    const result = await call.answerOwn?.(path.slice(EXTENSION_PREFIX.length), body);
+    const result = await call.answerOwn?.(name, body);
     if (result === undefined) sendText(response, 404, '404 page not found\n');
     else response.setHeader('Content-Type', 'application/octet-stream').end(result);
   } catch (error) {

@@ -26,12 +26,13 @@ export const LEASE_REQUEST_BYTES_MAX: number = 64 * 1024;
 
 const NOT_FOUND = 'lease not found\n';
 const NOT_PRIMARY = 'not a primary lessor\n';
+const NOT_APPLIED = 'waiting for node to catch up its applied index has timed out\n';
 
 export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
   const { response, services } = call;
   response.setHeader(PIPELINING_HEADER, '1');
   const leaseRequest = await readRequest(call, LeaseKeepAliveRequest);
-  if (leaseRequest === undefined || !(await waitApplied(call))) return;
+  if (leaseRequest === undefined) return;
   try {
     const TTL = await services.leases.renew(leaseRequest.ID);
     sendProtobuf(response, [
@@ -40,6 +41,7 @@ export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
   } catch (error) {
     if (codeOf(error) === 'LEASE_NOT_FOUND') sendText(response, 404, NOT_FOUND);
     else if (codeOf(error) === 'LEASE_NOT_PRIMARY') sendText(response, 400, NOT_PRIMARY);
+    else if (error instanceof ServerError) sendText(response, 408, NOT_APPLIED);
     else sendText(response, 400, `${reasonOf(error)}\n`);
   }
 }
@@ -53,10 +55,9 @@ export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
     sendText(response, 400, 'error unmarshalling request\n');
     return;
   }
-  if (!(await waitApplied(call))) return;
   const { ID, keys: withKeys } = leaseTimeToLiveRequest;
   try {
-    const lease = services.leases.timeToLive(ID, { withKeys });
+    const lease = await services.leases.timeToLive(ID, { withKeys });
     if (lease === undefined) {
       sendText(response, 404, NOT_FOUND);
       return;
@@ -67,8 +68,9 @@ export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
       encodeInternalResponse(await encodeTimeToLive(head, lease, services.leases)),
     );
   } catch (error) {
-    if (codeOf(error) !== 'LEASE_NOT_PRIMARY') throw error;
-    sendText(response, 500, NOT_PRIMARY);
+    if (codeOf(error) === 'LEASE_NOT_PRIMARY') sendText(response, 500, NOT_PRIMARY);
+    else if (error instanceof ServerError) sendText(response, 408, NOT_APPLIED);
+    else throw error;
   }
 }
 
@@ -87,21 +89,6 @@ async function readRequest<T>(call: PeerCall, codec: MessageCodec<T>): Promise<T
     if (!(error instanceof PeerError)) throw error;
     sendText(response, 400, 'error unmarshalling request\n');
     return undefined;
-  }
-}
-
-/**
- * Waits until all committed entries are applied. If that fails or takes too long, responds with 408
- * and returns false; the follower then retries.
- */
-async function waitApplied({ response, services }: PeerCall): Promise<boolean> {
-  try {
-    await services.leases.whenApplied();
-    return true;
-  } catch (error) {
-    if (!(error instanceof ServerError)) throw error;
-    sendText(response, 408, 'waiting for node to catch up its applied index has timed out\n');
-    return false;
   }
 }
 

@@ -1,6 +1,6 @@
 /** The member's services, other than raft, that the peer port exposes to other members. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
-import type { LeaseInfo } from '../../../lease/index.ts';
+import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
 import type { Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
@@ -14,6 +14,8 @@ export interface PeerServices {
   readonly membership: PeerMembership;
   readonly hashes: PeerHashes;
   readonly leases: PeerLeases;
+  /** Serves `wait-ms`, by which a stalled leader chooses its successor. */
+  readonly recentWaitMs: () => number;
   /**
    * Serves `/downgrade/enabled` after a linearizable read, and rejects if the read fails. A joining
    * member that receives `true` starts only if the cluster version is one minor above its own.
@@ -44,24 +46,21 @@ export interface PeerHashes {
   hashAt(revision: number): Promise<PeerHash>;
 }
 
-/** The leader's lease operations, to which followers forward their clients' requests. */
+/**
+ * The leader's lease operations, to which followers forward their clients' requests. They reject
+ * with a ServerError if the entries that they depend on are not applied in time.
+ */
 export interface PeerLeases {
-  /**
-   * Resolves when this member has applied all entries that are currently committed. A leader that
-   * was paused first confirms its leadership: otherwise it would treat leases that its successor
-   * has renewed as expired. Rejects with a ServerError.
-   */
-  whenApplied(): Promise<void>;
   /**
    * Renews a lease; resolves with its TTL in seconds. Rejects with LEASE_NOT_FOUND or
    * LEASE_NOT_PRIMARY.
    */
   renew(id: LeaseId): Promise<number>;
   /**
-   * The remaining TTL and the keys of a lease; undefined if the lease does not exist. Throws
+   * The remaining TTL and the keys of a lease; undefined if the lease does not exist. Rejects with
    * LEASE_NOT_PRIMARY.
    */
-  timeToLive(id: LeaseId, options: { withKeys: boolean }): LeaseInfo | undefined;
+  timeToLive(id: LeaseId, options: { withKeys: boolean }): Promise<LeaseInfo | undefined>;
   readonly visitKeys: Store['visitKeys'];
 }
 
@@ -82,11 +81,9 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
     },
     hashes: { hashAt: (revision) => hashAt(member, revision) },
     leases: {
-      whenApplied: () =>
-        new Promise((run, fail) => {
-          member.leadership.confirm({ run: () => member.whenApplied({ run, fail }), fail });
-        }),
       renew: async (id) => {
+        member.lessor.extend(id, clock.monotonicMs());
+        await awaitLease(member, id, false);
         await new Promise<void>((resolve, reject) => {
           member.leaseCheckpoints.reset(id, (error) =>
             error === undefined ? resolve() : reject(error),
@@ -94,9 +91,13 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         });
         return member.lessor.renew(id, clock.monotonicMs());
       },
-      timeToLive: (id, { withKeys }) => member.lessor.timeToLive(id, clock.monotonicMs(), withKeys),
+      timeToLive: async (id, { withKeys }) => {
+        await awaitLease(member, id, withKeys);
+        return member.lessor.timeToLive(id, clock.monotonicMs(), withKeys);
+      },
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
+    recentWaitMs: () => member.stalls.recentWaitMs,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
     // (docs/decisions/0007).
@@ -105,6 +106,17 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         member.linearizable({ run: () => resolve(false), fail: reject });
       }),
   };
+}
+
+/** Resolves when this member is a confirmed leader, and has applied the lease's committed changes. */
+function awaitLease(member: MemberView, id: LeaseId, withKeys: boolean): Promise<void> {
+  return new Promise((run, fail) => {
+    member.leadership.confirm({
+      run: () =>
+        withKeys || member.unappliedLeases.has(id) ? member.whenApplied({ run, fail }) : run(),
+      fail: () => fail(new LeaseError('LEASE_NOT_PRIMARY', 'this member is not the leader')),
+    });
+  });
 }
 
 async function hashAt(member: MemberView, revision: number): Promise<PeerHash> {

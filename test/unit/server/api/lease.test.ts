@@ -60,6 +60,18 @@ async function resumeApplying(sim: SimMember): Promise<void> {
   await sim.until(() => raft.appliedIndex === raft.committedIndex);
 }
 
+/** Proposes a request, and waits until it is committed. */
+async function commit(
+  sim: SimMember,
+  kind: 'leaseGrant' | 'leaseRevoke',
+  fields: { ID: bigint; TTL?: number },
+) {
+  const { raft } = sim.member;
+  const { lastIndex } = raft;
+  sim.member.propose(kind, fields, () => undefined);
+  await sim.until(() => raft.committedIndex > lastIndex);
+}
+
 describe('lease service', () => {
   it('grant: id 0 -> a positive id of ours; a short TTL -> raised to what an election takes', async () => {
     const sim = await started();
@@ -159,7 +171,9 @@ describe('lease service', () => {
     const deposed = new ServerError('SERVER_NOT_LEADER', 'not leader');
     t.mock.method(sim.member.leadership, 'confirm', (read: WaitingRead) => read.fail(deposed));
     const version = { clusterVersion: undefined, storageVersion: undefined };
-    await assert.rejects(memberServices(sim.member, version).leases.whenApplied(), deposed);
+    await assert.rejects(memberServices(sim.member, version).leases.renew(7n), {
+      code: 'LEASE_NOT_PRIMARY',
+    });
   });
 
   it('a leader whose leases are not its own yet -> answers when they are', async () => {
@@ -220,8 +234,8 @@ describe('keep-alive stream', () => {
 
   it('API-I4: KEEP_ALIVES_WAITING_MAX wait to be applied -> the client is held back, then all are answered in order', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
-    await grant(sim, 7n, 100);
     await holdApplying(sim);
+    await commit(sim, 'leaseGrant', { ID: 1000n, TTL: 100 });
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     for (let i = 0; i < KEEP_ALIVES_WAITING_MAX + 10; i++)
       stream.receive(keepAlive(BigInt(1000 + i)));
@@ -251,6 +265,7 @@ describe('keep-alive stream', () => {
   it('not applied within a second -> the stream ends with the text of etcd', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     await holdApplying(sim);
+    await commit(sim, 'leaseGrant', { ID: 7n, TTL: 10 });
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.receive(keepAlive(7n));
     await sim.pass(1500);
@@ -276,14 +291,46 @@ describe('keep-alive stream', () => {
     for (const stream of [fast, slow]) stream.receive(keepAlive(7n));
     const [answer] = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
     assert.deepEqual([answer?.ID, answer?.TTL], [7n, 10]);
-    // An unknown lease waits, since an entry that is not applied yet may have granted it.
+    await commit(sim, 'leaseGrant', { ID: 8n, TTL: 20 });
     fast.receive(keepAlive(8n));
     fast.receive(keepAlive(7n));
     assert.deepEqual([fast.sent, slow.sent], [[], []]);
     await resumeApplying(sim);
     await sim.until(() => fast.sent.length === 2 && slow.sent.length === 1);
     const ttls = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).TTL);
-    assert.deepEqual(ttls, [0, 10]);
+    assert.deepEqual(ttls, [20, 10]);
+  });
+
+  it('NODE-I30: a committed, unapplied revocation -> only renewals of that lease wait, and fail', async () => {
+    const sim = await started(1, { backendBatchLimit: 5 });
+    for (const id of [7n, 8n]) await grant(sim, id, 10);
+    await holdApplying(sim);
+    await commit(sim, 'leaseRevoke', { ID: 7n });
+    const { leases } = memberServices(sim.member, { clusterVersion: '', storageVersion: '' });
+    const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
+    stream.receive(keepAlive(7n));
+    const forwarded = leases.renew(7n);
+    assert.deepEqual([await leases.renew(8n), await leases.renew(9n), stream.sent], [10, 0, []]);
+    await resumeApplying(sim);
+    await sim.until(() => stream.sent.length === 1);
+    const ttls = stream.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).TTL);
+    assert.deepEqual([...ttls, await forwarded], [0, 0]);
+  });
+
+  it('NODE-I31: apply stalls for longer than the TTL -> the lease keeps its time, then expires', async () => {
+    const sim = await started(1, { backendBatchLimit: 5 });
+    await grant(sim, 7n, 10);
+    await holdApplying(sim);
+    await sim.pass(15_000);
+    assert.match(sim.member.conditions.stall ?? '', /^apply has made no progress for 1/);
+    await resumeApplying(sim);
+    await sim.pass(7000);
+    assert.deepEqual(
+      [sim.member.lessor.exists(7n), sim.member.conditions.stall],
+      [true, undefined],
+    );
+    await sim.pass(3500);
+    assert.equal(sim.member.lessor.exists(7n), false);
   });
 
   it('a message that is none -> Internal, with the text of grpc-go', async () => {

@@ -77,7 +77,7 @@ describe('member node: durability', () => {
     assert.equal(appends, 0);
   });
 
-  it('so much waits for the disk that no more is given to it -> nothing spins until it goes on', async () => {
+  it('so much waits for the disk that no more is given to it -> nothing spins, and reads are still confirmed', async () => {
     const sim = new SimMember(1);
     await sim.start();
     sim.log.isStalled = true;
@@ -87,6 +87,8 @@ describe('member node: durability', () => {
       await sim.step();
     }
     writes.push(put(sim, 'a', '2'));
+    let isRead = false;
+    sim.member.linearizable({ run: () => (isRead = true), fail: (error) => assert.fail(error) });
     let steps = 0;
     const endMs = sim.scheduler.monotonicMs() + 1000;
     while (sim.scheduler.monotonicMs() < endMs && steps < 10_000) {
@@ -94,6 +96,7 @@ describe('member node: durability', () => {
       steps++;
     }
     assert.ok(steps < 500, `${steps} steps in a second in which only timers ran`);
+    assert.ok(isRead);
     sim.log.isStalled = false;
     await sim.until(() => writes.every((write) => write.isOver));
     assert.ok(writes.every((write) => write.response !== undefined));

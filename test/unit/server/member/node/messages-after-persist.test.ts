@@ -37,4 +37,12 @@ describe('late messages', () => {
     late.persisted(2);
     assert.deepEqual(sent, [1, 2]);
   });
+
+  it('a write hangs -> only the last of the repeated responses is held', () => {
+    const { sent, late, add } = observed();
+    add(1, true, 1);
+    for (let number = 2; number <= 1000; number++) add(number, false, number);
+    late.persisted(1);
+    assert.deepEqual(sent, [1000]);
+  });
 });

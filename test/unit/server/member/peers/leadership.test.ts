@@ -1,65 +1,89 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import type { WaitingRead } from '../../../../../src/server/member/node/reads.ts';
+import type { Scheduler } from '../../../../../src/base/ports/scheduler.ts';
 import { Leadership } from '../../../../../src/server/member/peers/leadership.ts';
 
-/** A leader with ticks of 100 ms, and the reads by which it confirms that it still leads. */
+/** A leader with an election timeout of 1 s, whose heartbeats of time 0 a quorum has confirmed. */
 function setUp() {
-  let nowMs = 0;
-  const raft = { isLeader: true };
-  const reads: WaitingRead[] = [];
+  const time = { nowMs: 0 };
+  let sent = 0;
+  const raft = {
+    role: 'leader' as const,
+    term: 2,
+    leader: 1n,
+    transferee: 0n,
+    isSoleVoter: false,
+    confirmedHeartbeat: 0,
+    numberHeartbeats: () => ++sent,
+  };
+  const seen: string[] = [];
+  const after = (ms: number) => seen.push(`in ${Math.round(ms)} ms`);
   const leadership = new Leadership(
-    { heartbeatIntervalMs: 100 },
+    { electionTimeoutMs: 1000 },
     {
       raft,
-      clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
-      linearizable: (read) => reads.push(read),
+      clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 },
+      scheduler: { after } as unknown as Scheduler,
     },
   );
-  const seen: string[] = [];
-  const confirm = (): void =>
+  const confirm = () =>
     leadership.confirm({ run: () => seen.push('leads'), fail: ({ code }) => seen.push(code) });
-  const tickAt = (ms: number): void => {
-    nowMs = ms;
-    leadership.ticked();
+  const respondAndTick = (ms: number) => {
+    raft.confirmedHeartbeat = sent;
+    time.nowMs = ms;
+    return leadership.tick();
   };
-  const at = (ms: number): void => {
-    nowMs = ms;
-  };
-  return { leadership, raft, reads, seen, confirm, tickAt, at };
+  assert.deepEqual([respondAndTick(0), respondAndTick(100)], [false, true]);
+  return { leadership, raft, time, seen, confirm, respondAndTick };
 }
 
 describe('leadership', () => {
-  it('ticks in time -> sure: nobody is asked', () => {
-    const { leadership, reads, seen, confirm, tickAt } = setUp();
-    for (const ms of [100, 200, 500]) tickAt(ms);
+  it('NODE-I13: a confirmation holds for half an election timeout from its heartbeats', () => {
+    const { time, seen, confirm } = setUp();
+    time.nowMs = 499;
     confirm();
-    assert.deepEqual([leadership.isSure, seen, reads.length], [true, ['leads'], 0]);
+    time.nowMs = 500;
+    confirm();
+    assert.deepEqual(seen, ['leads']);
   });
 
-  it('NODE-I13: held up for more than three ticks -> in doubt, also after the next one', () => {
-    const { leadership, reads, seen, confirm, tickAt, at } = setUp();
-    tickAt(100);
-    at(401);
-    assert.equal(leadership.isSure, false);
-    tickAt(401);
-    tickAt(500);
-    assert.equal(leadership.isSure, false);
+  it('NODE-I13: after a pause, responses to older heartbeats confirm nothing', () => {
+    const { time, seen, confirm, respondAndTick } = setUp();
+    time.nowMs = 5000;
+    confirm();
+    respondAndTick(5000);
     confirm();
     assert.deepEqual(seen, []);
-    reads[0]?.run();
-    assert.deepEqual([leadership.isSure, seen], [true, ['leads']]);
+    // However long the round trip is, heartbeats confirm the requests that arrived before them.
+    respondAndTick(5900);
+    assert.deepEqual(seen, ['leads']);
   });
 
-  it('NODE-I13: replaced meanwhile, or nobody to confirm it -> told so', () => {
-    const { raft, reads, seen, confirm, at } = setUp();
-    at(1000);
+  it('NODE-I13: during a transfer requests wait, and fail once another member leads', () => {
+    const { raft, seen, confirm, respondAndTick } = setUp();
+    raft.transferee = 2n;
     confirm();
+    Object.assign(raft, { role: 'follower', term: 3, leader: 2n });
+    assert.equal(respondAndTick(200), false);
     confirm();
-    raft.isLeader = false;
-    reads[0]?.run();
-    reads[1]?.fail(new ServerError('SERVER_LEADER_CHANGED', 'leader changed'));
-    assert.deepEqual(seen, ['SERVER_NOT_LEADER', 'SERVER_LEADER_CHANGED']);
+    assert.deepEqual(seen, ['SERVER_NOT_LEADER', 'SERVER_NOT_LEADER']);
+  });
+
+  it('a confirmation does not carry over to another term; a sole voter needs none', () => {
+    const { leadership, raft, seen, confirm } = setUp();
+    raft.term = 4;
+    confirm();
+    raft.isSoleVoter = true;
+    confirm();
+    leadership.stop();
+    assert.deepEqual(seen, ['leads', 'SERVER_NOT_LEADER']);
+  });
+
+  it('NODE-I30: just after an election, a revocation outwaits the previous leader', () => {
+    const { leadership, time, seen } = setUp();
+    leadership.afterPredecessors(() => seen.push('now'));
+    time.nowMs = 551;
+    leadership.afterPredecessors(() => seen.push('now'));
+    assert.deepEqual(seen, ['in 450 ms', 'now']);
   });
 });

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Lessor } from '../../../../../src/lease/index.ts';
-import type { WaitingRead } from '../../../../../src/server/member/node/reads.ts';
 import { LeaseExpiry } from '../../../../../src/server/member/tasks/lease-expiry.ts';
 import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
 
@@ -16,16 +15,8 @@ function setUp(leases: number) {
   for (let id = 1; id <= leases; id++) lessor.grant(BigInt(id), 1, 0);
   let nowMs = 60_000;
   const waiting: { lease: bigint; done: () => void }[] = [];
-  const leadership = {
-    isSure: true,
-    confirm: (read: WaitingRead): void => {
-      leadership.isSure = true;
-      read.run();
-    },
-  };
   const expiry = new LeaseExpiry({
     member: { lessor },
-    leadership,
     clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
     revoke: (lease, done) => waiting.push({ lease, done }),
   });
@@ -42,7 +33,7 @@ function setUp(leases: number) {
   const pass = (ms: number): void => {
     nowMs += ms;
   };
-  return { lessor, leadership, waiting, expiry, finish, pass };
+  return { lessor, waiting, expiry, finish, pass };
 }
 
 describe('lease expiry', () => {
@@ -57,15 +48,19 @@ describe('lease expiry', () => {
     assert.deepEqual([finish(), lessor.size], [200, 0]);
   });
 
-  it('NODE-I13: leadership in doubt -> nothing is revoked before it is confirmed', () => {
-    const { waiting, expiry, finish, leadership, lessor } = setUp(20);
-    leadership.isSure = false;
+  it('NODE-I31: the process is paused -> only the time for which the clock was to run counts', () => {
+    const { waiting, expiry, lessor, pass } = setUp(0);
+    lessor.grant(1n, 1, 60_000);
+    lessor.clock.run(60_000, 300);
+    pass(10_000);
     expiry.loop();
-    assert.deepEqual([waiting.length, leadership.isSure], [0, true]);
+    lessor.clock.run(70_000, 1000);
+    pass(699);
     expiry.loop();
-    assert.equal(waiting.length, 16);
-    leadership.isSure = false;
-    assert.deepEqual([finish(), lessor.size], [16, 4]);
+    assert.equal(waiting.length, 0);
+    pass(1);
+    expiry.loop();
+    assert.equal(waiting.length, 1);
   });
 
   it('NODE-I6: elected again while revocations are pending -> no further lease is revoked', () => {

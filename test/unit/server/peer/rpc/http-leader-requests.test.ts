@@ -38,10 +38,9 @@ const services: PeerServices = {
   },
   leases: {
     ...NO_SERVICES.leases,
-    whenApplied: () => Promise.resolve(),
     renew: (id) =>
       id === 1n ? Promise.resolve(60) : Promise.reject(new LeaseError('LEASE_NOT_FOUND', 'none')),
-    timeToLive: (id, { withKeys }) => {
+    timeToLive: async (id, { withKeys }) => {
       const keys = KEYS.get(id)?.map((key) => Buffer.from(key));
       return keys && { remainingTtlS: 9, grantedTtlS: 10, keys: withKeys ? keys : [] };
     },

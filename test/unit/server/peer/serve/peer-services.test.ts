@@ -186,8 +186,7 @@ describe('peer services', () => {
     });
 
     function leases(parts: Partial<PeerServices['leases']>): void {
-      const whenApplied = (): Promise<void> => Promise.resolve();
-      services.leases = { ...NO_SERVICES.leases, whenApplied, ...parts };
+      services.leases = { ...NO_SERVICES.leases, ...parts };
     }
 
     it('keep-alive -> the new TTL', async () => {
@@ -209,7 +208,7 @@ describe('peer services', () => {
     it('time to live -> the remaining TTL, and the keys if requested', async () => {
       const keys = [Buffer.from('a'), Buffer.from('b')];
       leases({
-        timeToLive: (_, { withKeys }) => ({
+        timeToLive: async (_, { withKeys }) => ({
           grantedTtlS: 60,
           remainingTtlS: 42,
           keys: withKeys ? keys : [],
@@ -230,7 +229,7 @@ describe('peer services', () => {
     });
 
     it('time to live: an unknown lease -> 404; not the primary lessor -> 500', async () => {
-      leases({ timeToLive: () => undefined });
+      leases({ timeToLive: async () => undefined });
       assert.deepEqual(await statusAndText('/leases/internal', timeToLive), [
         404,
         'lease not found\n',
@@ -252,7 +251,7 @@ describe('peer services', () => {
     ] as const) {
       it(`${path}: not applied in time -> 408`, async () => {
         const error = new ServerError('SERVER_TIMEOUT_WAIT_APPLIED', 'timed out');
-        leases({ whenApplied: () => Promise.reject(error) });
+        leases({ renew: () => Promise.reject(error), timeToLive: () => Promise.reject(error) });
         const pending = statusAndText(path, body);
         const text = 'waiting for node to catch up its applied index has timed out\n';
         assert.deepEqual(await pending, [408, text]);
@@ -261,9 +260,8 @@ describe('peer services', () => {
       it(`${path}: a slow confirmation of leadership is awaited, since retries would add load`, async () => {
         let confirm: (() => void) | undefined;
         leases({
-          whenApplied: () => new Promise((resolve) => (confirm = resolve)),
-          renew: () => Promise.resolve(1),
-          timeToLive: () => undefined,
+          renew: () => new Promise((resolve) => (confirm = () => resolve(1))),
+          timeToLive: () => new Promise((resolve) => (confirm = () => resolve(undefined))),
         });
         const pending = statusAndText(path, body);
         await until(() => confirm !== undefined, 'the wait');
@@ -311,7 +309,12 @@ describe('peer services', () => {
     assert.equal(status, 200);
     assert.match(String(text), /"etcdcluster":"3.6.0"/);
     services.leases = { ...NO_SERVICES.leases };
-    await assert.rejects(statusAndText('/leases', new Uint8Array(0)));
+    await assert.rejects(
+      statusAndText(
+        '/leases/internal',
+        LeaseInternalRequest.encode({ leaseTimeToLiveRequest: LeaseTimeToLiveRequest.create() }),
+      ),
+    );
     assert.equal(member.handlerErrors.length, 1);
   });
 

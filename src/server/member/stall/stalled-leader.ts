@@ -1,0 +1,129 @@
+/**
+ * Transfers leadership away from a stalled leader, without using its disk.
+ *
+ * It does so only if a quorum is clearly healthier. Otherwise the election could not complete, or
+ * leadership would circle, whereas a stalled leader still renews leases and confirms reads.
+ */
+import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type ClusterMember, nameOf } from '../../cluster/member.ts';
+import type { PeerActivity } from '../../cluster/peer-activity.ts';
+import type { MemberNode } from '../node/member-node.ts';
+import type { TransferDone } from '../peers/leader-transfer.ts';
+import type { CallPeer } from '../tasks/task-ports.ts';
+import { type Stall, type StallDetectorOptions, stallFields } from './stall-detector.ts';
+
+/** A voter is healthier if the stall has lasted this many times its own longest recent wait. */
+const WAIT_RATIO_MIN = 4;
+/**
+ * Election timeouts from one attempt to the next. Raft drops proposals during the first of them, so
+ * the pause doubles with each failure.
+ */
+const RETRY_TIMEOUTS_MIN = 2;
+const RETRY_TIMEOUTS_MAX = 32;
+
+export interface StalledLeaderPorts {
+  readonly member: {
+    readonly raft: Pick<MemberNode, 'id' | 'isLeader' | 'lastIndex' | 'matchOf' | 'status'>;
+    readonly cluster: Pick<Cluster, 'members'>;
+    moveLeader(to: MemberId, done: TransferDone): void;
+  };
+  readonly peers: Pick<PeerActivity, 'activeSince'>;
+  readonly callPeer: CallPeer;
+  readonly logger: Logger;
+}
+
+/** What the leader has learned and tried during one stall. */
+interface Episode {
+  ticks: number;
+  retryTick: number;
+  /** The latest responses to `wait-ms`. */
+  readonly waitsMs: Map<MemberId, number>;
+  /** The transferees so far, in order. */
+  readonly tried: MemberId[];
+}
+
+export class StalledLeader {
+  /** Completed leadership transfers. */
+  transfers = 0;
+  readonly #electionTicks: number;
+  readonly #electionTimeoutMs: number;
+  readonly #ports: StalledLeaderPorts;
+  /** The last index of the raft log at each tick of the past election timeout, oldest first. */
+  readonly #lastIndexes: LogIndex[] = [];
+  #episode: Episode | undefined;
+
+  constructor(options: StallDetectorOptions, ports: StalledLeaderPorts) {
+    this.#electionTicks = options.electionTicks;
+    this.#electionTimeoutMs = options.electionTicks * options.heartbeatIntervalMs;
+    this.#ports = ports;
+  }
+
+  /** To be called at each tick of raft. */
+  tick(stall: Stall | undefined): void {
+    const { raft } = this.#ports.member;
+    this.#lastIndexes.push(raft.lastIndex);
+    if (this.#lastIndexes.length > this.#electionTicks) this.#lastIndexes.shift();
+    if (stall === undefined || !raft.isLeader) {
+      this.#episode = undefined;
+      return;
+    }
+    const episode = (this.#episode ??= { ticks: 0, retryTick: 0, waitsMs: new Map(), tried: [] });
+    if (episode.ticks++ % this.#electionTicks === 0) this.#askVoters(episode);
+    if (episode.ticks < episode.retryTick || raft.status.transferee !== NO_MEMBER) return;
+    const successor = this.#chooseSuccessor(stall, episode);
+    if (successor !== undefined) this.#transfer(successor, stall, episode);
+  }
+
+  get #otherVoters(): ClusterMember[] {
+    const { cluster, raft } = this.#ports.member;
+    return cluster.members.filter(({ id, isLearner }) => !isLearner && id !== raft.id);
+  }
+
+  #askVoters({ waitsMs }: Episode): void {
+    for (const voter of this.#otherVoters) {
+      this.#ports.callPeer(voter, 'wait-ms', '').then(
+        (text) => waitsMs.set(voter.id, Number(text)),
+        () => waitsMs.delete(voter.id),
+      );
+    }
+  }
+
+  #chooseSuccessor(stall: Stall, episode: Episode): ClusterMember | undefined {
+    const { member, peers } = this.#ports;
+    // etcd does not serve `wait-ms`. Such a voter qualifies once the others had time to respond.
+    const unknownMs = episode.ticks > this.#electionTicks ? this.#electionTimeoutMs / 2 : Infinity;
+    const waitMs = (id: MemberId): number => episode.waitsMs.get(id) ?? unknownMs;
+    const match = (id: MemberId): LogIndex => member.raft.matchOf(id) ?? 0;
+    const waitMsMax = Math.min(stall.durationMs / WAIT_RATIO_MIN, this.#electionTimeoutMs - 1);
+    const others = this.#otherVoters;
+    const healthy = others.filter(
+      ({ id }) =>
+        peers.activeSince(id) !== undefined &&
+        match(id) >= (this.#lastIndexes[0] ?? 0) &&
+        waitMs(id) <= waitMsMax,
+    );
+    // This member's own vote needs its WAL.
+    const votes = healthy.length + (stall.stage === 'WAL' ? 0 : 1);
+    if (2 * votes <= others.length + 1) return undefined;
+    const lastTry = (id: MemberId): number => episode.tried.lastIndexOf(id);
+    return healthy.sort(
+      ({ id: a }, { id: b }) =>
+        lastTry(a) - lastTry(b) || waitMs(a) - waitMs(b) || match(b) - match(a),
+    )[0];
+  }
+
+  #transfer(to: ClusterMember, stall: Stall, episode: Episode): void {
+    const { member, logger } = this.#ports;
+    const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** episode.tried.length, RETRY_TIMEOUTS_MAX);
+    episode.retryTick = episode.ticks + timeouts * this.#electionTicks;
+    episode.tried.push(to.id);
+    const fields = { to: nameOf(to), ...stallFields(stall) };
+    logger.warn('transferring leadership, since this member is stalled', fields);
+    member.moveLeader(to.id, (error) => {
+      if (error === undefined) this.transfers++;
+    });
+  }
+}

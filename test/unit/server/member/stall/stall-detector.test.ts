@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { HealthConditions } from '../../../../../src/server/member/health-conditions.ts';
+import { StallDetector } from '../../../../../src/server/member/stall/stall-detector.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
+
+function setUp() {
+  let busy = {};
+  const conditions: HealthConditions = {};
+  const logger = new RecordingLogger();
+  const positions = () => ({ WAL: undefined, apply: undefined, backend: undefined, ...busy });
+  const detector = new StallDetector(
+    { heartbeatIntervalMs: 100, electionTicks: 10 },
+    { positions, conditions, logger },
+  );
+  const tick = (count: number, stages = {}) => {
+    busy = stages;
+    for (let i = 0; i < count; i++) detector.tick();
+    return conditions.stall;
+  };
+  return { detector, conditions, logger, tick };
+}
+
+describe('stall detector', () => {
+  it('NODE-I32: neither an idle stage nor a slow one that makes progress is stalled', () => {
+    const { tick } = setUp();
+    assert.equal(tick(100), undefined);
+    for (let at = 0; at < 20; at++) assert.equal(tick(10, { WAL: at, apply: at }), undefined);
+  });
+
+  for (const [stage, seconds] of [
+    ['WAL', 1],
+    ['apply', 1],
+    ['backend', 2],
+  ] as const) {
+    it(`NODE-I32: ${stage} is stalled after ${seconds} s without progress, until it makes some`, () => {
+      const { detector, tick } = setUp();
+      assert.equal(tick(10 * seconds, { [stage]: 5 }), undefined);
+      assert.equal(tick(1, { [stage]: 5 }), `${stage} has made no progress for ${seconds}s`);
+      assert.equal(detector.blocksApply, stage !== 'backend');
+      assert.equal(tick(1, { [stage]: 6 }), undefined);
+    });
+  }
+
+  it('logs a stall every five seconds, and its end', () => {
+    const { logger, tick } = setUp();
+    tick(121, { WAL: 1 });
+    tick(5);
+    assert.deepEqual(
+      logger.lines.map(({ level, fields }) => `${level} ${String(fields?.['duration'])}`),
+      ['warn 1s', 'warn 6s', 'warn 11s', 'info 12s'],
+    );
+  });
+
+  it('reports a wait to peers for two election timeouts, and a disputed state as Infinity', () => {
+    const { detector, conditions, tick } = setUp();
+    tick(8, { backend: 1 });
+    tick(19);
+    assert.equal(detector.recentWaitMs, 700);
+    tick(1);
+    assert.equal(detector.recentWaitMs, 0);
+    conditions.state = 'disputed';
+    assert.equal(detector.recentWaitMs, Infinity);
+  });
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { RaftStatusView } from '../../../../../src/server/member/node/raft-status-view.ts';
+import type { Stage } from '../../../../../src/server/member/stall/stall-detector.ts';
+import { StalledLeader } from '../../../../../src/server/member/stall/stalled-leader.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
+
+interface Peer {
+  waitMs?: number;
+  match?: number;
+  isEtcd?: boolean;
+  isDown?: boolean;
+  isLearner?: boolean;
+}
+
+/** The transfers that leader 1 attempts, all in vain, during a stall of 10 s. `peers` are 2, 3… */
+async function attempts(peers: Peer[], stage: Stage = 'WAL'): Promise<string[]> {
+  const peer = (id: bigint) => peers[Number(id) - 2] ?? {};
+  const members = [{}, ...peers].map(({ isLearner = false }: Peer, at) => {
+    return { id: BigInt(at + 1), isLearner, name: '', peerURLs: [], clientURLs: [] };
+  });
+  const raft = {
+    id: 1n,
+    isLeader: true,
+    lastIndex: 100,
+    matchOf: (id: bigint) => peer(id).match ?? 100,
+    status: { transferee: 0n } as RaftStatusView,
+  };
+  const seen: string[] = [];
+  let durationMs = 1000;
+  const leader = new StalledLeader(
+    { heartbeatIntervalMs: 100, electionTicks: 10 },
+    {
+      member: {
+        raft,
+        cluster: { members },
+        moveLeader: (to) => seen.push(`${to} at ${durationMs}`),
+      },
+      peers: { activeSince: (id) => (peer(id).isDown === true ? undefined : 0) },
+      callPeer: async ({ id }) => {
+        if (peer(id).isEtcd === true) throw new Error('404');
+        return String(peer(id).waitMs ?? 0);
+      },
+      logger: new RecordingLogger(),
+    },
+  );
+  for (; durationMs <= 10_000; durationMs += 100) {
+    leader.tick({ stage, durationMs });
+    await Promise.resolve();
+  }
+  return seen;
+}
+
+describe('stalled leader', () => {
+  it('NODE-I33: transfers to the quickest voter, then tries them in turn, with growing pauses', async () => {
+    assert.deepEqual(await attempts([{ waitMs: 100 }, {}]), [
+      '3 at 1100',
+      '2 at 3100',
+      '3 at 7100',
+    ]);
+  });
+
+  it('NODE-I33: slow voters qualify only once the stall is four times as long as their waits', async () => {
+    assert.equal((await attempts([{ waitMs: 700 }, { waitMs: 600 }]))[0], '3 at 2800');
+  });
+
+  it('NODE-I33: etcd members qualify an election timeout later', async () => {
+    assert.equal((await attempts([{ isEtcd: true }, { isEtcd: true }]))[0], '2 at 2000');
+  });
+
+  for (const sick of [{ waitMs: 1000 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
+    it(`NODE-I33: with the peer ${JSON.stringify(sick)}, the quorum needs the leader's WAL`, async () => {
+      assert.deepEqual(await attempts([sick, {}]), []);
+      assert.deepEqual(await attempts([sick, sick], 'apply'), []);
+      assert.deepEqual(await attempts([sick, {}], 'apply'), [
+        '3 at 1100',
+        '3 at 3100',
+        '3 at 7100',
+      ]);
+    });
+  }
+
+  it('a sole member keeps leading', async () => {
+    assert.deepEqual(await attempts([], 'backend'), []);
+  });
+});
