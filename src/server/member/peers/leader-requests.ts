@@ -4,7 +4,7 @@
  * until there is an answer.
  */
 import { CodedError } from '../../../base/coded-error.ts';
-import type { LeaseId, MemberId } from '../../../base/ids.ts';
+import type { LeaseId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
@@ -74,7 +74,7 @@ export interface LeaderRequest<T> {
 }
 
 export interface LeaderRequestHandlerPorts {
-  readonly raft: { readonly isLeader: boolean; readonly leader: MemberId };
+  readonly raft: { readonly isLeader: boolean; readonly leader: MemberId; readonly term: Term };
   readonly member: { readonly cluster: Cluster };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -90,7 +90,7 @@ export interface LeaderRequestHandlerPorts {
 export class LeaderRequestHandler {
   readonly #ports: LeaderRequestHandlerPorts;
   readonly #timeoutMs: number;
-  #lastLeader: MemberId = NO_MEMBER;
+  #lastTerm: Term = 0;
   #isStopped = false;
 
   constructor(options: { readonly requestTimeoutMs: number }, ports: LeaderRequestHandlerPorts) {
@@ -109,12 +109,13 @@ export class LeaderRequestHandler {
   }
 
   /**
-   * To be called when raft reports a leader. Lease requests that wait for the previous leader are
+   * To be called when raft reports a leader. Lease requests from an earlier term are
    * retried, since a paused leader would hold them for longer than a short lease lasts.
    */
   leaderIs(leader: MemberId): void {
-    if (leader === NO_MEMBER || leader === this.#lastLeader) return;
-    this.#lastLeader = leader;
+    const { term } = this.#ports.raft;
+    if (leader === NO_MEMBER || term === this.#lastTerm) return;
+    this.#lastTerm = term;
     this.#ports.requests?.abortLeaseRequests();
   }
 

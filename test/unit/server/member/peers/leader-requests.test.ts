@@ -24,7 +24,7 @@ function follower() {
     const peerURLs = [`http://${id}:2380`];
     cluster.add({ id, peerURLs, isLearner: false, name: '', clientURLs: [] });
   }
-  const raft = { isLeader: false, leader: 2n };
+  const raft = { isLeader: false, leader: 2n, term: 2 };
   const leads = { confirmed: true };
   const pending: (() => void)[] = [];
   const abortLeaseRequests = (): void => {
@@ -168,7 +168,7 @@ describe('what only a leader can answer', () => {
     desk.leaderIs(0n);
     desk.leaderIs(2n);
     assert.equal(pending.length, 1, 'the same leader may still respond');
-    Object.assign(raft, { isLeader: true, leader: 1n });
+    Object.assign(raft, { isLeader: true, leader: 1n, term: 3 });
     desk.leaderIs(1n);
     await pass(100);
     assert.deepEqual(answers, ['here']);
