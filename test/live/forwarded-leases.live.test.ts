@@ -1,38 +1,12 @@
 /** Leases that clients renew in time through a follower do not expire. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  call,
-  decodeResponse,
-  encodeRequest,
-  type GrpcClient,
-  openStream,
-} from '../support/grpc-client.ts';
+import { grant, renew } from '../support/lease/live-leases.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { PeerLinks } from '../support/peer-links.ts';
 import { liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
-
-const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
-
-async function grant(client: GrpcClient, count: number, TTL: number): Promise<number[]> {
-  const ids = Array.from({ length: count }, (_, at) => at + 1);
-  await Promise.all(ids.map((ID) => call(client, '/etcdserverpb.Lease/LeaseGrant', { ID, TTL })));
-  return ids;
-}
-
-/** Renews all leases on one stream, and resolves to their TTLs. */
-async function renew(client: GrpcClient, ids: readonly number[]): Promise<number[]> {
-  const stream = openStream(client, KEEP_ALIVE);
-  const ttls: number[] = [];
-  stream.on('data', (bytes: Buffer) => ttls.push(Number(decodeResponse(KEEP_ALIVE, bytes)['TTL'])));
-  for (const ID of ids) stream.write(encodeRequest(KEEP_ALIVE, { ID }));
-  stream.end();
-  await once(stream, 'end');
-  return ttls;
-}
 
 describe('lease renewals through a follower', () => {
   for (const kind of ['etcd-ts', 'etcd'] as const) {
@@ -69,7 +43,7 @@ describe('lease renewals through a follower', () => {
 
     leader.signal('SIGSTOP');
     await keepAlive(5000).finally(() => leader.signal('SIGCONT'));
-    // All leases have expired by the old leader's clock. It must not revoke them.
+    // The old leader has seen no renewal for longer than the TTL. It must revoke nothing.
     await keepAlive(1500);
   });
 });

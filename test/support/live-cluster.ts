@@ -21,6 +21,10 @@ export interface ClusterOptions extends Pick<MemberOptions, 'servesTls'> {
   /** Relays all peer connections. */
   readonly links?: PeerLinks;
   readonly flags?: readonly string[];
+  /** Further flags of the first members. */
+  readonly memberFlags?: readonly (readonly string[])[];
+  /** Of all members, or of each. */
+  readonly syncDelayMs?: number | readonly number[];
   /** One for each member; all on this machine as it is unless given. */
   readonly places?: readonly Place[];
   /** Of the first members; the others have temporary ones. */
@@ -43,6 +47,7 @@ export class LiveCluster {
   /** Starts that many members, of ours unless told, at once, and waits until all serve. */
   static async start(size: number, options: ClusterOptions = {}): Promise<LiveCluster> {
     const { kind = 'etcd-ts', flags = [], places = [], folders = [], servesTls = false } = options;
+    const { memberFlags = [], syncDelayMs } = options;
     const cluster = new LiveCluster();
     const ports: number[] = [];
     for (let at = 0; at < size; at++) ports.push(await freePort());
@@ -68,7 +73,8 @@ export class LiveCluster {
         peerPort,
         advertisedPeerPort: advertised[at] ?? peerPort,
         initialCluster,
-        flags,
+        flags: [...flags, ...(memberFlags[at] ?? [])],
+        syncDelayMs: typeof syncDelayMs === 'object' ? syncDelayMs[at] : syncDelayMs,
         servesTls,
         ...where,
       });

@@ -5,6 +5,7 @@ export type Prerequisite =
   | 'etcd'
   | 'etcdctl-v2'
   | 'root'
+  | 'loop'
   | 'systemd'
   | 'docker'
   | 'go'

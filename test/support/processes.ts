@@ -8,11 +8,14 @@ import { fileURLToPath } from 'node:url';
 import { untilDisconnected } from './client-channels.ts';
 import { freePort } from './free-port.ts';
 import { skipWithout } from './prerequisites.ts';
+import { syncDelayPrefix } from './sync-delay.ts';
 
 export { freePort };
 
 /** Of every member that a test starts, since members inherit the environment; 0 if unset. */
 export const CONNECTION_THREADS = Number(process.env['ETCD_CONNECTION_THREADS'] ?? 0);
+
+const SYNC_DELAY_MS = Number(process.env['LIVE_SYNC_DELAY_MS'] ?? 0);
 
 const DIST = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 /** Of the checkout. */
@@ -124,6 +127,8 @@ export interface MemberOptions {
   /** The cluster it starts with; itself alone unless given. */
   readonly initialCluster?: string;
   readonly flags?: readonly string[];
+  /** Added to each of its syncs; `LIVE_SYNC_DELAY_MS` unless given. */
+  readonly syncDelayMs?: number | undefined;
 }
 
 function serverCommand(kind: MemberOptions['kind']): string[] {
@@ -188,7 +193,12 @@ export class MemberProcess {
       `--initial-cluster=${options.initialCluster ?? `${name}=${peer}`}`,
       ...(options.flags ?? []),
     ];
-    const line = [...(options.place?.command ?? []), ...serverCommand(options.kind), ...flags];
+    const line = [
+      ...(options.place?.command ?? []),
+      ...syncDelayPrefix(options.syncDelayMs ?? SYNC_DELAY_MS),
+      ...serverCommand(options.kind),
+      ...flags,
+    ];
     const member = new MemberProcess(line, folder, { client, secure: secure[0], peer });
     member.spawn();
     return member;
