@@ -53,7 +53,12 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
   return (await firstFailure(PROJECT_FOLDER, seeds)) === undefined;
 }
 
-function seedsOf({ isAboutAuth, needsOperator }: Mutant, first: number, end: number): Seeds {
+function seedsOf(
+  { isAboutAuth, isAboutLiveness, needsOperator }: Mutant,
+  first: number,
+  end: number,
+): Seeds {
+  if (isAboutLiveness === true) return { from: first, to: end, kind: 'liveness' };
   const kind = isAboutAuth === true ? 'auth' : 'plain';
   return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };
 }

@@ -19,6 +19,8 @@ export interface Mutant extends Edit {
   readonly isAboutAuth?: boolean;
   /** It shows in runs with an operator. */
   readonly needsOperator?: boolean;
+  /** It shows in runs that check liveness during a fault. */
+  readonly isAboutLiveness?: boolean;
 }
 
 /** Thrown when the source has changed, so that a mutant does not fit any more. */

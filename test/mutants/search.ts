@@ -15,7 +15,7 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  readonly kind: 'plain' | 'auth' | 'operator';
+  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness';
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */

@@ -5,6 +5,7 @@
 import { simulateAuth } from '../sim/cluster/auth-simulation.ts';
 import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
 import { simulate } from '../sim/cluster/simulation.ts';
+import { simulateLiveness } from '../sim/liveness/liveness-simulation.ts';
 
 /** What the parent is told. */
 export type SeekReport =
@@ -15,6 +16,7 @@ const [from = 1, to = 1] = process.argv.slice(2).map(Number);
 const RUNS = new Map([
   ['auth', simulateAuth],
   ['operator', simulateOperator],
+  ['liveness', simulateLiveness],
 ]);
 const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
 

@@ -20,6 +20,8 @@ export interface HeldCommitsPorts {
 export class HeldCommits {
   /** While true, no commit is scheduled. To resume, reset it and call `plan`. */
   isPaused = false;
+  /** If set, it replaces the random delays: a commit takes one sync of this duration. */
+  drawSyncMs: (() => number) | undefined;
   readonly backend: MemoryBackend;
   readonly #ports: HeldCommitsPorts;
   #isPlanned = false;
@@ -41,6 +43,13 @@ export class HeldCommits {
       this.#isPlanned = false;
       this.plan();
     };
+    if (this.drawSyncMs !== undefined) {
+      scheduler.after(this.drawSyncMs(), () => {
+        if (this.#step('commit')) this.#step('answer commit');
+        done();
+      });
+      return;
+    }
     scheduler.after(random.below(COMMIT_DELAY_MS), () => {
       if (!this.#step('commit')) return done();
       scheduler.after(random.below(COMMIT_DELAY_MS), () => {

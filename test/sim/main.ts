@@ -6,6 +6,7 @@ import { Figures } from './cluster/figures.ts';
 import { simulateOperator } from './cluster/operator-simulation.ts';
 import { simulateSelfHealing } from './cluster/self-healing-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
+import { simulateLiveness } from './liveness/liveness-simulation.ts';
 
 const { values } = parseArgs({
   options: {
@@ -18,6 +19,7 @@ const { values } = parseArgs({
     auth: { type: 'boolean', default: false },
     'self-healing': { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
+    liveness: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -33,6 +35,7 @@ let run = simulate;
 if (values.auth) run = simulateAuth;
 if (values['self-healing']) run = simulateSelfHealing;
 if (values.operator) run = simulateOperator;
+if (values.liveness) run = simulateLiveness;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -52,7 +55,7 @@ for (let seed = first; seed < first + count; seed++) {
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = (['compare', 'auth', 'self-healing', 'operator'] as const)
+    const kind = (['compare', 'auth', 'self-healing', 'operator', 'liveness'] as const)
       .map((name) => (values[name] ? ` --${name}` : ''))
       .join('');
     console.error(

@@ -77,6 +77,7 @@ export class MemberProcess {
   /** Of each backend that there has been, the member's last: a replaced one still has to end. */
   readonly #commits: HeldCommits[] = [];
   #holdsCommits = false;
+  #drawSyncMs: (() => number) | undefined;
   #log: SimLogWriter | undefined;
   #member: Member | undefined;
   #table: ServiceTable | undefined;
@@ -110,6 +111,12 @@ export class MemberProcess {
       commits.isPaused = holds;
       commits.plan();
     }
+  }
+
+  /** From now on, each sync of the WAL and of the backend takes a time within these bounds. */
+  setSyncLatency(msMin: number, msMax: number): void {
+    this.#drawSyncMs = () => msMin + ((msMax - msMin) * this.#ports.random.below(1000)) / 1000;
+    for (const disk of [this.log, ...this.#commits]) disk.drawSyncMs = this.#drawSyncMs;
   }
 
   get log(): SimLogWriter {
@@ -196,6 +203,7 @@ export class MemberProcess {
     const ports = { files, folder: BACKEND_DIR, scheduler, random, onPowerLoss };
     const commits = new HeldCommits(backend, ports);
     commits.isPaused = this.#holdsCommits;
+    commits.drawSyncMs = this.#drawSyncMs;
     this.#commits.push(commits);
     return backend;
   }

@@ -2,7 +2,8 @@
 import { assert } from '../../src/base/assert.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { Scheduler } from '../../src/base/ports/scheduler.ts';
-import { Snapshot } from '../../src/pb/index.ts';
+import { HardState, Snapshot } from '../../src/pb/index.ts';
+import { visitBatch } from '../../src/wal/batch.ts';
 import {
   LOG_COMMANDS_MAX,
   type LogCommand,
@@ -13,6 +14,7 @@ import {
   type WalBatch,
   WalError,
 } from '../../src/wal/index.ts';
+import { RecordType } from '../../src/wal/record.ts';
 import { PowerLossError } from './memory-file-system.ts';
 
 export interface SimLogWriterPorts {
@@ -43,9 +45,12 @@ export class SimLogWriter implements LogWriter {
   isStalled = false;
   /** So much longer each half takes, up to the sync and from there: a slow disk. */
   slownessMs = 0;
+  /** If set, it replaces the random delays: all waiting commands share one sync of this duration. */
+  drawSyncMs: (() => number) | undefined;
   /** Deliveries that have ended, and the seconds that they took. */
   readonly syncs = { count: 0, sum: 0 };
   #spentMs = 0;
+  #hardState = HardState.create();
   readonly #ports: SimLogWriterPorts;
   readonly #pending: Pending[] = [];
   #isWorking = false;
@@ -94,19 +99,38 @@ export class SimLogWriter implements LogWriter {
     if (this.#isWorking) return;
     this.#isWorking = true;
     const { scheduler, random } = this.#ports;
+    if (this.drawSyncMs !== undefined) {
+      const { length } = this.#pending;
+      const syncs = this.#pending.filter(({ command }) => this.#needsSync(command));
+      this.#spentMs = syncs.length > 0 ? this.drawSyncMs() : 0;
+      scheduler.after(this.#spentMs, () => this.#work(length));
+      return;
+    }
     const delayMs = random.below(WORK_DELAY_MS + this.slownessMs);
     this.#spentMs = delayMs;
     scheduler.after(delayMs, () => this.#work());
   }
 
-  /** Carries out the first few commands as one delivery to the session. */
-  #work(): void {
+  /** The WAL does not sync for a new commit index alone. To be called once for each command. */
+  #needsSync(command: LogCommand): boolean {
+    if (command.kind !== 'append') return true;
+    const { batch } = command;
+    const { term, vote } = this.#hardState;
+    visitBatch(batch, (type, data) => {
+      if (type === RecordType.state) this.#hardState = HardState.decode(data);
+    });
+    const hasVoted = this.#hardState.term !== term || this.#hardState.vote !== vote;
+    return hasVoted || batch.lastIndex > 0 || batch.mustSync === true;
+  }
+
+  /** Carries out the `synced` first commands, or else a few, as one delivery to the session. */
+  #work(synced?: number): void {
     const { scheduler, session, random } = this.#ports;
     if (this.isStalled) {
-      scheduler.after(STALL_MS, () => this.#work());
+      scheduler.after(STALL_MS, () => this.#work(synced));
       return;
     }
-    const count = Math.min(this.#pending.length, 1 + random.below(this.#pending.length));
+    const count = synced ?? Math.min(this.#pending.length, 1 + random.below(this.#pending.length));
     const commands = this.#pending.slice(0, count).map(({ command }) => command);
     let completed = 0;
     const failure = this.#guarded(() => {
@@ -116,6 +140,7 @@ export class SimLogWriter implements LogWriter {
       if (!this.#isClosing && random.below(4) === 0) session.idle();
     });
     if (failure === 'power-loss') return;
+    if (synced !== undefined) return this.#answer(completed, failure);
     const delayMs = random.below(ANSWER_DELAY_MS + this.slownessMs);
     this.#spentMs += delayMs;
     scheduler.after(delayMs, () => this.#answer(completed, failure));

@@ -20,6 +20,10 @@ export type LeaseFact = { readonly lease: bigint } & (
     }
   /** Somebody asks for its end, whatever comes of it. */
   | { readonly kind: 'revoking'; readonly sentMs: number }
+  /** Its revocation was acknowledged then. */
+  | { readonly kind: 'revoked'; readonly atMs: number }
+  /** Its holder renews it in time, from then until the run ends. */
+  | { readonly kind: 'held'; readonly atMs: number }
   /** It ended then: its keys went. */
   | { readonly kind: 'gone'; readonly atMs: number }
   /** Somebody was told then that there is no such lease. */
@@ -48,7 +52,29 @@ export function checkLeases(facts: readonly LeaseFact[], bounds: LeaseBounds): V
   return [...byLease.values()].flatMap((list) => [
     ...checkEarly(list, bounds),
     ...checkLate(list, bounds),
+    ...checkRevoked(list),
+    ...checkHeld(list),
   ]);
+}
+
+/** A renewal that starts after an acknowledged revocation must fail. */
+function checkRevoked(facts: readonly LeaseFact[]): Violation[] {
+  const revoked = facts.find((fact) => fact.kind === 'revoked');
+  if (revoked === undefined) return [];
+  return facts.flatMap((fact) => {
+    if (fact.kind !== 'renewed' || fact.sentMs < revoked.atMs) return [];
+    const text = `lease ${fact.lease} was revoked by ${revoked.atMs}, but renewed at ${fact.sentMs}`;
+    return [{ rule: 'lease-revoked', text }];
+  });
+}
+
+/** A lease whose renewals are sent in time must survive, even if they get no response. */
+function checkHeld(facts: readonly LeaseFact[]): Violation[] {
+  const held = facts.find((fact) => fact.kind === 'held');
+  const lost = facts.find((fact) => fact.kind === 'gone' || fact.kind === 'missing');
+  if (held === undefined || lost === undefined) return [];
+  const text = `lease ${held.lease} was renewed in time since ${held.atMs}, but was ${lost.kind} at ${lost.atMs}`;
+  return [{ rule: 'lease-lost', text }];
 }
 
 /** Unless revoked, a lease must live for the returned TTL, counted from the client's request. */

@@ -5,6 +5,7 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../../src/pb/index.ts';
 import type { LeaseFact } from '../check/leases.ts';
 import type { ClientStream } from '../network/client-connection.ts';
+import { probeRevoked } from './revocation-probe.ts';
 import { SimClient } from './sim-client.ts';
 
 const TTL_S_MIN = 2;
@@ -93,6 +94,9 @@ export class LeaseClient extends SimClient {
     if (at >= 0) state.leases.splice(at, 1);
     if (random.below(3) > 0) return this.next();
     this.facts.push({ lease, kind: 'revoking', sentMs: this.#nowMs });
-    this.perform({ kind: 'revoke', lease }, () => this.next());
+    this.perform({ kind: 'revoke', lease }, (answer) => {
+      if (answer !== undefined) probeRevoked(lease, this.ports, (fact) => this.facts.push(fact));
+      this.next();
+    });
   }
 }

@@ -16,6 +16,8 @@ export interface Run {
   readonly revisions: readonly Revision[];
   readonly watchers: readonly WatchClient[];
   readonly leases: LeaseRecord;
+  /** Found by the caller's own checks, and reported with the others. */
+  readonly found?: readonly Violation[];
 }
 
 export interface LeaseRecord {
@@ -30,12 +32,12 @@ export interface RunChecks {
   readonly undecided: number;
 }
 
-/** So many violations are shown: the first ones say most. */
-const SHOWN_MAX = 10;
+/** So many violations of each rule are shown: the first ones say most. */
+const SHOWN_MAX = 3;
 /** Steps of a search before it is given up, for each key and for the whole store. */
 const SEARCH_STEPS_MAX = 200_000;
 
-export function checkRun({ recorder, revisions, watchers, leases }: Run): RunChecks {
+export function checkRun({ recorder, revisions, watchers, leases, found = [] }: Run): RunChecks {
   const operations = recorder.history();
   const timeline = new Timeline(revisions);
   const compactions = new Compactions(operations);
@@ -43,6 +45,7 @@ export function checkRun({ recorder, revisions, watchers, leases }: Run): RunChe
   const { violations, causes } = checkByRevision(operations, timeline, sightings);
   const searched = checkBySearch(operations, { stepsMax: SEARCH_STEPS_MAX, causes });
   const all = [
+    ...found,
     ...violations,
     ...checkCompactions(operations, sightings),
     ...watchers.flatMap(({ sessions }) =>
@@ -57,7 +60,9 @@ export function checkRun({ recorder, revisions, watchers, leases }: Run): RunChe
 }
 
 function textOf(violations: readonly Violation[]): string {
-  const shown = violations.slice(0, SHOWN_MAX).map(({ rule, text }) => `${rule}: ${text}`);
+  const shown = [...new Set(violations.map(({ rule }) => rule))]
+    .flatMap((name) => violations.filter(({ rule }) => rule === name).slice(0, SHOWN_MAX))
+    .map(({ rule, text }) => `${rule}: ${text}`);
   const more = violations.length - shown.length;
   return [...shown, ...(more > 0 ? [`and ${more} more`] : [])].join('\n');
 }

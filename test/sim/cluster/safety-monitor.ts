@@ -49,6 +49,8 @@ interface Watched {
 
 export interface SafetyEvents {
   failed(text: string): void;
+  /** A member has become the leader of a new term. */
+  elected(machine: SimMachine): void;
   /** An entry with a request was applied for the first time. */
   applied(index: LogIndex, logged: LoggedRequest): void;
   /** A write has changed keys, and is about to yield its turn. */
@@ -177,6 +179,7 @@ export class SafetyMonitor {
     const { machine, log, firstIndex } = watched;
     watched.led = term;
     this.elections++;
+    this.#events.elected(machine);
     this.#facts.led(machine.name, term, { firstIndex, termOf: (index) => log.get(index)?.term });
   }
 

@@ -37,6 +37,8 @@ export interface SimClusterOptions {
   readonly threads?: number | undefined;
   readonly members: DrawnOptions;
   readonly selfHealing?: SimSelfHealing;
+  /** Interval between the members' checks of their invariants. */
+  readonly invariantsMs?: number;
 }
 
 export interface SimClusterEvents {
@@ -46,6 +48,8 @@ export interface SimClusterEvents {
   snapshotSaved(machine: SimMachine, index: LogIndex): void;
   /** A write has changed keys, and is about to yield its turn. */
   writeSuspended?(machine: SimMachine): void;
+  /** A member has become the leader of a new term. */
+  elected?(machine: SimMachine): void;
   /** A life has ended by itself. */
   ended(machine: SimMachine): void;
 }
@@ -90,6 +94,7 @@ export class SimCluster {
     this.monitor = new SafetyMonitor({
       failed: (text) => this.fail(text),
       applied: (index, logged) => ports.events.applied(index, logged),
+      elected: (machine) => ports.events.elected?.(machine),
       suspended: (machine) => ports.events.writeSuspended?.(machine),
     });
   }
@@ -115,7 +120,7 @@ export class SimCluster {
 
   /** Puts the founders there, and starts them. */
   found(skewOf: () => ClockSkew): void {
-    const { founders } = this.#options;
+    const { founders, invariantsMs = INVARIANTS_MS } = this.#options;
     const urls = Array.from({ length: founders }, (_, at) => peerUrl(at + 1));
     const initial = urls.map((url, at) => `m${at + 1}=${url}`).join(',');
     for (let at = 0; at < founders; at++) {
@@ -123,7 +128,7 @@ export class SimCluster {
       machine.hasJoined = true;
       machine.boot();
     }
-    this.control.every(INVARIANTS_MS, () => {
+    this.control.every(invariantsMs, () => {
       for (const machine of this.machines) {
         if (machine.member !== undefined) machine.process.checkInvariants();
       }
@@ -145,13 +150,18 @@ export class SimCluster {
   }
 
   /** Runs until `isOver` holds; throws SimulationError when something is wrong, or `maxMs` passed. */
-  async run(isOver: () => boolean, maxMs: number, what: string): Promise<void> {
+  async run(
+    isOver: () => boolean,
+    maxMs: number,
+    what: string,
+    everyMs: number = LOOK_MS,
+  ): Promise<void> {
     const endMs = this.time.nowMs + maxMs;
     let lookMs = 0;
     for (;;) {
       if (this.time.nowMs >= lookMs) {
         if (isOver()) return;
-        lookMs = this.time.nowMs + LOOK_MS;
+        lookMs = this.time.nowMs + everyMs;
       }
       if (this.time.nowMs >= endMs)
         throw new SimulationError(`within ${maxMs} ms never came: ${what}`);
@@ -163,6 +173,12 @@ export class SimCluster {
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }
+  }
+
+  /** Runs until the very step after which `isOver` holds, or until `maxMs` have passed. */
+  async stepUntil(isOver: () => boolean, maxMs: number): Promise<void> {
+    const endMs = this.time.nowMs + maxMs;
+    await this.run(() => this.time.nowMs >= endMs || isOver(), Infinity, 'the end', 0);
   }
 
   /** Runs until `promise` has settled, and gives its result. */

@@ -43,7 +43,7 @@ export interface SimulationReport {
 }
 
 /** So much faster or slower a clock may run. */
-const CLOCK_RATE_MAX = 1.02;
+export const CLOCK_RATE_MAX = 1.02;
 /** How long things go wrong, at least and at most. */
 const TROUBLE_MS_MIN = 5000;
 const TROUBLE_MS_MAX = 13_000;
@@ -280,7 +280,7 @@ class Simulation {
 }
 
 /** Clocks that run a little fast or slow, and wall times that are minutes apart. */
-function skewOf(random: SeededRandom): ClockSkew {
+export function skewOf(random: SeededRandom): ClockSkew {
   const rate = 1 / CLOCK_RATE_MAX + random.upTo(CLOCK_RATE_MAX - 1 / CLOCK_RATE_MAX);
   return { rate, wallOffsetMs: random.below(600_000) - 300_000 };
 }

@@ -14,7 +14,7 @@ const granted: LeaseFact = {
 };
 const kept: LeaseFact = { ...granted, sentMs: 3000, answeredMs: 3500 };
 
-function fact(kind: 'gone' | 'missing' | 'alive', atMs: number): LeaseFact {
+function fact(kind: 'gone' | 'missing' | 'alive' | 'revoked' | 'held', atMs: number): LeaseFact {
   return { lease: 1n, kind, atMs };
 }
 
@@ -63,6 +63,18 @@ describe('lease check', () => {
     assert.deepEqual(rules([granted, fact('gone', 17_001)], elected), ['lease-late']);
     // An election when it should have been gone for long excuses nothing.
     assert.deepEqual(rules([granted, fact('gone', 9000)], { renewalsMs: [8000] }), ['lease-late']);
+  });
+
+  it('a renewal that starts after an acknowledged revocation -> a violation; a concurrent one -> accepted', () => {
+    assert.deepEqual(rules([granted, fact('revoked', 3000), kept]), ['lease-revoked']);
+    assert.deepEqual(rules([granted, fact('revoked', 3001), kept]), []);
+  });
+
+  it('expired, although its holder sends renewals in time -> lost', () => {
+    const held = [granted, fact('held', 200)];
+    assert.deepEqual(rules(held), []);
+    assert.deepEqual(rules([...held, fact('gone', 5100)]), ['lease-lost']);
+    assert.deepEqual(rules([...held, fact('missing', 5100)]), ['lease-lost']);
   });
 
   it('leases are apart', () => {

@@ -1,0 +1,58 @@
+/** How long the clients of healthy members may have to wait. */
+import { electionTimeoutMs, requestTimeoutMs } from '../../../src/server/config/config.ts';
+import { leaseTtlSMin, type MemberOptions } from '../../../src/server/member/member-options.ts';
+import { EXPIRY_LOOP_MS } from '../../../src/server/member/tasks/lease-expiry.ts';
+
+/**
+ * Election timeouts until a failed leader is replaced: two until CheckQuorum fires or a stalled
+ * leader's transfer has failed, and two for each of three elections, since votes can split.
+ */
+const FAILOVER_TIMEOUTS = 2 + 3 * 2;
+
+/**
+ * A read or write may fail if a leader is elected within this many election timeouts of its start.
+ * As in etcd, a proposal that was forwarded to a failing leader times out, and a pending read gets
+ * "leader changed". With 0, every request has to succeed.
+ */
+const LEADER_CHANGE_GRACE_TIMEOUTS = FAILOVER_TIMEOUTS;
+
+/** A write waits for the sync in progress and for its own, in the WAL and in a full backend. */
+const SYNCS_PER_WRITE = 4;
+
+export interface Bounds {
+  readonly electionMs: number;
+  /** From an election until every follower knows the leader: one heartbeat. */
+  readonly announceMs: number;
+  /** For a read or write under a stable leader, which has no timeout to wait for. */
+  readonly steadyMs: number;
+  /** For a request during a failover, and for a renewal, which may wait for a sick leader's disk. */
+  readonly failoverMs: number;
+  readonly graceMs: number;
+  /** From the end of a lease's TTL to its revocation, or to an election that restarts the TTL. */
+  readonly expiryMs: number;
+  /** The TTLs that clients choose from; often the shortest that members grant. */
+  readonly ttlsS: readonly number[];
+  readonly ttlMsMax: number;
+  /** Clients wait for longer than members do, so that each failure is a member's. */
+  readonly clientTimeoutMs: number;
+}
+
+/** `syncMs`: the longest sync of the members whose clients are checked. */
+export function boundsOf(options: MemberOptions, syncMs: number): Bounds {
+  const electionMs = electionTimeoutMs(options);
+  const diskMs = SYNCS_PER_WRITE * syncMs;
+  const failoverMs = FAILOVER_TIMEOUTS * electionMs + diskMs;
+  const ttlsS = [0, 0, 1, 2].map((moreS) => leaseTtlSMin(options) + moreS);
+  return {
+    ttlsS,
+    ttlMsMax: 1000 * Math.max(...ttlsS),
+    electionMs,
+    announceMs: options.heartbeatIntervalMs,
+    steadyMs: electionMs + diskMs,
+    failoverMs,
+    graceMs: LEADER_CHANGE_GRACE_TIMEOUTS * electionMs,
+    // A new leader adds an election timeout to each lease, and may fail just before its expiry.
+    expiryMs: electionMs + EXPIRY_LOOP_MS + failoverMs,
+    clientTimeoutMs: requestTimeoutMs(options) + electionMs,
+  };
+}

@@ -1,0 +1,42 @@
+/** Checks a liveness run at its end, for liveness and for safety. */
+import type { HistoryRecorder } from '../check/history-recorder.ts';
+import type { LeaseFact } from '../check/leases.ts';
+import { checkRun, type LeaseRecord } from '../cluster/check-run.ts';
+import { CLOCK_RATE_MAX } from '../cluster/simulation.ts';
+import { SimulationError } from '../cluster/simulation-error.ts';
+import type { Bounds } from './bounds.ts';
+import { checkRequests } from './check-requests.ts';
+import type { Observations } from './observations.ts';
+import type { Scenario, ScenarioContext } from './scenarios.ts';
+
+/** Throws SimulationError with the violations. */
+export function checkLiveness(
+  { cluster, seen }: ScenarioContext,
+  { electionsMax }: Scenario,
+  bounds: Bounds,
+  recorder: HistoryRecorder,
+): void {
+  const { nowMs } = cluster.time;
+  const found = checkRequests(seen, bounds, nowMs);
+  if (seen.electionsMs.length > electionsMax) {
+    const text = `elections at ${seen.electionsMs.map(Math.round).join(', ')}; ${electionsMax} allowed`;
+    found.unshift({ rule: 'leadership-circles', text });
+  }
+  const leases = leaseRecordOf(seen, bounds, nowMs);
+  const { revisions } = cluster.monitor;
+  const { violation } = checkRun({ recorder, revisions, watchers: [], leases, found });
+  if (violation !== undefined) throw new SimulationError(violation);
+}
+
+function leaseRecordOf(seen: Observations, bounds: Bounds, atMs: number): LeaseRecord {
+  const alive = [...seen.abandoned].map((lease): LeaseFact => ({ lease, kind: 'alive', atMs }));
+  const renewalsMs = [...seen.electionsMs];
+  // No lease has to expire during an outage, as if it were renewed throughout.
+  const { fromMs = 0, untilMs = 0 } = seen.outage ?? {};
+  for (let ms = untilMs; ms > fromMs; ms -= bounds.electionMs) renewalsMs.push(ms);
+  const earlyMs = bounds.ttlMsMax * (CLOCK_RATE_MAX - 1);
+  return {
+    facts: [...seen.leases, ...alive],
+    bounds: { earlyMs, lateMs: bounds.expiryMs, renewalsMs },
+  };
+}

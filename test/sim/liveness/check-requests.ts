@@ -1,0 +1,49 @@
+/** Checks that the requests to healthy members succeed, and in time. */
+import type { Violation } from '../check/history.ts';
+import type { Bounds } from './bounds.ts';
+import type { Observations, TimedRequest } from './observations.ts';
+
+export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number): Violation[] {
+  return seen.requests.flatMap((request) => {
+    if (mayFail(request, seen, bounds)) return [];
+    const { kind, member, sentMs, outcome } = request;
+    const tookMs = Math.round((outcome?.atMs ?? nowMs) - sentMs);
+    const limitMs = Math.round(limitMsOf(request, seen, bounds));
+    const subject = `sent to ${member} at ${sentMs.toFixed(3)}`;
+    if (outcome?.isSuccess === false) {
+      return [{ rule: `${kind}-failed`, text: `${subject}, failed after ${tookMs} ms` }];
+    }
+    if (tookMs <= limitMs) return [];
+    return [{ rule: `${kind}-slow`, text: `${subject}, took ${tookMs} ms of ${limitMs} allowed` }];
+  });
+}
+
+/** Whether the request met an outage or, unless members retry it themselves, a leader change. */
+export function mayFail(
+  { kind, sentMs, outcome }: TimedRequest,
+  { outage, electionsMs }: Observations,
+  { announceMs, steadyMs, graceMs }: Bounds,
+): boolean {
+  const endMs = outcome?.atMs ?? Infinity;
+  if (outage !== undefined && sentMs < outage.untilMs && sentMs + steadyMs > outage.fromMs) {
+    return endMs >= outage.fromMs;
+  }
+  if (kind === 'renewal') return false;
+  return electionsMs.some((electedMs) => {
+    const aheadMs = electedMs + announceMs - sentMs;
+    return aheadMs >= 0 && aheadMs < graceMs;
+  });
+}
+
+function limitMsOf(
+  { kind, sentMs }: TimedRequest,
+  { disruptionsMs, electionsMs }: Observations,
+  { steadyMs, failoverMs }: Bounds,
+): number {
+  // A transfer that fails blocks proposals, although no election follows.
+  const isDisrupted = disruptionsMs.some(
+    (ms) => ms - steadyMs < sentMs && sentMs < ms + failoverMs,
+  );
+  const meetsElection = electionsMs.some((ms) => sentMs < ms && ms < sentMs + failoverMs);
+  return kind === 'renewal' || isDisrupted || meetsElection ? failoverMs : steadyMs;
+}

@@ -1,0 +1,171 @@
+/** One run that checks liveness while a fault lasts: the clients of healthy members are served. */
+import { electionTimeoutMs } from '../../../src/server/config/config.ts';
+import type { MemberOptions } from '../../../src/server/member/member-options.ts';
+import { recovered } from '../cluster/convergence.ts';
+import { Figures } from '../cluster/figures.ts';
+import { SimCluster, type SimClusterEvents } from '../cluster/sim-cluster.ts';
+import { type SimulationOptions, type SimulationReport, skewOf } from '../cluster/simulation.ts';
+import { SeededRandom } from '../seeded-random.ts';
+import { OPTIONS_DEFAULT } from '../sim-member.ts';
+import { type Bounds, boundsOf } from './bounds.ts';
+import { checkLiveness } from './check-liveness.ts';
+import { mayFail } from './check-requests.ts';
+import { Observations } from './observations.ts';
+import {
+  HEALTHY_SYNC_MS_MAX,
+  HEALTHY_SYNC_MS_MIN,
+  SCENARIOS,
+  type ScenarioContext,
+  type ScenarioName,
+} from './scenarios.ts';
+import { UNAPPLIED_BYTES, UNAPPLIED_PUTS, Workload } from './workload.ts';
+
+/** At the default interval, these checks would take a fifth of a run's CPU time. */
+const INVARIANTS_MS = 1000;
+
+/** Runs the liveness simulation of a seed. Rejects with SimulationError on a violation. */
+export async function simulateLiveness(given: SimulationOptions): Promise<SimulationReport> {
+  const random = new SeededRandom(given.seed);
+  const name = scenarioOf(given);
+  const options = drawOptions(random, name);
+  const drawn = random.pick(name === 'stalled majority' ? [1, 3, 3, 5] : [3, 3, 5]);
+  const context = await startCluster(
+    { ...given, members: given.members ?? drawn },
+    options,
+    random,
+  );
+  const { cluster, figures, electionMs } = context;
+  const scenario = SCENARIOS[name](context);
+  const bounds = boundsOf(options, scenario.syncMs);
+  const workload = new Workload({ served: scenario.served, bounds }, context);
+  const isIdle = random.chance(250);
+  const title = `scenario ${name}${isIdle ? ', nearly idle' : ''}`;
+  cluster.trace.note(
+    `${title}; ${cluster.machines.length} members, election timeout ${electionMs} ms`,
+  );
+
+  workload.prepare();
+  await cluster.pass(electionMs / 4);
+  if (!isIdle) workload.start();
+  await cluster.pass(random.upTo(electionMs));
+  await scenario.inject();
+  await observe(context, workload, bounds, isIdle);
+  workload.stop();
+  await drain(context, bounds);
+  checkLiveness(context, scenario, bounds, workload.recorder);
+
+  figures.add(title, 1);
+  addFigures(context, bounds);
+  return { digest: cluster.trace.digest, figures };
+}
+
+function scenarioOf({ seed, members }: SimulationOptions): ScenarioName {
+  if (seed % 10 === 0 || members === 1) return 'stalled majority';
+  return seed % 10 === 5 ? 'all disks slow' : 'sick minority';
+}
+
+/** PreVote stays on: without it, a member that cannot receive disrupts every leader, as in etcd. */
+function drawOptions(random: SeededRandom, name: ScenarioName): MemberOptions {
+  const options = { ...OPTIONS_DEFAULT, electionTicks: random.pick([5, 5, 10]) };
+  if (name !== 'sick minority') return options;
+  const { memory } = options;
+  return {
+    ...options,
+    // A hung backend blocks the apply loop only once the next batch is full.
+    backendBatchLimit: random.pick([4, 16, 10_000]),
+    memory: { ...memory, shares: { ...memory.shares, requestQueue: UNAPPLIED_BYTES } },
+  };
+}
+
+/** Resolves when all members serve, on healthy disks. */
+async function startCluster(
+  { members, threads, print }: SimulationOptions & { readonly members: number },
+  options: MemberOptions,
+  random: SeededRandom,
+): Promise<ScenarioContext> {
+  const seen = new Observations();
+  const events = recordEvents(seen, () => cluster.time.nowMs);
+  const clusterOptions = {
+    founders: members,
+    threads,
+    members: options,
+    invariantsMs: INVARIANTS_MS,
+  };
+  const cluster: SimCluster = new SimCluster(random.fork(), clusterOptions, { print, events });
+  cluster.found(() => skewOf(random));
+  await recovered(cluster);
+  seen.electionsMs.length = 0;
+  for (const { process } of cluster.machines) {
+    process.setSyncLatency(HEALTHY_SYNC_MS_MIN, random.pick([1, 4, HEALTHY_SYNC_MS_MAX]));
+  }
+  return { cluster, random, seen, figures: new Figures(), electionMs: electionTimeoutMs(options) };
+}
+
+function recordEvents(seen: Observations, nowMs: () => number): SimClusterEvents {
+  return {
+    applied: (_, { kind, request }) => {
+      if (kind === 'leaseGrant') {
+        // A grant can take effect although its client gets an error.
+        const ttlMs = 1000 * request.TTL;
+        seen.leases.push({ lease: request.ID, kind: 'maybeRenewed', untilMs: nowMs(), ttlMs });
+      } else if (kind === 'leaseRevoke') {
+        seen.leases.push({ lease: request.ID, kind: 'gone', atMs: nowMs() });
+        seen.abandoned.delete(request.ID);
+      }
+    },
+    elected: () => seen.electionsMs.push(nowMs()),
+    snapshotSaved: () => undefined,
+    ended: () => undefined,
+  };
+}
+
+/** Runs beyond the longest failover and, under load, beyond the limit of unapplied bytes. */
+async function observe(
+  { cluster, random, seen, electionMs }: ScenarioContext,
+  workload: Workload,
+  { failoverMs }: Bounds,
+  isIdle: boolean,
+): Promise<void> {
+  const before = seen.requests.length;
+  const grantMs = random.upTo(failoverMs);
+  await cluster.pass(grantMs);
+  workload.grantLeases();
+  await cluster.pass(failoverMs - grantMs + electionMs);
+  // The first grants may have been lost with the leader, and an idle run sends no others.
+  if (isIdle) return workload.grantLeases();
+  const puts = (): number =>
+    seen.requests.slice(before).filter(({ kind }) => kind === 'put').length;
+  while (puts() < 1.5 * UNAPPLIED_PUTS) await cluster.pass(electionMs);
+}
+
+/** Runs until each request and abandoned lease has either completed or exceeded its bound. */
+async function drain(
+  { cluster, seen, electionMs }: ScenarioContext,
+  bounds: Bounds,
+): Promise<void> {
+  const { time } = cluster;
+  const requests = [...seen.requests];
+  const isPending = (): boolean =>
+    seen.abandoned.size > 0 ||
+    requests.some((request) => request.outcome === undefined && !mayFail(request, seen, bounds));
+  // Twice, since an election restarts every TTL.
+  const endMs = time.nowMs + 2 * (bounds.ttlMsMax + bounds.expiryMs);
+  while (isPending() && time.nowMs < endMs) await cluster.pass(electionMs / 4);
+}
+
+function addFigures({ cluster, seen, figures }: ScenarioContext, bounds: Bounds): void {
+  figures.add('seeds', 1);
+  figures.add('simulated ms', cluster.time.nowMs);
+  figures.add('steps', cluster.steps);
+  figures.add('leader changes', seen.electionsMs.length);
+  for (const request of seen.requests) {
+    figures.add(
+      `request ${request.kind} ${mayFail(request, seen, bounds) ? 'exempt' : 'checked'}`,
+      1,
+    );
+  }
+  for (const kind of ['held', 'revoked', 'gone']) {
+    const leases = seen.leases.filter((fact) => fact.kind === kind).map(({ lease }) => lease);
+    figures.add(`leases ${kind}`, new Set(leases).size);
+  }
+}

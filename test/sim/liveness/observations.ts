@@ -1,0 +1,24 @@
+/** What a liveness run records for its checks. Times are those of the simulation's own clock. */
+import type { Request } from '../check/history.ts';
+import type { LeaseFact } from '../check/leases.ts';
+
+/** A request to a healthy member. */
+export interface TimedRequest {
+  readonly kind: Request['kind'] | 'renewal';
+  readonly member: string;
+  readonly sentMs: number;
+  /** Undefined while it is in flight. */
+  outcome?: { readonly atMs: number; readonly isSuccess: boolean };
+}
+
+export class Observations {
+  readonly requests: TimedRequest[] = [];
+  readonly leases: LeaseFact[] = [];
+  /** Leases that nobody renews, and that have not expired yet. */
+  readonly abandoned = new Set<bigint>();
+  readonly electionsMs: number[] = [];
+  /** When a fault or a leadership transfer began. */
+  readonly disruptionsMs: number[] = [];
+  /** A period without a healthy majority. */
+  outage: { readonly fromMs: number; readonly untilMs: number } | undefined;
+}

@@ -1,0 +1,60 @@
+/** The ways in which one member becomes sick for good. Its clients can still reach its machine. */
+import type { SimCluster } from '../cluster/sim-cluster.ts';
+import type { SimMachine } from '../cluster/sim-machine.ts';
+import type { SeededRandom } from '../seeded-random.ts';
+
+const SLOW_SYNC_MS_MIN = 30;
+const SLOW_SYNC_MS_MAX = 5000;
+
+/** A slow disk is listed three times, since its effects differ with its latency. */
+export const SICKNESSES = [
+  'hung WAL',
+  'hung backend',
+  'hung disk',
+  'slow disk',
+  'slow disk',
+  'slow disk',
+  'pause',
+  'crash',
+  'cannot send',
+  'cannot receive',
+  'cut off',
+] as const;
+
+export type Sickness = (typeof SICKNESSES)[number];
+
+export function sicken(
+  machine: SimMachine,
+  sickness: Sickness,
+  { cluster, random }: { readonly cluster: SimCluster; readonly random: SeededRandom },
+): void {
+  const { host } = machine;
+  cluster.trace.note(`fault: ${machine.name}: ${sickness}`);
+  switch (sickness) {
+    case 'hung WAL':
+    case 'hung backend':
+    case 'hung disk':
+      machine.hangDisk(sickness !== 'hung backend');
+      return machine.hangBackend(sickness !== 'hung WAL');
+    case 'slow disk': {
+      // Log-uniform: each order of magnitude is equally likely.
+      const ms = SLOW_SYNC_MS_MIN * (SLOW_SYNC_MS_MAX / SLOW_SYNC_MS_MIN) ** random.upTo(1);
+      cluster.trace.note(`fault: syncs take at least ${Math.round(ms)} ms`);
+      return machine.process.setSyncLatency(ms, 1.3 * ms);
+    }
+    case 'pause':
+      return host.time.pause();
+    case 'crash':
+      cluster.monitor.ended(machine);
+      return machine.crash('power');
+    case 'cannot send':
+    case 'cannot receive':
+    case 'cut off': {
+      const kind = random.pick(['silent', 'refused'] as const);
+      for (const peer of cluster.hosts.filter((other) => other !== host)) {
+        if (sickness !== 'cannot receive') cluster.network.cut(host, peer, kind);
+        if (sickness !== 'cannot send') cluster.network.cut(peer, host, kind);
+      }
+    }
+  }
+}

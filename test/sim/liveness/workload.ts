@@ -1,0 +1,93 @@
+/** The clients of a liveness run. Their rates scale with the election timeout. */
+import { HistoryRecorder } from '../check/history-recorder.ts';
+import type { ClientOptions } from '../clients/sim-client.ts';
+import { WorkloadState } from '../clients/workload-state.ts';
+import type { SimMachine } from '../cluster/sim-machine.ts';
+import { ProcessTime } from '../process-time.ts';
+import type { Bounds } from './bounds.ts';
+import { KeyClient, PUT_PERMILLE } from './key-client.ts';
+import { LeaseHolder } from './lease-holder.ts';
+import { LeaseRevoker } from './lease-revoker.ts';
+import type { ScenarioContext } from './scenarios.ts';
+import type { TimedClient, TimedClientPorts } from './timed-client.ts';
+
+const KEYS = 12;
+const VALUE_BYTES = 400;
+/** Of all clients together, in an election timeout. */
+const PUTS_PER_TIMEOUT = 4;
+/** Six election timeouts of puts: a leader that lags by a few syncs stays below the limit. */
+export const UNAPPLIED_PUTS: number = 6 * PUTS_PER_TIMEOUT;
+export const UNAPPLIED_BYTES: number = UNAPPLIED_PUTS * VALUE_BYTES;
+
+export interface WorkloadOptions {
+  readonly served: readonly SimMachine[];
+  readonly bounds: Bounds;
+}
+
+type ClientClass<T> = new (number: number, options: ClientOptions, ports: TimedClientPorts) => T;
+
+export class Workload {
+  readonly recorder: HistoryRecorder = new HistoryRecorder();
+  readonly #context: ScenarioContext;
+  readonly #options: WorkloadOptions;
+  readonly #state = new WorkloadState(KEYS, VALUE_BYTES);
+  readonly #clients: TimedClient[] = [];
+  readonly #holders: readonly LeaseHolder[];
+  readonly #revoker: LeaseRevoker;
+
+  constructor(options: WorkloadOptions, context: ScenarioContext) {
+    this.#context = context;
+    this.#options = options;
+    const { served } = options;
+    const { electionMs, random } = context;
+    const roundMs = electionMs * served.length;
+    const keyThinkMs = (roundMs * PUT_PERMILLE) / 1000 / PUTS_PER_TIMEOUT;
+    for (const machine of served) this.#add(KeyClient, machine, keyThinkMs);
+    this.#holders = served.map((machine) => this.#add(LeaseHolder, machine, 3 * roundMs));
+    this.#revoker = this.#add(LeaseRevoker, random.pick(served), electionMs / 3);
+  }
+
+  /** Grants the leases that exist before the fault. */
+  prepare(): void {
+    for (const holder of this.#holders) holder.hold();
+    if (this.#context.random.chance(600)) this.#holders[0]?.abandon();
+    this.#revoker.prepare();
+  }
+
+  /** Grants one lease to hold, and one to abandon. */
+  grantLeases(): void {
+    const { random } = this.#context;
+    random.pick(this.#holders).hold();
+    random.pick(this.#holders).abandon();
+  }
+
+  /** Starts the continuous load. Without it, only renewals are sent. */
+  start(): void {
+    for (const client of this.#clients) client.start();
+  }
+
+  stop(): void {
+    for (const client of this.#clients) client.stop();
+  }
+
+  #add<T extends TimedClient>(Client: ClientClass<T>, machine: SimMachine, thinkMs: number): T {
+    const { cluster, random, seen } = this.#context;
+    const { clientTimeoutMs: timeoutMs, ttlsS } = this.#options.bounds;
+    const { network, time } = cluster;
+    const number = this.#clients.length + 1;
+    const ports = {
+      network,
+      host: network.join(`c${number}`, new ProcessTime(time)),
+      random: random.fork(),
+      recorder: this.recorder,
+      state: this.#state,
+      endpoints: () => cluster.hosts,
+      member: machine.host,
+      seen,
+      ttlsS,
+    };
+    const client = new Client(number, { thinkMs, timeoutMs }, ports);
+    this.#clients.push(client);
+    return client;
+  }
+}
