@@ -21,14 +21,13 @@ export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number)
 /** Whether the request met an outage or, unless members retry it themselves, a leader change. */
 export function mayFail(
   { kind, sentMs, outcome }: TimedRequest,
-  { outage, electionsMs }: Observations,
-  { announceMs, steadyMs, graceMs }: Bounds,
+  { outage, electionsMs, disruptionsMs }: Observations,
+  { announceMs, graceMs }: Bounds,
 ): boolean {
   const endMs = outcome?.atMs ?? Infinity;
-  if (outage !== undefined && sentMs < outage.untilMs && sentMs + steadyMs > outage.fromMs) {
-    return endMs >= outage.fromMs;
-  }
-  if (kind === 'renewal') return false;
+  if (outage !== undefined && sentMs < outage.untilMs && endMs >= outage.fromMs) return true;
+  // A request that ended before the first fault has no excuse.
+  if (kind === 'renewal' || disruptionsMs.every((ms) => endMs < ms)) return false;
   return electionsMs.some((electedMs) => {
     const aheadMs = electedMs + announceMs - sentMs;
     return aheadMs >= 0 && aheadMs < graceMs;

@@ -1,0 +1,28 @@
+/** Clusters whose healthy members must serve while a fault lasts. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Figures } from '../cluster/figures.ts';
+import { simulateLiveness } from '../liveness/liveness-simulation.ts';
+
+describe('simulated clusters during a fault (npm run sim -- --liveness)', () => {
+  it('a sick minority, slow or stalled disks -> requests complete, held leases survive, others expire', async () => {
+    const figures = new Figures();
+    for (let seed = 1; seed <= 60; seed++) {
+      const report = await simulateLiveness({ seed }).catch((cause: unknown) => {
+        throw new TypeError(`npm run sim -- --liveness --seed ${seed} --trace`, { cause });
+      });
+      figures.addAll(report.figures);
+    }
+    for (const kind of ['put', 'range', 'grant', 'revoke', 'renewal']) {
+      assert.ok(figures.of(`request ${kind} checked`) > figures.of(`request ${kind} exempt`), kind);
+    }
+    for (const name of ['leader changes', 'leases held', 'leases revoked']) {
+      assert.ok(figures.of(name) > 20, name);
+    }
+  });
+
+  it('a seed gives one trace', async () => {
+    const run = async () => (await simulateLiveness({ seed: 1 })).digest;
+    assert.equal(await run(), await run());
+  });
+});
