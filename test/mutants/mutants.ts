@@ -1,5 +1,6 @@
 import { BACKUP_MUTANTS } from './backup-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
+import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
@@ -14,4 +15,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...LIVENESS_MUTANTS,
 ];

@@ -10,9 +10,9 @@ import { EXPIRY_LOOP_MS } from '../../../src/server/member/tasks/lease-expiry.ts
 const FAILOVER_TIMEOUTS = 2 + 3 * 2;
 
 /**
- * A read or write may fail if a leader is elected within this many election timeouts of its start.
- * As in etcd, a proposal that was forwarded to a failing leader times out, and a pending read gets
- * "leader changed". With 0, every request has to succeed.
+ * A read or write may fail if an election or a leadership transfer ends within this many election
+ * timeouts of its start. As in etcd, a proposal that was forwarded to a failing or transferring
+ * leader times out, and a pending read gets "leader changed". With 0, every request has to succeed.
  */
 const LEADER_CHANGE_GRACE_TIMEOUTS = FAILOVER_TIMEOUTS;
 

@@ -21,15 +21,16 @@ export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number)
 /** Whether the request met an outage or, unless members retry it themselves, a leader change. */
 export function mayFail(
   { kind, sentMs, outcome }: TimedRequest,
-  { outage, electionsMs, disruptionsMs }: Observations,
-  { announceMs, graceMs }: Bounds,
+  { outage, electionsMs, disruptionsMs, transfersMs }: Observations,
+  { announceMs, electionMs, graceMs }: Bounds,
 ): boolean {
   const endMs = outcome?.atMs ?? Infinity;
   if (outage !== undefined && sentMs < outage.untilMs && endMs >= outage.fromMs) return true;
   // A request that ended before the first fault has no excuse.
   if (kind === 'renewal' || disruptionsMs.every((ms) => endMs < ms)) return false;
-  return electionsMs.some((electedMs) => {
-    const aheadMs = electedMs + announceMs - sentMs;
+  // A leader drops forwarded proposals until it aborts a transfer, after one election timeout.
+  return [...electionsMs, ...transfersMs.map((ms) => ms + electionMs)].some((settledMs) => {
+    const aheadMs = settledMs + announceMs - sentMs;
     return aheadMs >= 0 && aheadMs < graceMs;
   });
 }

@@ -23,11 +23,20 @@ import { UNAPPLIED_BYTES, UNAPPLIED_PUTS, Workload } from './workload.ts';
 /** At the default interval, these checks would take a fifth of a run's CPU time. */
 const INVARIANTS_MS = 1000;
 
+/** Slow disks would take longer for a burst than the bounds allow. */
+const BURST_PERMILLE: Readonly<Record<ScenarioName, number>> = {
+  'sick minority': 80,
+  'all disks slow': 0,
+  'stalled majority': 300,
+};
+
 /** Runs the liveness simulation of a seed. Rejects with SimulationError on a violation. */
 export async function simulateLiveness(given: SimulationOptions): Promise<SimulationReport> {
   const random = new SeededRandom(given.seed);
   const name = scenarioOf(given);
-  const options = drawOptions(random, name);
+  const hasBurst = random.chance(BURST_PERMILLE[name]);
+  // A burst, or a majority that lags, would reach the scaled-down limits with any leader.
+  const options = drawOptions(random, name === 'sick minority' && !hasBurst);
   const drawn = random.pick(name === 'stalled majority' ? [1, 3, 3, 5] : [3, 3, 5]);
   const context = await startCluster(
     { ...given, members: given.members ?? drawn },
@@ -38,8 +47,8 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   const scenario = SCENARIOS[name](context);
   const bounds = boundsOf(options, scenario.syncMs);
   const workload = new Workload({ served: scenario.served, bounds }, context);
-  const isIdle = random.chance(250);
-  const title = `scenario ${name}${isIdle ? ', nearly idle' : ''}`;
+  const isIdle = !hasBurst && random.chance(250);
+  const title = `scenario ${name}${isIdle ? ', nearly idle' : ''}${hasBurst ? ', with a burst' : ''}`;
   cluster.trace.note(
     `${title}; ${cluster.machines.length} members, election timeout ${electionMs} ms`,
   );
@@ -48,6 +57,7 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   await cluster.pass(electionMs / 4);
   if (!isIdle) workload.start();
   await cluster.pass(random.upTo(electionMs));
+  if (hasBurst) workload.startBurst();
   await scenario.inject();
   await observe(context, workload, bounds, isIdle);
   workload.stop();
@@ -65,9 +75,10 @@ function scenarioOf({ seed, members }: SimulationOptions): ScenarioName {
 }
 
 /** PreVote stays on: without it, a member that cannot receive disrupts every leader, as in etcd. */
-function drawOptions(random: SeededRandom, name: ScenarioName): MemberOptions {
-  const options = { ...OPTIONS_DEFAULT, electionTicks: random.pick([5, 5, 10]) };
-  if (name !== 'sick minority') return options;
+function drawOptions(random: SeededRandom, isScaledDown: boolean): MemberOptions {
+  // With 7 ticks, the minimum TTL is shortest in proportion to the election timeout.
+  const options = { ...OPTIONS_DEFAULT, electionTicks: random.pick([5, 7, 7, 10]) };
+  if (!isScaledDown) return options;
   const { memory } = options;
   return {
     ...options,

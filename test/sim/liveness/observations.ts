@@ -19,6 +19,8 @@ export class Observations {
   readonly electionsMs: number[] = [];
   /** When a fault or a leadership transfer began. */
   readonly disruptionsMs: number[] = [];
+  /** When an operator began a leadership transfer. */
+  readonly transfersMs: number[] = [];
   /** A period without a healthy majority. */
   outage: { readonly fromMs: number; readonly untilMs: number } | undefined;
 }

@@ -89,14 +89,14 @@ function planStalledMajority(context: ScenarioContext): Scenario {
   const { machines, time } = cluster;
   const quorum = (machines.length >> 1) + 1;
   const stalled = pickMembers(context, random.chance(750) ? quorum : machines.length);
+  const sickness = random.pick(['hung disk', 'hung disk', 'hung WAL', 'hung backend'] as const);
   return {
     served: machines,
     syncMs: HEALTHY_SYNC_MS_MAX,
-    // One when the disks stall, and one when they recover.
-    electionsMax: 2,
+    // An election needs the WALs of a quorum. Without them the leader must stay, to renew leases.
+    electionsMax: sickness === 'hung backend' ? 1 : 0,
     async inject() {
       const fromMs = time.nowMs;
-      const sickness = random.pick(['hung disk', 'hung disk', 'hung WAL', 'hung backend'] as const);
       for (const machine of stalled) sicken(machine, sickness, context);
       await cluster.pass(STALL_MS);
       cluster.trace.note('fault: the disks recover');
@@ -124,6 +124,7 @@ async function startTransfer(
   const target = random.pick(sick.includes(leader) ? followers : sick);
   cluster.trace.note(`operator: transfers leadership from ${leader.name} to ${target.name}`);
   seen.disruptionsMs.push(cluster.time.nowMs);
+  seen.transfersMs.push(cluster.time.nowMs);
   leader.process.member.raft.transferLeadership(target.process.member.raft.id);
   await passPartOfElection(cluster, random);
 }

@@ -5,6 +5,7 @@ import { WorkloadState } from '../clients/workload-state.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { ProcessTime } from '../process-time.ts';
 import type { Bounds } from './bounds.ts';
+import { BurstClient } from './burst-client.ts';
 import { KeyClient, PUT_PERMILLE } from './key-client.ts';
 import { LeaseHolder } from './lease-holder.ts';
 import { LeaseRevoker } from './lease-revoker.ts';
@@ -64,6 +65,12 @@ export class Workload {
   /** Starts the continuous load. Without it, only renewals are sent. */
   start(): void {
     for (const client of this.#clients) client.start();
+  }
+
+  /** Sends the burst in less time than a member takes to detect a stall. */
+  startBurst(): void {
+    const { random, electionMs } = this.#context;
+    this.#add(BurstClient, random.pick(this.#options.served), electionMs / 1000).start();
   }
 
   stop(): void {
