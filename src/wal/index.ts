@@ -1,8 +1,6 @@
-export { Appender } from './appender.ts';
 export { encodeBatch, type WalBatch } from './batch.ts';
 export { type CreateWalOptions, createWal } from './create-wal.ts';
 export { entriesBefore } from './entries-before.ts';
-export { isWalBarelyUsed } from './first-segment.ts';
 export type { SnapshotId } from './log-contents.ts';
 export { type LogCommand, LogSession, type LogSessionOptions } from './log-session.ts';
 export {
@@ -27,4 +25,3 @@ export { startSnapshot } from './start-snapshot.ts';
 export { validSnapshots } from './valid-snapshots.ts';
 export { asWalError, WalError, type WalErrorCode, type WalLocation } from './wal-error.ts';
 export type { WalPosition } from './wal-position.ts';
-export { TAIL_BYTES, WalTail } from './wal-tail.ts';

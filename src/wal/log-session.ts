@@ -30,8 +30,6 @@ export interface LogSessionOptions {
   readonly segmentBytes?: number;
   /** See WalWriterOptions. */
   readonly checkSpace?: WalWriterOptions['checkSpace'];
-  /** See WalWriterOptions. */
-  readonly tail?: SharedArrayBuffer | undefined;
 }
 
 /** Executes LogWriter commands synchronously, on the WAL thread or in the simulator. */

@@ -14,7 +14,7 @@ import { listSegments, type SegmentName, segmentAt, segmentPath } from './segmen
 import { tryPurge } from './try-purge.ts';
 import { asWalError, WalError } from './wal-error.ts';
 import type { WalPosition } from './wal-position.ts';
-import { TAIL_BYTES, WalTail } from './wal-tail.ts';
+import { tailOf, type WalTail } from './wal-tail.ts';
 
 /**
  * If the average append exceeds this fraction of a segment, new segments are sparse instead of
@@ -31,11 +31,6 @@ export interface WalWriterOptions {
   readonly logger: Logger;
   /** Segment size; tests use a small one. */
   readonly segmentBytes?: number;
-  /**
-   * The shared buffer of a WalTail, already initialized to the position, if another thread also
-   * appends.
-   */
-  readonly tail?: SharedArrayBuffer | undefined;
 }
 
 /**
@@ -67,14 +62,13 @@ export class WalWriter {
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#directory = position.directory;
     this.#metadata = position.metadata;
-    this.#tail = new WalTail(options.tail ?? new ArrayBuffer(TAIL_BYTES));
-    if (options.tail === undefined) this.#tail.begin(position);
+    this.#tail = tailOf(position);
     this.#appender = new Appender(this.#tail, this.#segmentBytes);
     const { files } = options;
     const segmentBytes = this.#segmentBytes;
     try {
       this.#next = new NextSegment({ files, directory: this.#directory, segmentBytes });
-      this.#file = files.open(this.#path(this.#tail), 'write');
+      this.#file = files.open(this.#path(position.segment), 'write');
     } catch (error) {
       throw asWalError(error);
     }
@@ -198,7 +192,6 @@ export class WalWriter {
     this.#file.close();
     this.#file = file;
     tail.sequence = segment.sequence;
-    tail.firstIndex = segment.firstIndex;
     tail.offset = header.length;
     tail.crc = header.crc;
     this.#canPreallocate = true;

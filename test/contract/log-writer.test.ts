@@ -1,19 +1,14 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import type { Worker } from 'node:worker_threads';
 import { WalMeters } from '../../src/server/meters/disk-meters.ts';
 import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
-import { DiskPace } from '../../src/server/platform/wal-thread/inline-appends.ts';
 import { WalThread } from '../../src/server/platform/wal-thread/wal-thread.ts';
-import {
-  createWal,
-  encodeBatch,
-  openWal,
-  type WalError,
-  type WalPosition,
-} from '../../src/wal/index.ts';
+import { createWal, encodeBatch, type WalError, type WalPosition } from '../../src/wal/index.ts';
 import { DirectLogWriter } from '../sim/direct-log-writer.ts';
 import { RecordingLogger } from '../support/recording-logger.ts';
 import { until } from '../support/until.ts';
@@ -42,17 +37,7 @@ interface ThreadLog {
   readonly writer: WalThread;
 }
 
-/** Leaves every append to the thread. */
-class NeverQuick extends DiskPace {
-  override isQuick(): boolean {
-    return false;
-  }
-}
-
-function threadLog(
-  meters = new WalMeters(),
-  { pace = new NeverQuick() as DiskPace, segmentBytes = SEGMENT_BYTES } = {},
-): ThreadLog {
+function threadLog(meters = new WalMeters(), segmentBytes = SEGMENT_BYTES): ThreadLog {
   const files = new NodeFileSystem();
   const data = fs.mkdtempSync(path.join(scratch, 'test-'));
   const [directory, snapshotDirectory] = [`${data}/wal`, `${data}/snap`];
@@ -61,14 +46,12 @@ function threadLog(
   const logger = new RecordingLogger();
   const fatal: WalError[] = [];
   const writer = new WalThread({
-    position,
-    snapshotDirectory,
     segmentBytes,
     logger,
     meters,
-    pace,
     onFatal: (error) => fatal.push(error),
   });
+  writer.open({ position, snapshotDirectory });
   return { files, walDirectory: directory, snapshotDirectory, logger, fatal, writer };
 }
 
@@ -102,57 +85,9 @@ logWriterSuite('thread', () => {
   };
 });
 
-/** Treats every disk as fast, so that the main thread appends inline whenever it is allowed to. */
-class AlwaysQuick extends DiskPace {
-  override isQuick(): boolean {
-    return true;
-  }
-}
-
-logWriterSuite('thread, alternating with inline appends', () => {
-  const log = threadLog(new WalMeters(), { pace: new AlwaysQuick() });
-  return {
-    ...log,
-    breakFiles: () => {
-      log.files.removeTree(log.snapshotDirectory);
-    },
-  };
-});
-
-test('log writer (thread): small batches one at a time -> each is written inline, within the same turn', async () => {
-  const segmentBytes = 64 * SEGMENT_BYTES;
-  const { files, walDirectory, writer } = threadLog(new WalMeters(), {
-    pace: new AlwaysQuick(),
-    segmentBytes,
-  });
-  await new Promise<void>((resolve) => writer.append(encodeBatch([entry(1)]), () => resolve()));
-  for (let index = 2; index <= 200; index++) {
-    let isDone = false;
-    writer.append(encodeBatch([entry(index)]), () => {
-      isDone = true;
-    });
-    assert.equal(isDone, false);
-    await Promise.resolve();
-    assert.equal(isDone, true, 'no message of the thread can have come by now');
-  }
-  const read = openWal({
-    files,
-    logger: new RecordingLogger(),
-    directory: walDirectory,
-    start: { index: 0, term: 0 },
-    segmentBytes,
-  });
-  assert.equal(read.entries.length, 200);
-  await new Promise<void>((resolve) => writer.close(() => resolve()));
-});
-
-test('log writer (thread): only the main thread appends -> the second segment is prepared', async () => {
+test('log writer (thread): idle after some appends -> the second segment is prepared', async () => {
   const segmentBytes = 256 * SEGMENT_BYTES;
-  const { files, walDirectory, writer } = threadLog(new WalMeters(), {
-    pace: new AlwaysQuick(),
-    segmentBytes,
-  });
-  await new Promise((resolve) => writer.purge({ maxWals: 0, maxSnapshots: 0 }, resolve));
+  const { files, walDirectory, writer } = threadLog(new WalMeters(), segmentBytes);
   for (let index = 1; index <= 8; index++) {
     const batch = encodeBatch([entry(index, 1, 'x'.repeat(SEGMENT_BYTES))]);
     await new Promise((resolve) => writer.append(batch, resolve));
@@ -164,13 +99,18 @@ test('log writer (thread): only the main thread appends -> the second segment is
   await new Promise((resolve) => writer.close(resolve));
 });
 
-test('log writer (thread): a slow disk -> left to the thread once that has loaded', async () => {
-  const pace = new DiskPace();
-  pace.synced(1000);
-  const { writer } = threadLog(new WalMeters(), { pace });
-  assert.equal(pace.isQuick(0), true);
-  await new Promise((resolve) => writer.close(resolve));
-  assert.equal(pace.isQuick(0), false);
+test('log writer (thread): never opened -> stops without a failure', async () => {
+  const fatal: WalError[] = [];
+  const started = once(process, 'worker');
+  const writer = new WalThread({
+    logger: new RecordingLogger(),
+    onFatal: (error) => fatal.push(error),
+  });
+  const [worker] = (await started) as [Worker];
+  await once(worker, 'online');
+  await writer.stopIfUnused();
+  assert.equal(worker.threadId, -1);
+  assert.deepEqual(fatal, []);
 });
 
 test('log writer (thread): first failure -> onFatal once, after the callbacks', async () => {
@@ -204,7 +144,7 @@ test('log writer (thread): WAL cannot be opened -> onFatal, although nothing is 
   files.removeTree(directory);
   const error = await new Promise<WalError>((resolve) => {
     const logger = new RecordingLogger();
-    new WalThread({ position, snapshotDirectory, logger, onFatal: resolve });
+    new WalThread({ logger, onFatal: resolve }).open({ position, snapshotDirectory });
   });
   assert.equal(error.code, 'WAL_IO');
 });
@@ -231,16 +171,16 @@ test('log writer (thread): thread crashes -> pending commands fail with WAL_FAIL
   const position = createWal({ files, directory, metadata: METADATA, segmentBytes });
   await new Promise<void>((resolve) => {
     const writer = new WalThread({
-      // Without metadata, writing the next segment's header throws.
-      position: { ...position, metadata: undefined } as unknown as WalPosition,
       segmentBytes,
-      snapshotDirectory: scratch,
       logger: new RecordingLogger(),
       onFatal: (error) => {
         errors.push(error.code);
         resolve();
       },
     });
+    // Without metadata, writing the next segment's header throws.
+    const broken = { ...position, metadata: undefined } as unknown as WalPosition;
+    writer.open({ position: broken, snapshotDirectory: scratch });
     writer.append(encodeBatch([entry(1, 1, 'x'.repeat(SEGMENT_BYTES))]), (error) =>
       errors.push(error?.code),
     );

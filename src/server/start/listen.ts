@@ -1,20 +1,30 @@
 /** Phase 2: binds the ports, before the disk is touched. Callers wait until a port is served. */
+
 import { MemberListeners } from '../net/member-listeners.ts';
 import { MainThreadProfiler } from '../platform/profiler.ts';
+import { WalThread } from '../platform/wal-thread/wal-thread.ts';
 import type { Attempt } from './attempt.ts';
 import type { Prepared } from './prepare.ts';
 
 export interface Listening extends Prepared {
   readonly attempt: Attempt;
   readonly listeners: MemberListeners;
+  readonly walThread: WalThread;
   readonly profiler: MainThreadProfiler | undefined;
 }
 
 export async function listen(prepared: Prepared, attempt: Attempt): Promise<Listening> {
   const { config, peerTls, logger } = prepared;
+  // Started first, because it takes as long to load as everything before the first append.
+  const walThread = new WalThread({
+    logger: logger.named('wal'),
+    unsafeNoFsync: config.unsafeNoFsync,
+    onFatal: attempt.fail,
+  });
+  attempt.stack.push(() => walThread.stopIfUnused());
   const profiler = config.enablePprof ? await MainThreadProfiler.open() : undefined;
   attempt.stack.push(() => profiler?.close());
   const listeners = await MemberListeners.open(config, peerTls, logger);
   attempt.stack.push(() => listeners.close(0));
-  return { ...prepared, attempt, listeners, profiler };
+  return { ...prepared, attempt, listeners, walThread, profiler };
 }

@@ -10,13 +10,12 @@ import { entriesBeforeSnapshot } from '../backup/stored-entries.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { Config } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
-import { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
+import { BackendMeters } from '../meters/disk-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { WalLock } from '../platform/wal-lock.ts';
-import { WalThread } from '../platform/wal-thread/wal-thread.ts';
 import { checkDisk } from '../self-healing/disk-check.ts';
 import { bootstrap } from '../storage/bootstrap.ts';
 import { forceNewCluster } from '../storage/force-new-cluster.ts';
@@ -39,9 +38,9 @@ export interface Stored extends Planned {
 }
 
 export async function openDataDirectory(planned: Planned): Promise<Stored> {
-  const { config, attempt, logger } = planned;
+  const { config, attempt, logger, walThread: log } = planned;
   const { stack } = attempt;
-  const disk = { wal: new WalMeters(), backend: new BackendMeters() };
+  const disk = { wal: log.meters, backend: new BackendMeters() };
   const corruptionListeners: Stored['corruptionListeners'] = [];
 
   const lock = new WalLock(walDirectory(config), logger.named('storage'));
@@ -58,15 +57,7 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
   const older =
     config.backup && entriesBeforeSnapshot(opened, { files, logger: logger.named('care') });
 
-  const log = new WalThread({
-    position: opened.position,
-    snapshotDirectory: opened.snapshotDirectory,
-    logger: logger.named('wal'),
-    meters: disk.wal,
-    unsafeNoFsync: config.unsafeNoFsync,
-    lock,
-    onFatal: attempt.fail,
-  });
+  log.open(opened, lock);
   const disownLog = stack.push(() => new Promise((closed) => log.close(closed)));
   const { storage, others } = await beginLog(planned, opened, log);
   return {

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { FileHandle } from '../../../src/base/ports/file-system.ts';
 import { Appender } from '../../../src/wal/appender.ts';
 import { RecordType } from '../../../src/wal/record.ts';
-import { TAIL_BYTES, WalTail } from '../../../src/wal/wal-tail.ts';
+import { tailOf } from '../../../src/wal/wal-tail.ts';
+import { create, memoryFiles } from '../../support/wal-fixture.ts';
 
 test('appender: a write that enters a page fills it with zeros, but never extends the segment', () => {
   const writes: { start: number; bytes: Uint8Array }[] = [];
@@ -11,7 +12,7 @@ test('appender: a write that enters a page fills it with zeros, but never extend
     write: (bytes: Uint8Array, start: number) => writes.push({ start, bytes: bytes.slice() }),
     dataSync: () => undefined,
   } as unknown as FileHandle;
-  const tail = new WalTail(new SharedArrayBuffer(TAIL_BYTES));
+  const tail = { ...tailOf(create(memoryFiles())), offset: 0 };
   const appender = new Appender(tail, 14_000);
   const padded = [5000, 100, 3500, 4000].map((length) => {
     appender.appendRecord(file, RecordType.entry, new Uint8Array(length).fill(0xff));

@@ -2,10 +2,14 @@
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { WalErrorCode, WalPosition } from '../../../wal/index.ts';
 
-/** Handed to the thread at its start. Afterwards it gets a LogCommand in each message. */
-export interface WalThreadData {
+/** The first message to the thread. Each later one is a LogCommand. */
+export interface WalFiles {
   readonly position: WalPosition;
   readonly snapshotDirectory: string;
+}
+
+/** Handed to the thread at its start. */
+export interface WalThreadData {
   readonly segmentBytes?: number;
   /** Leaves out all syncs, see NodeFileSystemOptions. */
   readonly unsafeNoFsync?: boolean;
@@ -13,20 +17,16 @@ export interface WalThreadData {
   readonly sent: SharedArrayBuffer;
   /** The memory of the WalMeters, which the thread writes its measurements to. */
   readonly meters: SharedArrayBuffer;
-  /** Memory of the log's tail, behind which either thread appends, one at a time. */
-  readonly tail: SharedArrayBuffer;
 }
 
 /**
  * Sent by the thread:
  *
- * - `loaded`: it is about to take commands
  * - `completed`: the next `count` commands are done, and what they wrote is synced
  * - `failed`: the log cannot go on; nothing follows
  * - `log`: a line for the log
  */
 export type WalThreadMessage =
-  | { readonly kind: 'loaded' }
   | { readonly kind: 'completed'; readonly count: number }
   | { readonly kind: 'failed'; readonly code: WalErrorCode; readonly text: string }
   | {

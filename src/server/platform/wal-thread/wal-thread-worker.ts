@@ -10,13 +10,13 @@ import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { freeBuffer } from '../transfer-list.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
-import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
+import type { WalFiles, WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
 /** How many groups of commands are carried out between two turns of the thread's event loop. */
 const GROUPS_PER_TURN = 64;
 /**
  * Between two steps of preallocation, unless a command arrives. Without a pause they occupy the disk
- * for most of a second, and delay the appends of the main thread.
+ * for most of a second, and delay the commits of the backend.
  */
 const IDLE_STEP_PAUSE_MS = 10;
 
@@ -26,13 +26,14 @@ const port = parentPort;
 const { meters, sent, ...data } = workerData as WalThreadData;
 const sentCount = new Int32Array(sent);
 let hasFailed = false;
+Atomics.wait(sentCount, 0, 0);
+const opened = receiveMessageOnPort(port)?.message as WalFiles;
 const session = guard(() => {
   const logger = forwardingLogger();
   const ports = { meters: new WalMeters(meters), logger };
-  const files = instrumentedFileSystem(new NodeFileSystem(data), data.snapshotDirectory, ports);
-  return new LogSession({ ...data, files, logger, checkSpace });
+  const files = instrumentedFileSystem(new NodeFileSystem(data), opened.snapshotDirectory, ports);
+  return new LogSession({ ...data, ...opened, files, logger, checkSpace });
 });
-post({ kind: 'loaded' });
 serve();
 
 /**

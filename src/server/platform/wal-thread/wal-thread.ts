@@ -8,39 +8,30 @@ import {
   type LogDone,
   type LogLimits,
   type LogWriter,
-  TAIL_BYTES,
   type WalBatch,
   WalError,
-  WalTail,
 } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
-import { NodeFileSystem } from '../node-file-system.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
 import { WorkerScript } from '../worker-script.ts';
-import { DiskPace, InlineAppends } from './inline-appends.ts';
-import { instrumentedFileSystem } from './instrumented-file-system.ts';
-import type { WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
+import type { WalFiles, WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
 const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));
 
-export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent' | 'tail'> {
+export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent'> {
   readonly meters?: WalMeters;
   readonly logger: Logger;
-  /** Says when the main thread appends itself; by the disk's last syncs unless given. */
-  readonly pace?: DiskPace;
-  /** Moved to the newest segments around each snapshot and purge. The caller releases it. */
-  readonly lock?: WalLock | undefined;
   /** Called once if the log cannot go on, after the callbacks of all pending commands. */
   readonly onFatal: (error: WalError) => void;
 }
 
 /**
- * The {@link LogWriter} of a real member: a thread, so that no sync holds up a turn. Small batches that
- * come while it has nothing to do are appended by the main thread, as long as the disk is quick.
+ * The {@link LogWriter} of a real member: a thread, so that no sync blocks the event loop. The thread
+ * starts loading at once, and takes commands after {@link open}.
  */
 export class WalThread implements LogWriter {
-  readonly #meters: WalMeters;
+  readonly meters: WalMeters;
   readonly #worker: Worker;
   readonly #logger: Logger;
   readonly #onFatal: (error: WalError) => void;
@@ -48,37 +39,20 @@ export class WalThread implements LogWriter {
   readonly #pending: LogDone[] = [];
   /** Shared with the thread, which sleeps until this counter changes. */
   readonly #sent = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  readonly #inline: InlineAppends;
-  readonly #lock: WalLock | undefined;
+  #lock: WalLock | undefined;
   #failure: WalError | undefined;
+  #isOpen = false;
   #isClosing = false;
   /** Of the batch before: tells roughly how many entries the next one has. */
   #lastIndex = 0;
 
-  constructor({ lock, ...options }: WalThreadOptions) {
-    this.#lock = lock;
-    const { logger, onFatal, meters = new WalMeters(), pace = new DiskPace(), ...rest } = options;
-    const tail = new SharedArrayBuffer(TAIL_BYTES);
-    new WalTail(tail).begin(options.position);
+  constructor({ logger, onFatal, meters = new WalMeters(), ...rest }: WalThreadOptions) {
     const data: WalThreadData = {
       ...rest,
       sent: this.#sent.buffer as SharedArrayBuffer,
       meters: meters.memory,
-      tail,
     };
-    this.#meters = meters;
-    this.#inline = new InlineAppends({
-      directory: options.position.directory,
-      segmentBytes: options.segmentBytes,
-      tail,
-      files: instrumentedFileSystem(new NodeFileSystem(rest), options.snapshotDirectory, {
-        meters,
-        logger,
-      }),
-      meters,
-      pace,
-      wakeThread: () => this.#wake(),
-    });
+    this.meters = meters;
     this.#logger = logger;
     this.#onFatal = onFatal;
     this.#worker = SCRIPT.start({
@@ -87,10 +61,7 @@ export class WalThread implements LogWriter {
       // Nothing in this thread outlives a batch, so a small young generation costs no time.
       resourceLimits: { maxYoungGenerationSizeMb: 3 },
     });
-    this.#worker.on('message', (message: WalThreadMessage) => {
-      if (message.kind === 'loaded') pace.threadLoaded();
-      else this.#receive(message);
-    });
+    this.#worker.on('message', (message: WalThreadMessage) => this.#receive(message));
     this.#worker.on('error', (cause) => {
       this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${cause.message}`, { cause }));
     });
@@ -100,6 +71,21 @@ export class WalThread implements LogWriter {
     });
   }
 
+  /** Hands the WAL to the thread, once. `lock` follows the newest segments; the caller releases it. */
+  open({ position, snapshotDirectory }: WalFiles, lock?: WalLock): void {
+    this.#isOpen = true;
+    this.#lock = lock;
+    this.#worker.postMessage({ position, snapshotDirectory } satisfies WalFiles);
+    this.#wake();
+  }
+
+  /** Ends the thread unless {@link open} was called, after which {@link close} ends it. */
+  async stopIfUnused(): Promise<void> {
+    if (this.#isOpen) return;
+    this.#isClosing = true;
+    await this.#worker.terminate();
+  }
+
   get pending(): number {
     return this.#pending.length;
   }
@@ -107,13 +93,11 @@ export class WalThread implements LogWriter {
   append(batch: WalBatch, done: LogDone): void {
     const entries = batch.lastIndex - this.#lastIndex;
     if (batch.lastIndex > 0) this.#lastIndex = batch.lastIndex;
-    const isIdle = this.#pending.length === 0 && this.#failure === undefined && !this.#isClosing;
-    if (isIdle && this.#inline.mayTake(batch)) this.#appendInline(batch, done);
-    else this.#send({ kind: 'append', batch }, done, transferList(batch.bytes, entries));
+    this.#send({ kind: 'append', batch }, done, transferList(batch.bytes, entries));
   }
 
   saveSnapshot(snapshot: Snapshot, done: LogDone): void {
-    const { snapshotEncodeSeconds, snapshotSaveSeconds } = this.#meters;
+    const { snapshotEncodeSeconds, snapshotSaveSeconds } = this.meters;
     const startMs = performance.now();
     const bytes = Snapshot.encode(snapshot);
     snapshotEncodeSeconds.observe((performance.now() - startMs) / 1000);
@@ -134,25 +118,12 @@ export class WalThread implements LogWriter {
   }
 
   close(done: LogDone): void {
-    this.#inline.close();
     this.#send({ kind: 'close' }, done);
     this.#isClosing = true;
   }
 
-  /** Appends at once; `done` is called in this turn, but not before the caller has returned. */
-  #appendInline(batch: WalBatch, done: LogDone): void {
-    this.#pending.push(done);
-    try {
-      this.#inline.append(batch);
-      queueMicrotask(() => this.#pending.shift()?.());
-    } catch (error) {
-      if (!(error instanceof WalError)) throw error;
-      queueMicrotask(() => this.#fail(error));
-    }
-  }
-
   #send(command: LogCommand, done: LogDone, given?: TransferListItem[]): void {
-    assert(!this.#isClosing, 'close is the last command');
+    assert(this.#isOpen && !this.#isClosing, 'commands come between open and close');
     assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
     if (this.#failure !== undefined) {
       const failure = this.#failure;
@@ -171,10 +142,9 @@ export class WalThread implements LogWriter {
     Atomics.notify(this.#sent, 0);
   }
 
-  #receive(message: Exclude<WalThreadMessage, { kind: 'loaded' }>): void {
+  #receive(message: WalThreadMessage): void {
     switch (message.kind) {
       case 'completed':
-        this.#inline.threadSynced();
         for (const done of this.#pending.splice(0, message.count)) done();
         if (this.#isClosing && this.#pending.length === 0) this.#stop();
         return;
