@@ -14,7 +14,7 @@ export {
 } from './open-wal.ts';
 export { LOG_COMMANDS_MAX, type LogDone, type LogLimits, type LogWriter } from './ports.ts';
 export { SEGMENT_BYTES } from './segment-header.ts';
-export { segmentPath, walExists } from './segment-name.ts';
+export { walExists } from './segment-name.ts';
 export {
   decodeSnapshotFile,
   encodeSnapshotFile,

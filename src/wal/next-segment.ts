@@ -41,13 +41,12 @@ export class NextSegment {
   }
 
   /**
-   * Returns the file, which the caller must rename and close. Any remainder is preallocated now or,
-   * with `allowSparse`, left as a hole.
+   * Returns the file, which the caller must rename and close. The part that is not zero-filled yet
+   * becomes a hole: appends are waiting, and filling it could take seconds.
    */
-  take(allowSparse: boolean): FileHandle {
+  take(): FileHandle {
     const file = this.#ensureOpen();
-    if (allowSparse && !this.isReady) file.truncate(this.#segmentBytes);
-    while (!this.isReady) this.prepare();
+    if (!this.isReady) file.truncate(this.#segmentBytes);
     this.#file = undefined;
     this.#count++;
     return file;

@@ -177,9 +177,11 @@ export class WalWriter {
    */
   #cut(): void {
     const tail = this.#tail;
-    this.#file.truncate(tail.offset);
-    this.#appender.sync(this.#file);
-    const file = this.#next.take(this.#prefersSparse || !this.#hasSpaceForNext());
+    // Usually the last append has extended the file and synced it, which saves a sync here.
+    const hasZeroTail = this.#file.sizeBytes() > tail.offset;
+    if (hasZeroTail) this.#file.truncate(tail.offset);
+    if (hasZeroTail || !tail.isSynced) this.#appender.sync(this.#file);
+    const file = this.#next.take();
     const header = new RecordFramer(tail.crc);
     addSegmentHeader(header, { metadata: this.#metadata, hardState: tail.hardState });
     file.write(header.frames(), 0);
@@ -196,20 +198,6 @@ export class WalWriter {
     tail.crc = header.crc;
     this.#canPreallocate = true;
     this.#logger.info('created a new WAL segment', { path });
-  }
-
-  /**
-   * Without enough space, the next segment is sparse, so that records can use the space that is
-   * left.
-   */
-  #hasSpaceForNext(): boolean {
-    try {
-      this.#checkSpace?.(this.#directory, this.#next.missingBytes);
-      return true;
-    } catch (error) {
-      if (!(error instanceof FileError)) throw error;
-      return false;
-    }
   }
 
   get #prefersSparse(): boolean {

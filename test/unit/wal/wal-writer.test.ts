@@ -107,12 +107,58 @@ test('wal writer: next segment preallocated -> the cut allocates no space', () =
   const calls = callsOf(files, () => {
     writer.append([big]);
   });
-  // write, sync | truncate, sync | header, sync | rename, directory sync
-  assert.equal(calls, 8);
+  // write, sync | header, sync | rename, directory sync
+  assert.equal(calls, 6);
   appendEach(writer, 2, 30);
   assert.equal(writer.prepareNext(), true);
   writer.close();
   assert.ok(files.list(WAL).every((name) => name.endsWith('.wal')));
+});
+
+test('wal writer: WAL-I3 next segment partly preallocated -> the cut writes no zeros, and is durable', () => {
+  const files = memoryFiles();
+  const segmentBytes = 1024 * 1024;
+  const writer = new WalWriter(
+    { files, logger: new RecordingLogger(), segmentBytes },
+    create(files),
+  );
+  let index = 0;
+  const append = (): void => writer.append([encodeBatch([entry(++index, 1, 'x'.repeat(16_000))])]);
+  while (!writer.prepareNext()) append();
+  let start = 0;
+  while (files.stat(`${WAL}/0.tmp`) !== undefined) {
+    start = files.calls;
+    append();
+  }
+  assert.deepEqual(
+    files.trace.slice(start).map((call) => call.split(' ')[0]),
+    ['write', 'sync', 'truncate', 'write', 'sync', 'rename', 'sync'],
+  );
+  for (let more = 0; more < 30; more++) append();
+  assert.equal(open(files.afterPowerLoss(new SeededRandom(1))).entries.length, index);
+});
+
+test('wal writer: WAL-I3 an unsynced commit index fills the segment -> synced before the cut', () => {
+  const { files, writer } = newLog();
+  writer.append([encodeBatch([entry(1)], hardState(1, 1))]);
+  const start = files.calls;
+  while (files.list(WAL).length === 1) writer.append([encodeBatch([], hardState(1, 1))]);
+  assert.equal(
+    files.trace.slice(start).find((call) => call.startsWith('sync')),
+    `sync ${FIRST_SEGMENT}`,
+  );
+});
+
+test('wal writer: WAL-I3 a segment with zeros after its last record -> truncated and synced at the cut', () => {
+  const files = memoryFiles();
+  const segmentBytes = SEGMENT_BYTES / 2;
+  const writer = new WalWriter(
+    { files, logger: new RecordingLogger(), segmentBytes },
+    create(files),
+  );
+  writer.append([encodeBatch([entry(1, 1, 'x'.repeat(segmentBytes))])]);
+  const truncatedAt = files.trace.indexOf(`truncate ${FIRST_SEGMENT}`);
+  assert.equal(files.trace[truncatedAt + 1], `sync ${FIRST_SEGMENT}`);
 });
 
 test('wal writer: large appends -> no preallocation until appends are small again', () => {
@@ -137,7 +183,7 @@ test('wal writer: no space to preallocate -> logged, and retried at the cut, whe
   assert.equal(logger.lines[0]?.message, 'failed to preallocate the next WAL segment');
   assert.deepEqual(files.list(WAL), ['0000000000000000-0000000000000000.wal']);
   writer.append([encodeBatch([entry(1)])]);
-  files.failCall(6, 'FILE_NO_SPACE');
+  files.failCall(5, 'FILE_NO_SPACE');
   assert.throws(() => {
     writer.append([encodeBatch([entry(2, 1, 'x'.repeat(SEGMENT_BYTES))])]);
   }, isCode('WAL_IO'));
@@ -162,7 +208,7 @@ test('wal writer: too little space for a whole segment -> none is preallocated, 
 });
 
 test('wal writer: WAL-I8 any failed call -> WAL_IO, and nothing is written after it', () => {
-  for (let nth = 1; nth <= 8; nth++) {
+  for (let nth = 1; nth <= 6; nth++) {
     const { files, writer } = newLog();
     while (writer.prepareNext());
     files.failCall(nth, 'FILE_IO');
