@@ -30,6 +30,7 @@ export interface LogSessionOptions {
   readonly segmentBytes?: number;
   /** See WalWriterOptions. */
   readonly checkSpace?: WalWriterOptions['checkSpace'];
+  readonly onCut?: WalWriterOptions['onCut'];
 }
 
 /** Executes LogWriter commands synchronously, on the WAL thread or in the simulator. */

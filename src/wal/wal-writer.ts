@@ -27,6 +27,8 @@ const SPARSE_APPEND_FRACTION = 1 / 32;
 export interface WalWriterOptions {
   /** Throws FileError if there is too little disk space to preallocate `bytes`. */
   readonly checkSpace?: ((directory: string, bytes: number) => void) | undefined;
+  /** Called when a new segment has its final name. */
+  readonly onCut?: (() => void) | undefined;
   readonly files: FileSystem;
   readonly logger: Logger;
   /** Segment size; tests use a small one. */
@@ -47,6 +49,7 @@ export class WalWriter {
   readonly #metadata: Uint8Array;
   readonly #next: NextSegment;
   readonly #checkSpace: WalWriterOptions['checkSpace'];
+  readonly #onCut: WalWriterOptions['onCut'];
   readonly #tail: WalTail;
   readonly #appender: Appender;
   #file: FileHandle;
@@ -59,6 +62,7 @@ export class WalWriter {
     this.#files = options.files;
     this.#logger = options.logger;
     this.#checkSpace = options.checkSpace;
+    this.#onCut = options.onCut;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#directory = position.directory;
     this.#metadata = position.metadata;
@@ -198,6 +202,7 @@ export class WalWriter {
     tail.crc = header.crc;
     this.#canPreallocate = true;
     this.#logger.info('created a new WAL segment', { path });
+    this.#onCut?.();
   }
 
   get #prefersSparse(): boolean {

@@ -7,6 +7,7 @@ import { after, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { WalMeters } from '../../src/server/meters/disk-meters.ts';
 import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
+import { WalLock } from '../../src/server/platform/wal-lock.ts';
 import { WalThread } from '../../src/server/platform/wal-thread/wal-thread.ts';
 import { createWal, encodeBatch, type WalError, type WalPosition } from '../../src/wal/index.ts';
 import { DirectLogWriter } from '../sim/direct-log-writer.ts';
@@ -24,7 +25,9 @@ import {
 import { logWriterSuite } from './log-writer-suite.ts';
 
 const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'etcd-ts-log-'));
+const locks: WalLock[] = [];
 after(() => {
+  for (const lock of locks) lock.release();
   fs.rmSync(scratch, { recursive: true });
 });
 
@@ -51,7 +54,9 @@ function threadLog(meters = new WalMeters(), segmentBytes = SEGMENT_BYTES): Thre
     meters,
     onFatal: (error) => fatal.push(error),
   });
-  writer.open({ position, snapshotDirectory });
+  const lock = new WalLock(directory, logger);
+  locks.push(lock);
+  writer.open({ position, snapshotDirectory }, lock);
   return { files, walDirectory: directory, snapshotDirectory, logger, fatal, writer };
 }
 
@@ -97,6 +102,16 @@ test('log writer (thread): idle after some appends -> the second segment is prep
     () => files.stat(`${walDirectory}/0.tmp`)?.sizeBytes === segmentBytes,
   );
   await new Promise((resolve) => writer.close(resolve));
+});
+
+test('log writer (thread): a cut -> the lock moves to the new segment', async (t) => {
+  const follow = t.mock.method(WalLock.prototype, 'follow');
+  const { walDirectory, logger, writer } = threadLog();
+  writer.append(encodeBatch([entry(1, 1, 'x'.repeat(SEGMENT_BYTES))]), () => undefined);
+  await new Promise((resolve) => writer.close(resolve));
+  await follow.mock.calls[0]?.result;
+  fs.rmSync(`${walDirectory}/0000000000000000-0000000000000000.wal`);
+  assert.throws(() => new WalLock(walDirectory, logger).acquire(), /2\.wal is in use/);
 });
 
 test('log writer (thread): never opened -> stops without a failure', async () => {

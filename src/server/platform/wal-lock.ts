@@ -3,11 +3,15 @@
  * the two exclude each other whichever starts first, across containers too.
  *
  * A starting etcd locks every segment from its newest snapshot on. One locked segment in that range
- * is therefore enough, and the lock has to move only when a snapshot is saved
+ * is therefore enough, and the lock moves when a segment is created
  * (`docs/decisions/0004-data-directory-lock.md`).
  */
-import { closeSync, existsSync, openSync, readdirSync } from 'node:fs';
+
+import { close, closeSync, existsSync, open, openSync, readdirSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { promisify } from 'node:util';
 import type { Logger } from '../../base/ports/logger.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { requirePackage } from './installed-files.ts';
 
@@ -22,8 +26,9 @@ interface LockAddon {
 export class WalLock {
   readonly #directory: string;
   readonly #logger: Logger;
-  /** Open descriptors by segment name. Closing one releases its lock. */
+  /** Open descriptors by path. Closing one releases its lock. */
   readonly #held = new Map<string, number>();
+  readonly #moves = new SerialQueue();
   #isReleased = false;
   #hasWarned = false;
 
@@ -43,51 +48,71 @@ export class WalLock {
     throw new ServerError('SERVER_START_REFUSED', text);
   }
 
-  /** Moves the lock to the newest segments and closes purged ones, which frees their disk space. */
-  follow(): void {
-    const busy = this.#lockNewest();
-    if (busy !== undefined) this.#logger.warn('failed to lock a WAL segment', { path: busy });
+  /**
+   * Moves the lock to the newest segments and closes purged ones, which frees their disk space.
+   * Does not block on the disk, and never rejects.
+   */
+  follow(): Promise<void> {
+    return this.#moves.run(() => this.#move()).catch((error: unknown) => this.#warn(error));
   }
 
   release(): void {
     this.#isReleased = true;
-    this.#keepOnly([]);
+    for (const descriptor of this.#dropExcept([])) closeSync(descriptor);
   }
 
   /** Returns the path of a segment that another process has locked. */
   #lockNewest(): string | undefined {
     if (this.#isReleased || !existsSync(this.#directory)) return undefined;
     try {
-      const segments = readdirSync(this.#directory).filter((name) => name.endsWith('.wal'));
-      const newest = segments.sort().slice(-SEGMENTS_LOCKED);
-      const busy = newest.find((name) => !this.#held.has(name) && !this.#lock(name));
-      if (busy !== undefined) return `${this.#directory}/${busy}`;
-      this.#keepOnly(newest);
+      for (const path of this.#newest(readdirSync(this.#directory))) {
+        if (!this.#held.has(path) && !this.#lock(path, openSync(path, 'r+'))) return path;
+      }
     } catch (error) {
-      const text = 'failed to lock the WAL; do not start etcd on this directory while etcd-ts runs';
-      if (!this.#hasWarned) this.#logger.warn(text, { path: this.#directory, error });
-      this.#hasWarned = true;
+      this.#warn(error);
     }
     return undefined;
   }
 
-  #lock(name: string): boolean {
-    // Loaded here, not imported: on a platform without a prebuilt binary the member still starts.
-    const { tryLock } = requirePackage('fs-native-extensions') as LockAddon;
-    const descriptor = openSync(`${this.#directory}/${name}`, 'r+');
-    try {
-      if (tryLock(descriptor)) this.#held.set(name, descriptor);
-    } finally {
-      if (!this.#held.has(name)) closeSync(descriptor);
+  async #move(): Promise<void> {
+    const newest = this.#newest(await readdir(this.#directory));
+    for (const path of newest.filter((one) => !this.#held.has(one))) {
+      const descriptor = await promisify(open)(path, 'r+');
+      if (this.#isReleased) return closeSync(descriptor);
+      if (!this.#lock(path, descriptor))
+        return this.#logger.warn('failed to lock a WAL segment', { path });
     }
-    return this.#held.has(name);
+    await Promise.all(this.#dropExcept(newest).map((descriptor) => promisify(close)(descriptor)));
   }
 
-  #keepOnly(names: readonly string[]): void {
-    for (const [name, descriptor] of this.#held) {
-      if (names.includes(name)) continue;
-      this.#held.delete(name);
-      closeSync(descriptor);
+  #newest(names: readonly string[]): string[] {
+    const segments = names.filter((name) => name.endsWith('.wal')).sort();
+    return segments.slice(-SEGMENTS_LOCKED).map((name) => `${this.#directory}/${name}`);
+  }
+
+  /** Takes ownership of `descriptor`. */
+  #lock(path: string, descriptor: number): boolean {
+    try {
+      // Loaded here, not imported: on a platform without a prebuilt binary the member still starts.
+      const { tryLock } = requirePackage('fs-native-extensions') as LockAddon;
+      if (tryLock(descriptor)) this.#held.set(path, descriptor);
+    } finally {
+      if (!this.#held.has(path)) closeSync(descriptor);
     }
+    return this.#held.has(path);
+  }
+
+  /** Returns the descriptors of all other segments, which the caller must close. */
+  #dropExcept(paths: readonly string[]): number[] {
+    const dropped = [...this.#held].filter(([path]) => !paths.includes(path));
+    for (const [path] of dropped) this.#held.delete(path);
+    return dropped.map(([, descriptor]) => descriptor);
+  }
+
+  #warn(error: unknown): void {
+    if (this.#hasWarned || this.#isReleased) return;
+    this.#hasWarned = true;
+    const text = 'failed to lock the WAL; do not start etcd on this directory while etcd-ts runs';
+    this.#logger.warn(text, { path: this.#directory, error });
   }
 }

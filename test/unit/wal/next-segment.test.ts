@@ -31,22 +31,22 @@ test('next segment: preallocated in small steps, each synced', () => {
   assert.equal(found.stat('/wal/0.tmp')?.sizeBytes, 2.5 * STEP);
 });
 
-test('next segment: taken as a sparse file -> extended to full size in one call', () => {
+test('next segment: taken before it is ready -> extended to full size in one call', () => {
   const files = folder();
   const next = make(files, 2 * MIB);
   next.prepare();
   const before = files.calls;
-  assert.equal(next.take(true).sizeBytes(), 2 * MIB);
+  assert.equal(next.take().sizeBytes(), 2 * MIB);
   assert.deepEqual(files.trace.slice(before), ['truncate /wal/0.tmp']);
 });
 
-test('next segment: taken before it is ready -> preallocation finishes first; temporary names alternate', () => {
+test('next segment: taken twice -> temporary names alternate', () => {
   const next = make(folder(), 2 * MIB);
-  const first = next.take(false);
+  const first = next.take();
   assert.equal(first.path, '/wal/0.tmp');
   assert.equal(first.sizeBytes(), 2 * MIB);
   assert.equal(next.isReady, false);
-  assert.equal(next.take(false).path, '/wal/1.tmp');
+  assert.equal(next.take().path, '/wal/1.tmp');
 });
 
 test('next segment: leftovers of an earlier process -> never reused', () => {
@@ -56,7 +56,7 @@ test('next segment: leftovers of an earlier process -> never reused', () => {
   }
   const next = make(files, 4096);
   assert.deepEqual(files.list('/wal'), []);
-  next.take(false);
+  next.take();
   assert.ok(files.readFile('/wal/0.tmp').every((byte) => byte === 0));
 });
 

@@ -23,11 +23,13 @@ export interface WalThreadData {
  * Sent by the thread:
  *
  * - `completed`: the next `count` commands are done, and what they wrote is synced
+ * - `cut`: a new segment has begun
  * - `failed`: the log cannot go on; nothing follows
  * - `log`: a line for the log
  */
 export type WalThreadMessage =
   | { readonly kind: 'completed'; readonly count: number }
+  | { readonly kind: 'cut' }
   | { readonly kind: 'failed'; readonly code: WalErrorCode; readonly text: string }
   | {
       readonly kind: 'log';

@@ -32,7 +32,8 @@ const session = guard(() => {
   const logger = forwardingLogger();
   const ports = { meters: new WalMeters(meters), logger };
   const files = instrumentedFileSystem(new NodeFileSystem(data), opened.snapshotDirectory, ports);
-  return new LogSession({ ...data, ...opened, files, logger, checkSpace });
+  const onCut = (): void => post({ kind: 'cut' });
+  return new LogSession({ ...data, ...opened, files, logger, checkSpace, onCut });
 });
 serve();
 

@@ -103,16 +103,14 @@ export class WalThread implements LogWriter {
     snapshotEncodeSeconds.observe((performance.now() - startMs) / 1000);
     const saved: LogDone = (error) => {
       if (error === undefined) snapshotSaveSeconds.observe((performance.now() - startMs) / 1000);
-      this.#lock?.follow();
       done(error);
     };
-    this.#lock?.follow();
     this.#send({ kind: 'snapshot', bytes }, saved);
   }
 
   purge(limits: LogLimits, done: LogDone): void {
     this.#send({ kind: 'purge', limits }, (error) => {
-      this.#lock?.follow();
+      void this.#lock?.follow();
       done(error);
     });
   }
@@ -147,6 +145,9 @@ export class WalThread implements LogWriter {
       case 'completed':
         for (const done of this.#pending.splice(0, message.count)) done();
         if (this.#isClosing && this.#pending.length === 0) this.#stop();
+        return;
+      case 'cut':
+        void this.#lock?.follow();
         return;
       case 'failed':
         this.#fail(new WalError(message.code, message.text));

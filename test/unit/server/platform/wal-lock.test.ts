@@ -21,25 +21,25 @@ function walDirectory(t: TestContext, ...segments: string[]) {
 }
 
 describe('WAL lock', () => {
-  it('STORAGE-I15: it follows new segments, and is free after the release', (t) => {
+  it('STORAGE-I15: it follows new segments, and is free after the release', async (t) => {
     const { add, lock } = walDirectory(t, '0.wal');
     const first = lock();
     first.acquire();
     assert.throws(() => lock().acquire(), /0\.wal is in use by another process/);
     for (const name of ['1.wal', '2.wal', '3.wal']) add(name);
-    first.follow();
+    await first.follow();
     assert.throws(() => lock().acquire(), /2\.wal is in use by another process/);
     first.release();
-    first.follow();
+    await first.follow();
     lock().acquire();
   });
 
-  it('a segment cannot be locked for another reason -> one warning, and no error', (t) => {
+  it('a segment cannot be locked for another reason -> one warning, and no error', async (t) => {
     const { directory, lock, logger } = walDirectory(t);
     mkdirSync(join(directory, '0.wal'));
     const failing = lock();
     failing.acquire();
-    failing.follow();
+    await failing.follow();
     assert.equal(logger.lines.length, 1);
   });
 });
