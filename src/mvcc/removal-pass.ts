@@ -118,7 +118,7 @@ export class RemovalPass {
   async #scan(start: Revision, end: Revision): Promise<boolean> {
     const to = revisionKey(end, 0);
     for (let from = revisionKey(start, 0); ; ) {
-      if (!this.#hasAmpleSpace()) await this.#waitForSpace();
+      if (!(await this.#hasAmpleSpace())) await this.#waitForSpace();
       if (!this.#options.shouldContinue()) return false;
       const pausing = this.#isUnthrottled ? this.#ports.compactionPause() : undefined;
       const last = await this.#batch(from, to);
@@ -157,7 +157,7 @@ export class RemovalPass {
   /**
    * Whether the disk has space for one more slice of deletes, in addition to the unflushed ones.
    */
-  #hasAmpleSpace(): boolean {
+  #hasAmpleSpace(): Promise<boolean> {
     const { backend, buffer } = this.#ports;
     return backend.hasSpaceToRemove(buffer.unflushedOperations + SCAN_ROWS);
   }
@@ -170,9 +170,9 @@ export class RemovalPass {
     const { backend, buffer } = this.#ports;
     const { shouldContinue, onStall } = this.#options;
     await buffer.flush();
-    if (backend.hasSpaceToRemove(SCAN_ROWS)) return;
+    if (await backend.hasSpaceToRemove(SCAN_ROWS)) return;
     onStall(true);
-    while (shouldContinue() && !backend.hasSpaceToRemove(SCAN_ROWS))
+    while (shouldContinue() && !(await backend.hasSpaceToRemove(SCAN_ROWS)))
       await this.#ports.compactionPause();
     if (shouldContinue()) onStall(false);
   }
@@ -198,7 +198,7 @@ export class RemovalPass {
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();
         // Close the cursor before waiting: an open cursor prevents space from being freed.
-        if (!this.#hasAmpleSpace() || this.#needsLongPause) break;
+        if (!(await this.#hasAmpleSpace()) || this.#needsLongPause) break;
       }
     } finally {
       await cursor.close();

@@ -22,6 +22,23 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     });
   };
 
+  test(`file system (${name}): changes in the background -> visible once they resolve`, async () => {
+    const { files, directory } = make();
+    const { background } = files;
+    const inner = `${directory}/d`;
+    await background.createDirectory(inner);
+    await assert.rejects(background.createDirectory(inner), { code: 'FILE_EXISTS' });
+    await background.createFile(`${inner}/a`, Uint8Array.of(1, 2));
+    await assert.rejects(background.createFile(`${inner}/a`), { code: 'FILE_EXISTS' });
+    await background.rename(`${inner}/a`, `${inner}/b`);
+    await background.syncDirectory(inner);
+    assert.deepEqual(files.readFile(`${inner}/b`), Uint8Array.of(1, 2));
+    await background.remove(`${inner}/missing`);
+    await background.remove(inner);
+    assert.deepEqual(files.list(directory), []);
+    await assert.rejects(background.syncDirectory(inner), { code: 'FILE_NOT_FOUND' });
+  });
+
   check('create, write, read back -> the same bytes', (files, directory) => {
     const file = files.open(`${directory}/a`, 'create');
     file.write(Uint8Array.of(1, 2, 3), 0);

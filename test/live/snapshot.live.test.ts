@@ -109,7 +109,7 @@ async function inAndOut(from: string, to: string, folder: string): Promise<void>
   const current = await openStateDir(kv, files, PackedBackend.open);
   const stage = () => stageState(kv, files, PackedBackend.open);
   const staged = await stageSnapshot(place, { received, stage, yieldTurn });
-  staged.adopt();
+  await staged.adopt();
   await current.close();
   await staged.removeFormer(yieldTurn);
   await staged.backend.close();

@@ -189,8 +189,8 @@ export class MemberProcess {
 
   /** A state beside the one that is open; its commits take time once it is the member's. */
   #heldOnceAdopted<State extends ReadyState>(staged: State): State {
-    const adopt = (): void => {
-      staged.adopt();
+    const adopt = async (): Promise<void> => {
+      await staged.adopt();
       this.#held(staged.backend as MemoryBackend);
     };
     return { ...staged, adopt };

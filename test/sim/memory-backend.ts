@@ -219,7 +219,7 @@ export class MemoryBackend implements Backend {
   /** How many removals the disk has space for; tests lower it. */
   removalsMax = Infinity;
 
-  hasSpaceToRemove(rows: number): boolean {
+  async hasSpaceToRemove(rows: number): Promise<boolean> {
     return rows <= this.removalsMax;
   }
 

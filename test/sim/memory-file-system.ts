@@ -6,6 +6,7 @@
  */
 import { compareBytes } from '../../src/base/bytes.ts';
 import {
+  type BackgroundFiles,
   FileError,
   type FileErrorCode,
   type FileHandle,
@@ -48,6 +49,24 @@ export class MemoryFileSystem implements FileSystem {
   #losesPowerInWrite = false;
   #reads = 0;
   #readFailure: { read: number; code: FileErrorCode } | undefined;
+
+  readonly background: BackgroundFiles = {
+    createFile: async (path, content) => {
+      const file = this.open(path, 'create');
+      if (content === undefined) return;
+      file.write(content, 0);
+      file.dataSync();
+    },
+    createDirectory: async (path) => {
+      if (this.#find(path) !== undefined) throw fileError('FILE_EXISTS', 'make directory', path);
+      this.makeDirectory(path);
+    },
+    rename: async (from, to) => this.rename(from, to),
+    remove: async (path) => {
+      if (this.#find(path) !== undefined) this.removeTree(path);
+    },
+    syncDirectory: async (path) => this.syncDirectory(path),
+  };
 
   constructor(root: MemoryDirectory = new MemoryDirectory()) {
     this.#root = root;

@@ -191,7 +191,7 @@ export interface Backend {
    */
   compact(span: BackendSpan): Promise<void>;
   /** Whether the disk has space to record the removal of `rows` rows, beside what must be written. */
-  hasSpaceToRemove(rows: number): boolean;
+  hasSpaceToRemove(rows: number): Promise<boolean>;
   /** Bytes on disk, those of removed rows included until their space is given back. */
   sizeBytes(): Promise<number>;
   /** Bytes on disk that removed rows still take, as far as they are known. */

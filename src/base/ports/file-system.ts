@@ -59,7 +59,23 @@ export interface FileStat {
 /** `create` fails when the file exists; `write` opens an existing file for reading and writing. */
 export type OpenMode = 'read' | 'write' | 'create';
 
+/**
+ * The changes that a serving main thread may make, since they do not block it when the disk hangs.
+ * Concurrent calls take effect in any order. They reject with {@link FileError}.
+ */
+export interface BackgroundFiles {
+  /** Creates a file that must not exist, and syncs its content, if there is any. */
+  createFile(path: string, content?: Uint8Array): Promise<void>;
+  /** Creates one directory, which must not exist. */
+  createDirectory(path: string): Promise<void>;
+  rename(from: string, to: string): Promise<void>;
+  /** Removes a file, or a directory with its contents, if there is one. */
+  remove(path: string): Promise<void>;
+  syncDirectory(path: string): Promise<void>;
+}
+
 export interface FileSystem {
+  readonly background: BackgroundFiles;
   /** Opens a file; a created one has mode 0600. */
   open(path: string, mode: OpenMode): FileHandle;
   /** Whole content of a file that is known to be small enough to hold. */

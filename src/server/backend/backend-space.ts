@@ -30,13 +30,12 @@ export class BackendSpace {
     this.#directory = directory;
     this.#freeBytes = options.freeBytes ?? (() => freeBytes(directory));
     this.#reserve = options.keepsReserve === true ? new SpaceReserve(directory) : undefined;
-    this.prepareWrite(0);
   }
 
   /** To be called before a write that must not fail: releases or restores the reserve. */
-  prepareWrite(bytes: number): void {
+  async prepareWrite(bytes: number): Promise<void> {
     if (this.#reserve === undefined) return;
-    if (this.availableBytes(bytes) >= bytes + PLENTY_BYTES) this.#reserve.acquire();
+    if ((await this.availableBytes(bytes)) >= bytes + PLENTY_BYTES) await this.#reserve?.acquire();
   }
 
   hasPlenty(bytes: number): boolean {
@@ -44,12 +43,13 @@ export class BackendSpace {
   }
 
   /** Bytes that optional work may write. Releases the reserve if they are fewer than `wanted`. */
-  availableBytes(wanted: number): number {
+  async availableBytes(wanted: number): Promise<number> {
     const free = this.#freeBytes();
     if (free >= wanted + HEADROOM_BYTES + MERGE_BYTES) return free - HEADROOM_BYTES - MERGE_BYTES;
     const headroom = this.#headroomBytes();
-    const isReleased = free - headroom < wanted && this.#reserve?.release() === true;
-    return (isReleased ? this.#freeBytes() : free) - headroom;
+    if (free - headroom >= wanted || this.#reserve === undefined) return free - headroom;
+    await this.#reserve.release();
+    return this.#freeBytes() - headroom;
   }
 
   /** The error for work that needs to write `bytes`, which are not available. */
@@ -58,9 +58,10 @@ export class BackendSpace {
     return new BackendError('BACKEND_NO_SPACE', `write ${this.#directory}: ${cause}`);
   }
 
-  close(): void {
-    this.#reserve?.release();
+  async close(): Promise<void> {
+    const reserve = this.#reserve;
     this.#reserve = undefined;
+    await reserve?.release();
   }
 
   /**

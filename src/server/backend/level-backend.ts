@@ -238,8 +238,8 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   /** Always true: `PackedBackend` accounts for the disk space of both. */
-  hasSpaceToRemove(): boolean {
-    return true;
+  hasSpaceToRemove(): Promise<boolean> {
+    return Promise.resolve(true);
   }
 
   /** Always 0: LevelDB does not tell how many of its bytes belong to removed rows. */

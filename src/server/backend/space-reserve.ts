@@ -1,8 +1,10 @@
 /** Disk space that a backend holds back, so that it can still reclaim space on a full disk. */
+
 import { randomBytes } from 'node:crypto';
-import fs from 'node:fs';
+import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tryFallocate } from '../platform/fallocate.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
+import { tryFallocateAsync } from '../platform/fallocate.ts';
 import { FILE_MODE } from '../platform/node-file-system.ts';
 
 const RESERVE_BYTES: number = 8 * 1024 * 1024;
@@ -10,7 +12,8 @@ const RESERVE_BYTES: number = 8 * 1024 * 1024;
 /** The reserve is an open file without a name: it is never copied, and is freed when the process exits. */
 export class SpaceReserve {
   readonly #path: string;
-  #descriptor: number | undefined;
+  readonly #changes = new SerialQueue();
+  #file: FileHandle | undefined;
   #hasFailed = false;
 
   /** The caller must hold the lock of `directory`. */
@@ -22,30 +25,30 @@ export class SpaceReserve {
    * Takes the space, unless it is held already. After a failure there is no reserve:
    * under a disk quota, each further attempt would use up the quota for a moment.
    */
-  acquire(): void {
-    if (this.#descriptor !== undefined || this.#hasFailed) return;
-    try {
-      this.#descriptor = fs.openSync(this.#path, 'w', FILE_MODE);
-      fs.unlinkSync(this.#path);
-      if (tryFallocate(this.#descriptor, 0, RESERVE_BYTES)) return;
-      // Zeros would take no space on a file system that compresses.
-      fs.writeFileSync(this.#descriptor, randomBytes(RESERVE_BYTES));
-    } catch {
-      this.#hasFailed = true;
-      this.release();
-    }
+  acquire(): Promise<void> {
+    return this.#changes.run(async () => {
+      if (this.#file !== undefined || this.#hasFailed) return;
+      try {
+        this.#file = await open(this.#path, 'w', FILE_MODE);
+        await unlink(this.#path);
+        if (await tryFallocateAsync(this.#file, RESERVE_BYTES)) return;
+        // Zeros would take no space on a file system that compresses.
+        await this.#file.writeFile(randomBytes(RESERVE_BYTES));
+      } catch {
+        this.#hasFailed = true;
+        await this.#close();
+      }
+    });
   }
 
-  /** Gives the space back; false if none was held. */
-  release(): boolean {
-    const descriptor = this.#descriptor;
-    if (descriptor === undefined) return false;
-    this.#descriptor = undefined;
-    try {
-      fs.closeSync(descriptor);
-    } catch {
-      // NFS reports failed writes here. The descriptor is closed anyway, and the bytes are not needed.
-    }
-    return true;
+  /** Gives the space back, if it is held. */
+  release(): Promise<void> {
+    return this.#changes.run(() => this.#close());
+  }
+
+  async #close(): Promise<void> {
+    // NFS reports failed writes here. The descriptor is closed anyway, and the bytes are not needed.
+    await this.#file?.close().catch(() => undefined);
+    this.#file = undefined;
   }
 }

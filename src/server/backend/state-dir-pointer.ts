@@ -24,20 +24,18 @@ export function readPointer(files: FileSystem, folder: string): number | undefin
   return Number(text);
 }
 
-/** Points to another numbered folder, which must be there. On disk when it returns. */
-export function writePointer(files: FileSystem, folder: string, number: number): void {
+/** Points to another numbered folder, which must be there. On disk when it resolves. */
+export async function writePointer(
+  files: FileSystem,
+  folder: string,
+  number: number,
+): Promise<void> {
   const path = `${folder}/${POINTER_NEW}`;
   // A crash during an earlier call may have left its file.
-  if (files.stat(path) !== undefined) files.remove(path);
-  const file = files.open(path, 'create');
-  try {
-    file.write(utf8Bytes(`${number}\n`), 0);
-    file.dataSync();
-  } finally {
-    file.close();
-  }
+  if (files.stat(path) !== undefined) await files.background.remove(path);
+  await files.background.createFile(path, utf8Bytes(`${number}\n`));
   // Syncs the name of the numbered folder first: a crash must not keep the new pointer without it.
-  files.syncDirectory(folder);
-  files.rename(path, `${folder}/${POINTER}`);
-  files.syncDirectory(folder);
+  await files.background.syncDirectory(folder);
+  await files.background.rename(path, `${folder}/${POINTER}`);
+  await files.background.syncDirectory(folder);
 }

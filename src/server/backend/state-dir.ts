@@ -11,7 +11,7 @@ import { dirname } from 'node:path';
 import { defined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
-import type { FileSystem } from '../../base/ports/file-system.ts';
+import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { KeptStates, ReadyState, StagedState } from '../snapshot/ports.ts';
 import { readPointer, writePointer } from './state-dir-pointer.ts';
 
@@ -48,12 +48,12 @@ export async function openStateDir<B extends Backend>(
     }
     if (pointed === undefined) {
       // LevelDB does not sync the name of its last file, without which the folder is no store.
-      files.syncDirectory(folder);
-      files.syncDirectory(dirname(path));
-      writePointer(files, path, number);
+      await files.background.syncDirectory(folder);
+      await files.background.syncDirectory(dirname(path));
+      await writePointer(files, path, number);
     }
-    removeMarker(files, folder);
-    removeOthers(files, path, number);
+    await removeMarker(files, folder);
+    await removeOthers(files, path, number);
   } catch (error) {
     await backend.close();
     throw error;
@@ -70,11 +70,10 @@ export async function stageState<B extends Backend>(
   files: FileSystem,
   openBackend: OpenBackend<B>,
 ): Promise<StagedState> {
-  const number = Math.max(...numberedFolders(files, path), FIRST_NUMBER) + 1;
+  const number = await createNumberedFolder(files, path);
   const folder = `${path}/${number}`;
-  files.makeDirectory(folder);
-  const backend = await openBackend(folder, 'create').catch((error: unknown) => {
-    files.removeTree(folder);
+  const backend = await openBackend(folder, 'create').catch(async (error: unknown) => {
+    await files.background.remove(folder);
     throw error;
   });
   return {
@@ -83,16 +82,28 @@ export async function stageState<B extends Backend>(
     keep: async (index) => {
       await backend.close();
       // The names of all files first: a crash must not keep the marker without them.
-      files.syncDirectory(folder);
-      files.open(`${folder}/snapshot-${index}`, 'create').close();
-      files.syncDirectory(folder);
-      files.syncDirectory(path);
+      await files.background.syncDirectory(folder);
+      await files.background.createFile(`${folder}/snapshot-${index}`);
+      await files.background.syncDirectory(folder);
+      await files.background.syncDirectory(path);
     },
     discard: async () => {
       await backend.close();
-      removeState(files, folder);
+      await removeState(files, folder);
     },
   };
+}
+
+/** Tries the next number if one is taken: two snapshots may be staged at the same time. */
+async function createNumberedFolder(files: FileSystem, path: string): Promise<number> {
+  for (let number = Math.max(...numberedFolders(files, path), FIRST_NUMBER) + 1; ; number++) {
+    try {
+      await files.background.createDirectory(`${path}/${number}`);
+      return number;
+    } catch (error) {
+      if (!(error instanceof FileError && error.code === 'FILE_EXISTS')) throw error;
+    }
+  }
 }
 
 /** The states under `path` that {@link StagedState.keep} has marked. Methods throw FileError. */
@@ -103,11 +114,13 @@ export function keptStates<B extends Backend>(
 ): KeptStates {
   /** The state that is being installed, or was last. */
   let opened: { number: number; index: LogIndex } | undefined;
+  /** The states that are being removed, which may still have their markers. */
+  const removing = new Set<number>();
   const all = (): { number: number; index: LogIndex }[] =>
     (isFolder(files, path) ? othersThan(files, path, readPointer(files, path)) : []).flatMap(
       (number) => {
         const index = markedIndex(files, `${path}/${number}`);
-        return index === undefined ? [] : [{ number, index }];
+        return index === undefined || removing.has(number) ? [] : [{ number, index }];
       },
     );
   return {
@@ -122,10 +135,16 @@ export function keptStates<B extends Backend>(
         await openBackend(`${path}/${number}`, 'existing'),
       );
     },
-    removeThrough: (last) => {
-      for (const { number, index } of all()) {
-        const isOpened = number === opened?.number && index === opened.index;
-        if (index <= last && !isOpened) removeState(files, `${path}/${number}`);
+    removeThrough: async (last) => {
+      const outdated = all().filter(
+        ({ number, index }) =>
+          index <= last && !(number === opened?.number && index === opened.index),
+      );
+      for (const { number } of outdated) removing.add(number);
+      try {
+        for (const { number } of outdated) await removeState(files, `${path}/${number}`);
+      } finally {
+        for (const { number } of outdated) removing.delete(number);
       }
     },
   };
@@ -140,43 +159,49 @@ function readyState(
   let former: number | undefined;
   return {
     backend,
-    adopt: () => {
+    adopt: async () => {
       former = readPointer(files, path);
       // LevelDB does not sync the names of its files.
-      files.syncDirectory(folder);
-      writePointer(files, path, number);
-      removeMarker(files, folder);
+      await files.background.syncDirectory(folder);
+      await writePointer(files, path, number);
+      await removeMarker(files, folder);
     },
     // Only that one: another folder may be receiving the next snapshot.
     removeFormer: async (yieldTurn) => {
       if (former === undefined || former === number) return;
-      // File by file: to remove those of a large state takes long.
+      // File by file, so that `yieldTurn` can abort the removal of a large state.
       for (const name of files.list(`${path}/${former}`)) {
-        files.removeTree(`${path}/${former}/${name}`);
+        await files.background.remove(`${path}/${former}/${name}`);
         await yieldTurn();
       }
-      files.removeTree(`${path}/${former}`);
-      files.syncDirectory(path);
+      await files.background.remove(`${path}/${former}`);
+      await files.background.syncDirectory(path);
     },
   };
 }
 
 function markedIndex(files: FileSystem, folder: string): LogIndex | undefined {
-  const marker = files.list(folder).find((name) => MARKER.test(name));
-  return marker === undefined ? undefined : Number(MARKER.exec(marker)?.[1]);
+  try {
+    const marker = files.list(folder).find((name) => MARKER.test(name));
+    return marker === undefined ? undefined : Number(MARKER.exec(marker)?.[1]);
+  } catch (error) {
+    // Its removal was in progress when the parent was listed.
+    if (error instanceof FileError && error.code === 'FILE_NOT_FOUND') return undefined;
+    throw error;
+  }
 }
 
-function removeMarker(files: FileSystem, folder: string): void {
+async function removeMarker(files: FileSystem, folder: string): Promise<void> {
   const index = markedIndex(files, folder);
   if (index === undefined) return;
-  files.remove(`${folder}/snapshot-${index}`);
-  files.syncDirectory(folder);
+  await files.background.remove(`${folder}/snapshot-${index}`);
+  await files.background.syncDirectory(folder);
 }
 
 /** The marker goes first, so that a partly removed state is never taken for a complete one. */
-function removeState(files: FileSystem, folder: string): void {
-  removeMarker(files, folder);
-  files.removeTree(folder);
+async function removeState(files: FileSystem, folder: string): Promise<void> {
+  await removeMarker(files, folder);
+  await files.background.remove(folder);
 }
 
 function numberedFolders(files: FileSystem, path: string): number[] {
@@ -211,12 +236,12 @@ function checkFolders(path: string, pointed: number | undefined, numbers: number
   }
 }
 
-function removeOthers(files: FileSystem, path: string, number: number): void {
+async function removeOthers(files: FileSystem, path: string, number: number): Promise<void> {
   const others = othersThan(files, path, number).filter(
     (other) => markedIndex(files, `${path}/${other}`) === undefined,
   );
-  for (const other of others) files.removeTree(`${path}/${other}`);
-  if (others.length > 0) files.syncDirectory(path);
+  for (const other of others) await files.background.remove(`${path}/${other}`);
+  if (others.length > 0) await files.background.syncDirectory(path);
 }
 
 function othersThan(files: FileSystem, path: string, number: number | undefined): number[] {

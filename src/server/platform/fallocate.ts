@@ -1,7 +1,10 @@
 /** Allocates disk space without writing it, which takes a millisecond even on a slow disk. */
-import { fstatSync } from 'node:fs';
+
+import { fstatSync, type Stats } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { libcFunction } from './libc.ts';
 
+const FALLOCATE = 'int fallocate(int, int, int64_t, int64_t)';
 /** The unit of `st_blocks`. */
 const BLOCK_BYTES = 512;
 
@@ -11,8 +14,24 @@ const BLOCK_BYTES = 512;
  * reports a full disk.
  */
 export function tryFallocate(descriptor: number, start: number, end: number): boolean {
-  const fallocate = libcFunction('int fallocate(int, int, int64_t, int64_t)');
-  if (fallocate?.(descriptor, 0, start, end - start) !== 0) return false;
-  // ZFS reports success without allocating anything.
-  return fstatSync(descriptor).blocks * BLOCK_BYTES >= end - start;
+  const fallocate = libcFunction(FALLOCATE);
+  return (
+    fallocate?.(descriptor, 0, start, end - start) === 0 &&
+    hasBlocks(fstatSync(descriptor), end - start)
+  );
+}
+
+/** {@link tryFallocate} in the thread pool, for an empty file. */
+export async function tryFallocateAsync(file: FileHandle, bytes: number): Promise<boolean> {
+  const fallocate = libcFunction(FALLOCATE);
+  if (fallocate === undefined) return false;
+  const result = await new Promise((done) =>
+    fallocate.async(file.fd, 0, 0, bytes, (_error, code) => done(code)),
+  );
+  return result === 0 && hasBlocks(await file.stat(), bytes);
+}
+
+/** ZFS reports success without allocating anything. */
+function hasBlocks({ blocks }: Stats, bytes: number): boolean {
+  return blocks * BLOCK_BYTES >= bytes;
 }

@@ -1,12 +1,12 @@
 /** Writes files that may grow large, such as received snapshots, in Node's thread pool; never fills the disk. */
 import { type FileHandle, open } from 'node:fs/promises';
 import type { CreateFile, GrowingFile } from '../snapshot/ports.ts';
-import { checkSpace } from './disk-space.ts';
-import { asFileError, FILE_MODE } from './node-file-system.ts';
+import { checkSpaceAsync } from './disk-space.ts';
+import { attemptAsync, FILE_MODE } from './node-file-system.ts';
 
 export function growingFiles({ unsafeNoFsync = false } = {}): CreateFile {
   return async (path) => {
-    const handle = await attempt('open', path, () => open(path, 'wx', FILE_MODE));
+    const handle = await attemptAsync('open', path, () => open(path, 'wx', FILE_MODE));
     return new NodeGrowingFile(path, handle, !unsafeNoFsync);
   };
 }
@@ -23,8 +23,8 @@ class NodeGrowingFile implements GrowingFile {
   }
 
   append(bytes: Uint8Array): Promise<void> {
-    return attempt('write', this.#path, async () => {
-      checkSpace(this.#path, bytes.length);
+    return attemptAsync('write', this.#path, async () => {
+      await checkSpaceAsync(this.#path, bytes.length);
       for (let at = 0; at < bytes.length; ) {
         at += (await this.#handle.write(bytes, at)).bytesWritten;
       }
@@ -32,18 +32,10 @@ class NodeGrowingFile implements GrowingFile {
   }
 
   async sync(): Promise<void> {
-    if (this.#syncs) await attempt('sync', this.#path, () => this.#handle.datasync());
+    if (this.#syncs) await attemptAsync('sync', this.#path, () => this.#handle.datasync());
   }
 
   close(): Promise<void> {
-    return attempt('close', this.#path, () => this.#handle.close());
-  }
-}
-
-async function attempt<T>(operation: string, path: string, run: () => Promise<T>): Promise<T> {
-  try {
-    return await run();
-  } catch (cause) {
-    throw asFileError(operation, path, cause);
+    return attemptAsync('close', this.#path, () => this.#handle.close());
   }
 }

@@ -9,7 +9,7 @@ interface Koffi {
 export interface LibcFunction {
   (...args: number[]): number;
   /** Calls the function in the thread pool. */
-  async(argument: number, done: () => void): void;
+  async(...args: [...number[], (error: unknown, result: number) => void]): void;
 }
 
 const functions = new Map<string, LibcFunction | undefined>();

@@ -1,9 +1,10 @@
-/** Files of the machine for the port {@link FileSystem}, by synchronous calls of `node:fs`. */
+/** Files of the machine for the port {@link FileSystem}. */
 import fs from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { getSystemErrorMap, promisify } from 'node:util';
 import {
+  type BackgroundFiles,
   FileError,
   type FileErrorCode,
   type FileHandle,
@@ -39,11 +40,13 @@ export interface NodeFileSystemOptions {
 }
 
 export class NodeFileSystem implements FileSystem {
+  readonly background: BackgroundFiles;
   readonly #syncs: boolean;
   readonly #freeing = new BlockFreeing();
 
   constructor({ unsafeNoFsync = false }: NodeFileSystemOptions = {}) {
     this.#syncs = !unsafeNoFsync;
+    this.background = backgroundFiles(this.#syncs);
   }
 
   open(filePath: string, mode: OpenMode): FileHandle {
@@ -106,6 +109,48 @@ export class NodeFileSystem implements FileSystem {
         fs.closeSync(descriptor);
       }
     });
+  }
+}
+
+/** Makes its calls in libuv's thread pool. */
+function backgroundFiles(syncs: boolean): BackgroundFiles {
+  const { open, mkdir, rename } = fs.promises;
+  return {
+    createFile: async (path, content) => {
+      const file = await attemptAsync('open', path, () => open(path, 'wx', FILE_MODE));
+      try {
+        if (content === undefined) return;
+        await attemptAsync('write', path, () => file.writeFile(content));
+        if (syncs) await attemptAsync('sync', path, () => file.datasync());
+      } finally {
+        await attemptAsync('close', path, () => file.close());
+      }
+    },
+    createDirectory: (path) =>
+      attemptAsync('make directory', path, () => mkdir(path, DIRECTORY_MODE)),
+    rename: (from, to) => attemptAsync('rename', from, () => rename(from, to)),
+    remove: (path) => attemptAsync('remove', path, () => removeOneByOne(path)),
+    syncDirectory: (path) =>
+      attemptAsync('sync', path, async () => {
+        const directory = await open(path, 'r');
+        try {
+          if (syncs) await directory.sync();
+        } finally {
+          await directory.close();
+        }
+      }),
+  };
+}
+
+/** Node's `rm` unlinks all files at once, which would keep the backend waiting for the pool. */
+async function removeOneByOne(path: string): Promise<void> {
+  const { lstat, readdir, rmdir, unlink } = fs.promises;
+  try {
+    if (!(await lstat(path)).isDirectory()) return await unlink(path);
+    for (const name of await readdir(path)) await removeOneByOne(`${path}/${name}`);
+    await rmdir(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
 }
 
@@ -219,6 +264,19 @@ function attempt<T>(operation: string, filePath: string, run: () => T): T {
     return run();
   } catch (cause) {
     throw asFileError(operation, filePath, cause);
+  }
+}
+
+/** Runs one operation, and rejects with a {@link FileError} if it fails. */
+export async function attemptAsync<T>(
+  operation: string,
+  path: string,
+  run: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await run();
+  } catch (cause) {
+    throw asFileError(operation, path, cause);
   }
 }
 

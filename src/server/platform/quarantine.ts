@@ -23,8 +23,8 @@ export async function quarantineState(
     await writeFile(file, appendChecksum(state.chunks()));
     await file.sync();
     const path = freePath(files, resolve(dataDir, 'wrong-state'), '.db');
-    files.rename(partial, path);
-    files.syncDirectory(resolve(dataDir));
+    await files.background.rename(partial, path);
+    await files.background.syncDirectory(resolve(dataDir));
     return path;
   } finally {
     await file.close();

@@ -31,7 +31,7 @@ export class Introductions implements PeriodicTask {
 
   async run(): Promise<void> {
     const { member, peers, callPeer, provenance, mountPoints } = this.#ports;
-    provenance.save();
+    await provenance.save();
     const own = { id: hexId(member.raft.id), mountPoints };
     const unmet = member.cluster.members.filter(
       ({ id }) => !this.#met.has(id) && peers.activeSince(id) !== undefined,

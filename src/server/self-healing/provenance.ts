@@ -7,9 +7,11 @@
  * only entries that etcd can apply. A data directory without the file, such as one from etcd,
  * counts as having an independent state.
  */
+
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Message } from '../../pb/index.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
@@ -55,6 +57,7 @@ export class Provenance {
   admitSnapshot: () => Promise<void> = () => Promise.resolve();
   readonly #files: FileSystem;
   readonly #directory: string;
+  readonly #writes = new SerialQueue();
   #record: ProvenanceRecord;
   /** The record as last loaded or written, to skip needless writes. */
   #saved: string;
@@ -93,27 +96,30 @@ export class Provenance {
         await this.admitSnapshot();
         const index = message.snapshot?.metadata.index ?? 0;
         this.update({ copyIndex: Math.max(index, this.#record.copyIndex) });
-        this.save();
+        await this.save();
         return exchange.save(message, ...args);
       },
     };
   }
 
-  /** Replaces the file atomically if the record has changed. Throws FileError. */
-  save(): void {
+  /** Replaces the file atomically if the record has changed. Rejects with FileError. */
+  save(): Promise<void> {
+    return this.#writes.run(() => this.#write());
+  }
+
+  /** Resolves when no {@link save} is in progress. */
+  settled(): Promise<void> {
+    return this.#writes.settled();
+  }
+
+  async #write(): Promise<void> {
     const text = JSON.stringify(this.#record);
     if (text === this.#saved) return;
     const temporary = `${this.#path}.tmp`;
-    this.#files.removeTree(temporary);
-    const file = this.#files.open(temporary, 'create');
-    try {
-      file.write(Buffer.from(text), 0);
-      file.dataSync();
-    } finally {
-      file.close();
-    }
-    this.#files.rename(temporary, this.#path);
-    this.#files.syncDirectory(this.#directory);
+    await this.#files.background.remove(temporary);
+    await this.#files.background.createFile(temporary, Buffer.from(text));
+    await this.#files.background.rename(temporary, this.#path);
+    await this.#files.background.syncDirectory(this.#directory);
     this.#saved = text;
   }
 

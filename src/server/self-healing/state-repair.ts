@@ -112,7 +112,7 @@ export class StateRepair implements PeriodicTask {
     // The state is about to be replaced, so there is no point in comparing it.
     if (member.raft.resync.hasArrived) return;
     await this.#compareIfDue();
-    provenance.save();
+    await provenance.save();
     if (this.#donors.length > 0) await this.#requestState();
   }
 

@@ -61,11 +61,16 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
     const { signal } = this.#stopping;
     signal.throwIfAborted();
     // Removes former snapshots that are installed, or that raft had no use for: they would pile up.
-    this.#ports.received.removeThrough(this.#ports.appliedIndex());
+    await this.#track(this.#ports.received.removeThrough(this.#ports.appliedIndex()));
+    signal.throwIfAborted();
     if (format === 'bbolt') return receiveSnapshot(metadataOf(message), body, this.#ports);
-    const receiving = receiveRows(metadataOf(message), untilAborted(body, signal), this.#ports);
-    this.#receiving.add(receiving);
-    await receiving.finally(() => this.#receiving.delete(receiving));
+    await this.#track(receiveRows(metadataOf(message), untilAborted(body, signal), this.#ports));
+  }
+
+  /** Makes {@link stop} wait for `work`. */
+  #track(work: Promise<void>): Promise<void> {
+    this.#receiving.add(work);
+    return work.finally(() => this.#receiving.delete(work));
   }
 
   /**

@@ -34,10 +34,10 @@ export interface StagedState {
    */
   keep(index: LogIndex): Promise<void>;
   /**
-   * Makes this the state that the next start opens; durable when it returns. When it throws, the
+   * Makes this the state that the next start opens; durable when it resolves. If it rejects, the
    * next start may open either of the two: the member must stop.
    */
-  adopt(): void;
+  adopt(): Promise<void>;
   /**
    * Removes the former state, whose backend must be closed. If it comes to no end, the next start
    * does it.
@@ -60,7 +60,7 @@ export interface KeptStates {
   /** Opens that state, one at a time; `removeThrough` then spares it. Rejects with BackendError. */
   open(index: LogIndex): Promise<ReadyState>;
   /** Removes the states that end with entry `index` or before. */
-  removeThrough(index: LogIndex): void;
+  removeThrough(index: LogIndex): Promise<void>;
 }
 
 export interface StateWriting {

@@ -30,8 +30,7 @@ export async function receiveRows(
   try {
     const beforeCommit = (bytes: number): void => checkSpace?.(staged.directory, bytes);
     await importRows(claimed, body, { backend: staged.backend, beforeCommit, yieldTurn });
-    // The snapshot that is there may be in use, and has the same rows.
-    if (!received.has(claimed.index)) return await staged.keep(claimed.index);
+    if (await received.keepState(staged, claimed.index)) return;
   } catch (error) {
     await staged.discard();
     throw error;

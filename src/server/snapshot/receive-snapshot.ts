@@ -36,9 +36,9 @@ export async function receiveSnapshot(
   try {
     await write(temporary, body, ports);
     await check(temporary, claimed, ports);
-    received.keep(temporary, claimed.index);
+    await received.keep(temporary, claimed.index);
   } catch (error) {
-    received.giveUp(temporary);
+    await received.giveUp(temporary);
     throw error;
   }
 }

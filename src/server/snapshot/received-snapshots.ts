@@ -2,9 +2,11 @@
  * Snapshots from other members, as files in the snapshot folder with the names that real etcd gives
  * them, or as kept states if they came as a row stream. Either is complete, checked and on disk.
  */
+
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
-import type { KeptStates } from './ports.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
+import type { KeptStates, StagedState } from './ports.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { type OpenedSnapshot, openSnapshot } from './snapshot-file.ts';
 
@@ -17,6 +19,9 @@ export class ReceivedSnapshots {
   readonly states: KeptStates;
   readonly #directory: string;
   readonly #files: FileSystem;
+  readonly #changes = new SerialQueue();
+  /** The index of a snapshot that may have its name already, but is not durable yet. */
+  #keeping: LogIndex | undefined;
   #temporaries = 0;
 
   /** `directory` is the existing folder `member/snap`. */
@@ -27,6 +32,7 @@ export class ReceivedSnapshots {
   }
 
   has(index: LogIndex): boolean {
+    if (index === this.#keeping) return false;
     return this.#files.stat(this.#path(index)) !== undefined || this.states.has(index);
   }
 
@@ -54,41 +60,60 @@ export class ReceivedSnapshots {
 
   /**
    * Gives a file that is on disk the name of the snapshot that ends with entry `index`; durable
-   * when it returns.
+   * when it resolves.
    */
-  keep(temporary: string, index: LogIndex): void {
-    if (this.has(index)) {
-      // The one that is there may be in use, and is as good.
-      this.#files.remove(temporary);
-      return;
-    }
-    this.#files.rename(temporary, this.#path(index));
-    this.#files.syncDirectory(this.#directory);
+  async keep(temporary: string, index: LogIndex): Promise<void> {
+    const isKept = await this.#keepOnce(index, async () => {
+      await this.#files.background.rename(temporary, this.#path(index));
+      await this.#files.background.syncDirectory(this.#directory);
+    });
+    if (!isKept) await this.giveUp(temporary);
+  }
+
+  /** {@link keep} for a staged state. Resolves to false if the caller has to discard it. */
+  keepState(staged: StagedState, index: LogIndex): Promise<boolean> {
+    return this.#keepOnce(index, () => staged.keep(index));
   }
 
   /** Removes a file that was not received to its end. */
-  giveUp(temporary: string): void {
-    if (this.#files.stat(temporary) !== undefined) this.#files.remove(temporary);
+  async giveUp(temporary: string): Promise<void> {
+    await this.#files.background.remove(temporary);
   }
 
   /**
    * Removes snapshots that end with entry `index` or before: a state that has it needs none of
    * them.
    */
-  removeThrough(index: LogIndex): void {
-    this.#remove((name) => indexOf(name) <= index);
-    this.states.removeThrough(index);
+  removeThrough(index: LogIndex): Promise<void> {
+    return this.#changes.run(async () => {
+      await this.#remove((name) => indexOf(name) <= index);
+      await this.states.removeThrough(index);
+    });
   }
 
   /** Removes every file, and what a crash left unfinished. Only a start may do so. */
-  removeFiles(): void {
-    this.#remove((name) => SNAPSHOT_NAME.test(name) || name.startsWith(TEMPORARY_PREFIX));
+  async removeFiles(): Promise<void> {
+    await this.#remove((name) => SNAPSHOT_NAME.test(name) || name.startsWith(TEMPORARY_PREFIX));
   }
 
-  #remove(isUseless: (name: string) => boolean): void {
+  #keepOnce(index: LogIndex, keep: () => Promise<void>): Promise<boolean> {
+    return this.#changes.run(async () => {
+      // The snapshot that is there may be in use, and has the same rows.
+      if (this.has(index)) return false;
+      this.#keeping = index;
+      try {
+        await keep();
+        return true;
+      } finally {
+        this.#keeping = undefined;
+      }
+    });
+  }
+
+  async #remove(isUseless: (name: string) => boolean): Promise<void> {
     const useless = this.#files.list(this.#directory).filter(isUseless);
-    for (const name of useless) this.#files.remove(`${this.#directory}/${name}`);
-    if (useless.length > 0) this.#files.syncDirectory(this.#directory);
+    for (const name of useless) await this.#files.background.remove(`${this.#directory}/${name}`);
+    if (useless.length > 0) await this.#files.background.syncDirectory(this.#directory);
   }
 
   #path(index: LogIndex): string {

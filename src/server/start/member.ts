@@ -30,6 +30,7 @@ export interface Joined extends Stored {
 export async function startMember(stored: Stored): Promise<Joined> {
   const { config, storage, attempt, logger } = stored;
   const provenance = new Provenance(new NodeFileSystem(config), resolve(config.dataDir, 'member'));
+  attempt.stack.push(() => provenance.settled());
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
   let connected: HttpPeerTransport | undefined;

@@ -54,9 +54,9 @@ export class DatabaseFile {
     const previous = readableFingerprint(EtcdDbFiles.find(this.#directory, files, logger));
     const isKnown = previous !== undefined && knownFingerprints(backend).includes(previous.digest);
     if (isKnown && previous.index === buffer.durableIndex) return;
-    how.stop.throwIfAborted();
     const path = `${this.#directory}/${TEMP_FILE}`;
-    removeIfExists(path, files);
+    await files.background.remove(path);
+    how.stop.throwIfAborted();
     const fields = {
       path: `${this.#directory}/${DATABASE}`,
       'consistent-index': buffer.durableIndex,
@@ -67,7 +67,7 @@ export class DatabaseFile {
       await this.#renameIntoPlace(path, state, previous);
       logger.info('wrote the database file', fields);
     } catch (error) {
-      removeIfExists(path, files);
+      await files.background.remove(path);
       throw error;
     }
   }
@@ -90,8 +90,8 @@ export class DatabaseFile {
     const fingerprint = fingerprintAt(path, files);
     storeFingerprints(buffer, previous === undefined ? [fingerprint] : [fingerprint, previous]);
     await buffer.flush();
-    files.rename(path, `${this.#directory}/${DATABASE}`);
-    files.syncDirectory(this.#directory);
+    await files.background.rename(path, `${this.#directory}/${DATABASE}`);
+    await files.background.syncDirectory(this.#directory);
   }
 }
 
@@ -112,8 +112,4 @@ function fingerprintAt(path: string, files: FileSystem): DbFingerprint {
   } finally {
     opened.close();
   }
-}
-
-function removeIfExists(path: string, files: FileSystem): void {
-  if (files.stat(path) !== undefined) files.remove(path);
 }

@@ -2,10 +2,12 @@
  * Finds, opens and removes the bbolt files that etcd left in `member/snap`, for an in-place
  * migration. The WAL and the .snap files are not among them: etcd-ts continues to use those.
  */
+
 import { dirname } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { snapshotFileName } from '../snapshot/received-snapshots.ts';
 import { type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
 import { type DbFingerprint, fingerprintOf } from './db-fingerprint.ts';
@@ -22,6 +24,7 @@ export class EtcdDbFiles {
   readonly #logger: Logger;
   /** The files that existed at startup. Snapshots received later belong to etcd-ts. */
   readonly #names: readonly string[];
+  readonly #removals = new SerialQueue();
 
   /** Lists the files in `directory`, which is `member/snap`; undefined if it has no database. */
   static find(directory: string, files: FileSystem, logger: Logger): EtcdDbFiles | undefined {
@@ -96,7 +99,16 @@ export class EtcdDbFiles {
    * Durably removes the files. Call it only when all their content is durable in `member/kv`. A
    * FileError is logged, and the next start tries again.
    */
-  remove(): void {
+  remove(): Promise<void> {
+    return this.#removals.run(() => this.#remove());
+  }
+
+  /** Resolves when no {@link remove} is in progress. */
+  settled(): Promise<void> {
+    return this.#removals.settled();
+  }
+
+  async #remove(): Promise<void> {
     try {
       // The database goes last: `find` looks for the other files only while it exists.
       const inOrder = [...this.#names.filter((name) => name !== DATABASE), DATABASE];
@@ -104,8 +116,8 @@ export class EtcdDbFiles {
         const path = `${this.#directory}/${name}`;
         // A snapshot that a newer one superseded has been removed already.
         if (this.#files.stat(path) === undefined) continue;
-        this.#files.remove(path);
-        this.#files.syncDirectory(this.#directory);
+        await this.#files.background.remove(path);
+        await this.#files.background.syncDirectory(this.#directory);
       }
       this.#logger.info('removed the database file, whose data is in the backend', {
         folder: this.#directory,

@@ -166,8 +166,8 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     const last = log.snapshotId.index + log.opened.entries.length;
     const kept = keepOrSetAsideDatabase({ etcdDb, choice }, { memberDir, walEnd: last }, ports);
     // etcd may still need the snapshots that it received, so they are removed with its database.
-    if (kept === undefined) received.removeFiles();
-    received.states.removeThrough(Infinity);
+    if (kept === undefined) await received.removeFiles();
+    await received.states.removeThrough(Infinity);
     const identity = walIdentity(log.opened.metadata);
     return {
       backend,

@@ -51,7 +51,7 @@ export async function replaceBackend(
   yieldTurn: () => Promise<void>,
 ): Promise<OpenState> {
   try {
-    staged.adopt();
+    await staged.adopt();
     await current.backend.close();
     await staged.removeFormer(yieldTurn);
   } catch (error) {

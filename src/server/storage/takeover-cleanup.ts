@@ -1,5 +1,4 @@
 /** The last step of an in-place migration: removing etcd's database files. */
-import { FileError } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
@@ -16,6 +15,8 @@ export interface TakeoverCleanupPorts {
   readonly onTakenOver: () => void;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
+  /** Called for a bug; a failed removal is only logged. */
+  readonly fatal: (error: unknown) => void;
 }
 
 /** Removes etcd's database files once the member no longer needs them. */
@@ -51,15 +52,8 @@ export class TakeoverCleanup {
 
   #removeFiles(former: EtcdDbFiles): void {
     if (this.#isStopped) return;
-    try {
-      former.remove();
-    } catch (error) {
-      if (!(error instanceof FileError)) throw error;
-      return this.#ports.logger.warn(
-        "failed to remove etcd's database file after importing it; the next start removes it",
-        { error },
-      );
-    }
-    this.#ports.onTakenOver();
+    former.remove().then(() => {
+      if (!this.#isStopped) this.#ports.onTakenOver();
+    }, this.#ports.fatal);
   }
 }

@@ -7,7 +7,7 @@ import type { StoragePorts } from '../../../src/server/storage/open-storage.ts';
 export const NO_KEPT_STATES: KeptStates = {
   has: () => false,
   open: () => assert.fail('no state is kept'),
-  removeThrough: () => undefined,
+  removeThrough: () => Promise.resolve(),
 };
 
 export const START_PORTS: Pick<StoragePorts, 'locks' | 'yieldTurn' | 'keptStates'> = {

@@ -42,7 +42,7 @@ export class GarbageCollector {
     if (file === undefined) return;
     // While a read keeps what earlier steps have freed, each further one would only take space.
     if (files.isFreeing && !space.hasPlenty(0)) return;
-    const numbers = this.#nextStep(file, updates.bytes);
+    const numbers = await this.#nextStep(file, updates.bytes);
     if (numbers.length > 0) await this.#move(file, numbers, updates);
   }
 
@@ -91,23 +91,24 @@ export class GarbageCollector {
     const { directory, files, space, write } = this.#ports;
     // Garbage at the end of the file is freed without a write.
     if (!space.hasPlenty(0)) files.truncate(file, directory.endOf(file));
-    const numbers = this.#nextStep(file, 0);
+    const numbers = await this.#nextStep(file, 0);
     if (numbers.length > 0) await write((updates) => this.#move(file, numbers, updates));
     return numbers.length > 0;
   }
 
   /** The last chunks of the file, as many as fit on the disk beside `otherBytes`. */
-  #nextStep(file: number, otherBytes: number): number[] {
+  async #nextStep(file: number, otherBytes: number): Promise<number[]> {
     const { directory, space } = this.#ports;
-    const available = space.availableBytes(otherBytes + STEP_BYTES) - otherBytes;
+    let available = (await space.availableBytes(otherBytes + STEP_BYTES)) - otherBytes;
     const numbers: number[] = [];
     let bytes = 0;
     for (const number of directory.lastChunksOf(file)) {
       if (bytes >= STEP_BYTES) break;
       bytes += directory.addressAt(number).length;
-      const isFirst = numbers.length === 0;
-      if (bytes > (isFirst ? space.availableBytes(otherBytes + bytes) - otherBytes : available))
-        break;
+      // One chunk may be larger than a step.
+      if (numbers.length === 0 && bytes > STEP_BYTES)
+        available = (await space.availableBytes(otherBytes + bytes)) - otherBytes;
+      if (bytes > available) break;
       numbers.push(number);
     }
     return numbers.sort((a, b) => a - b);

@@ -133,7 +133,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   /** Has the key file written again. This scan keeps using its intact records. */
   #discard(number: number): void {
     const { keyFiles } = this.#ports;
-    if (keyFiles.has(number)) keyFiles.discard(number);
+    if (keyFiles.has(number)) void keyFiles.discard(number);
   }
 
   async #open(number: number): Promise<OpenKeyFile | undefined> {
@@ -144,7 +144,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     const table = file && (await readTable(file).catch(() => undefined));
     if (file !== undefined && table !== undefined) return { file, table };
     await file?.close();
-    keyFiles.discard(number);
+    await keyFiles.discard(number);
     return undefined;
   }
 }

@@ -3,10 +3,12 @@
  * need not read values. Key files are derived data: they are written in the background, never
  * synced, and any of them may be missing.
  */
+
 import { rmSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 import { FILE_MODE } from '../../platform/node-file-system.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { ChunkAddress } from './chunk-address.ts';
@@ -25,7 +27,7 @@ export function keyFilePath(folder: string, number: number): string {
   return join(folder, `${number}.keys`);
 }
 
-/** Never throws. */
+/** For a reader of a corrupt row, whose process may be about to exit. Never throws. */
 export function removeKeyFile(folder: string, number: number): void {
   try {
     rmSync(keyFilePath(folder, number), { force: true });
@@ -52,6 +54,7 @@ export class KeyFiles {
    * last one, and the one before it until its key file is written. Other row files are read again.
    */
   readonly #collected = new Map<number, KeyRecord[]>();
+  readonly #removals = new SerialQueue();
   #writing: Promise<void> | undefined;
   #retryAtMs = -Infinity;
   #pauses = 0;
@@ -68,7 +71,7 @@ export class KeyFiles {
     for (const name of await fs.readdir(this.folder)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (closed.has(number)) this.#present.add(number);
-      else if (number > 0) this.discard(number);
+      else if (number > 0) await this.discard(number);
     }
   }
 
@@ -87,10 +90,13 @@ export class KeyFiles {
     if (bytes !== undefined) records?.push({ address, bytes });
   }
 
-  /** Removes a key file that is of no use, so that it is written again. */
-  discard(number: number): void {
+  /** Removes a key file that is of no use, so that it is written again. Never rejects. */
+  async discard(number: number): Promise<void> {
     this.#present.delete(number);
-    if (this.#ports.onKeyFileError !== undefined) removeKeyFile(this.folder, number);
+    if (this.#ports.onKeyFileError === undefined) return;
+    await this.#removals
+      .run(() => fs.unlink(keyFilePath(this.folder, number)))
+      .catch(() => undefined);
   }
 
   /** Starts to write the missing key files, unless that is in progress. Never rejects. */
@@ -124,6 +130,7 @@ export class KeyFiles {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writing;
+    await this.#removals.settled();
   }
 
   get #mayWrite(): boolean {
@@ -153,15 +160,16 @@ export class KeyFiles {
       collected?.sort((a, b) => a.address.offset - b.address.offset) ??
       (await this.#readRecords(number));
     if (records === undefined) return;
+    await this.#removals.settled();
     try {
       await fs.writeFile(keyFilePath(this.folder, number), encodeKeyFile(records), {
         mode: FILE_MODE,
       });
     } catch (error) {
-      this.discard(number);
+      await this.discard(number);
       throw error;
     }
-    if (files.isCorrupt(number)) this.discard(number);
+    if (files.isCorrupt(number)) await this.discard(number);
     else this.#present.add(number);
   }
 

@@ -72,10 +72,14 @@ export class PackedBackend implements Backend, SharedStore {
     const files = new RowFiles(folder, {
       unsafeNoFsync,
       fileBytes: options.rowFileBytes,
-      // Without its key file, the next start reads a corrupt row file and fails as it should.
-      onUnusable: (number) =>
-        isShared ? removeKeyFile(folder, number) : this.#keyFiles.discard(number),
-      onCorrupt: () => (isShared || isMember ? removeCheckpointFile(folder) : undefined),
+      onRemove: (number) => this.#keyFiles.discard(number),
+      // Without these files, the next start reads the corrupt row file and fails as it should.
+      onCorrupt: (number) => {
+        void this.#keyFiles.discard(number);
+        if (!isShared && !isMember) return;
+        removeKeyFile(folder, number);
+        removeCheckpointFile(folder);
+      },
     });
     const hasCorruptRows = (): boolean => files.hasCorruptRows;
     if (isMember) this.checkpointFile = new NodeCheckpointFile(folder, { space, hasCorruptRows });
@@ -109,6 +113,7 @@ export class PackedBackend implements Backend, SharedStore {
     const backend = new PackedBackend(entries, folder, mode === 'shared', options);
     if (mode === 'shared') return backend;
     try {
+      await backend.#space.prepareWrite(0);
       await backend.#rows.load();
       await backend.#keyFiles.open();
       return backend;
@@ -194,13 +199,13 @@ export class PackedBackend implements Backend, SharedStore {
     const packed = packedPart(span);
     if (packed !== undefined) await this.#keyFiles.pausedDuring(() => this.#rows.compact(packed));
     // LevelDB rejects all later writes if it runs out of space while it merges tables.
-    if (this.#space.availableBytes(0) < 0) throw this.#space.noSpaceError(0);
+    if ((await this.#space.availableBytes(0)) < 0) throw this.#space.noSpaceError(0);
     await this.#entries.compact(span);
   }
 
-  hasSpaceToRemove(rows: number): boolean {
+  async hasSpaceToRemove(rows: number): Promise<boolean> {
     const bytes = rows * REMOVAL_BYTES;
-    return this.#space.availableBytes(bytes) >= bytes;
+    return (await this.#space.availableBytes(bytes)) >= bytes;
   }
 
   /** Without pinned bytes: a slow snapshot must not turn a defragmentation into NOSPACE. */
@@ -230,8 +235,7 @@ export class PackedBackend implements Backend, SharedStore {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#space.close();
-    await this.#keyFiles.close();
+    await Promise.all([this.#space.close(), this.#keyFiles.close()]);
     await this.#entries.close();
     await this.#rows.settled();
     await this.#files.close();

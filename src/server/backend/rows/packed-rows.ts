@@ -147,7 +147,7 @@ export class PackedRows {
       updates.add(rows);
       const laidOutMs = performance.now();
       if (others.length === 0) await this.#collector.addStep(updates);
-      space.prepareWrite(updates.bytes);
+      await space.prepareWrite(updates.bytes);
       const movedMs = performance.now();
       // Counted before and after: a view that is made during the write may be of either state.
       const isRewrite = others.some(({ value }) => value !== undefined);

@@ -27,10 +27,10 @@ export interface RowFilesOptions {
   readonly unsafeNoFsync: boolean;
   /** The size from which a file gets no more chunks, if it is not the usual one. */
   readonly fileBytes?: number | undefined;
-  /** Called with the number of a file that is being removed, or has a corrupt chunk. */
-  readonly onUnusable?: (number: number) => void;
-  /** Called when a corrupt chunk was read. */
-  readonly onCorrupt?: () => void;
+  /** Called with the number of a file that is being removed. */
+  readonly onRemove?: (number: number) => Promise<void>;
+  /** Called with the number of a file from which a corrupt chunk was read. */
+  readonly onCorrupt?: (number: number) => void;
 }
 
 /** A row file, and how much of it is in use. */
@@ -342,7 +342,8 @@ export class RowFiles {
 
   #remove(number: number, file: RowFile): void {
     this.#files.delete(number);
-    this.#options.onUnusable?.(number);
+    const removing = this.#options.onRemove?.(number);
+    if (removing !== undefined) this.#queue(() => removing);
     this.#queue(() => fs.unlink(file.path));
     this.#queue(() => file.close());
   }
@@ -355,8 +356,7 @@ export class RowFiles {
   #checked(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
     if (bytes.length === address.length && crc32(bytes) === address.crc) return bytes;
     this.#corrupt.add(address.file);
-    this.#options.onUnusable?.(address.file);
-    this.#options.onCorrupt?.();
+    this.#options.onCorrupt?.(address.file);
     const place = `${address.file}.rows, offset ${address.offset}`;
     throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are corrupt: checksum mismatch`);
   }

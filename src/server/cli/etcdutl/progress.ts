@@ -46,6 +46,7 @@ export class ProgressLine {
       remove: (path) => files.remove(path),
       removeTree: (path) => files.removeTree(path),
       syncDirectory: (path) => files.syncDirectory(path),
+      background: files.background,
     };
   }
 

@@ -3,6 +3,7 @@
  * in any turn, as a whole. So nobody keeps a store, lessor or cluster beyond a turn: they ask each
  * time.
  */
+
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -15,6 +16,7 @@ import { measuredExchange, measuredKeeps, measuredSyncs } from '../../meters/mea
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import { MemberSnapshotExchange } from '../../snapshot/member-snapshots.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
+import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { closeStorage } from '../../storage/open-storage.ts';
 import type { Beginning, MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
@@ -30,6 +32,7 @@ import { WatchCatchUp } from './watch-catch-up.ts';
 export interface CurrentStatePorts
   extends Omit<StateMachinePorts, 'state'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
+  readonly former?: EtcdDbFiles | undefined;
   readonly clock: Clock;
   readonly snapshotStorage?: SnapshotStorage | undefined;
   /**
@@ -70,6 +73,7 @@ export class CurrentState {
   readonly #ports: CurrentStatePorts;
   readonly #meters: MemberMeters;
   #machine: StateMachine;
+  #isHalted = false;
 
   constructor(options: MemberOptions, beginning: Beginning, ports: CurrentStatePorts) {
     const { state, storage, hub, meters, restore } = beginning;
@@ -114,6 +118,7 @@ export class CurrentState {
 
   /** Stops everything that the state does by itself: flushes, and reading history for watchers. */
   halt(): void {
+    this.#isHalted = true;
     this.catchUp.stop();
     this.#machine.halt();
   }
@@ -122,6 +127,8 @@ export class CurrentState {
   async close({ flushes, writeDbAtStopTimeoutMs }: Closing): Promise<void> {
     await this.snapshots.stop();
     await this.#copies.halt();
+    // A removal in progress would take the new `member/snap/db` with it.
+    await this.#ports.former?.settled();
     const [written] = await Promise.allSettled([this.#machine.end({ flushes })]);
     const isWhole = flushes && written.status === 'fulfilled';
     const leave = isWhole ? () => this.#copies.leave(writeDbAtStopTimeoutMs) : undefined;
@@ -150,6 +157,11 @@ export class CurrentState {
     const former = this.#machine;
     former.halt();
     this.#machine = this.#newMachine(state, snapshotIndex);
+    // Stopped while the state was adopted on disk: it is now the one to export and to close.
+    if (this.#isHalted) {
+      this.#machine.halt();
+      return former;
+    }
     this.hub.restored(state.store);
     this.catchUp.kick();
     this.#ports.onReplaced();

@@ -78,7 +78,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     await former.state.backend.close();
     try {
       await staged.removeFormer(yieldTurn);
-      received.removeThrough(index);
+      await received.removeThrough(index);
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       logger.warn('failed to remove the previous backend; the next start removes it', { error });
@@ -91,7 +91,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     try {
       state = await restore(staged);
       this.#assertRuns();
-      staged.adopt();
+      await staged.adopt();
     } catch (error) {
       await state?.store.close();
       await staged.backend.close();
@@ -99,7 +99,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     }
     // Both in one turn: raft hands out entries behind the snapshot only when its state is in place.
     const former = replace(state, staged.place.index);
-    done();
+    if (!this.#isStopped) done();
     return former;
   }
 

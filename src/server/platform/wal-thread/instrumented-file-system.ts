@@ -36,6 +36,7 @@ export function instrumentedFileSystem(
     remove: (path) => files.remove(path),
     removeTree: (path) => files.removeTree(path),
     syncDirectory: (path) => files.syncDirectory(path),
+    background: files.background,
   };
 }
 

@@ -31,7 +31,7 @@ class Machine {
   /** Folder and mode of each backend that was opened, as `/kv/1 create`. */
   readonly opened: string[] = [];
   /** Runs while the backend is being opened, as another process would. */
-  meanwhile: () => void = () => undefined;
+  meanwhile: () => Promise<void> | void = () => undefined;
 
   constructor(files = new MemoryFileSystem()) {
     this.files = files;
@@ -40,11 +40,11 @@ class Machine {
   }
 
   start(): Promise<Backend> {
-    return openStateDir(KV, this.files, (folder, mode) => {
+    return openStateDir(KV, this.files, async (folder, mode) => {
       this.opened.push(`${folder} ${mode}`);
       const disk = this.disks.get(folder) ?? new MemoryBackendDisk();
       this.disks.set(folder, disk);
-      this.meanwhile();
+      await this.meanwhile();
       return MemoryBackend.open(disk);
     });
   }
@@ -83,7 +83,7 @@ describe('state directory', () => {
   test('pointer to another number -> that folder is opened, the others are removed', async () => {
     const machine = new Machine();
     for (const folder of ['1', '2', '3', 'other']) machine.files.makeDirectory(`${KV}/${folder}`);
-    writePointer(machine.files, KV, 2);
+    await writePointer(machine.files, KV, 2);
     await machine.start();
     assert.deepEqual(machine.opened, [`${KV}/2 existing`]);
     assert.deepEqual(machine.files.list(KV), ['2', 'current', 'other']);
@@ -111,9 +111,9 @@ describe('state directory', () => {
   test('another process moves the pointer meanwhile -> BACKEND_LOCKED, backend closed', async () => {
     const machine = new Machine();
     await (await machine.start()).close();
-    machine.meanwhile = () => {
+    machine.meanwhile = async () => {
       machine.files.makeDirectory(`${KV}/2`);
-      writePointer(machine.files, KV, 2);
+      await writePointer(machine.files, KV, 2);
     };
     await assert.rejects(machine.start(), hasCode('BACKEND_LOCKED'));
     assert.deepEqual(machine.files.list(KV), ['1', '2', 'current']);
@@ -123,7 +123,7 @@ describe('state directory', () => {
   test('pointed folder missing -> BACKEND_CORRUPT', async () => {
     const machine = new Machine();
     machine.files.makeDirectory(KV);
-    writePointer(machine.files, KV, 7);
+    await writePointer(machine.files, KV, 7);
     await assert.rejects(machine.start(), hasCode('BACKEND_CORRUPT'));
     assert.deepEqual(machine.opened, []);
   });
@@ -181,7 +181,7 @@ describe('state directory', () => {
       machine.files.syncDirectory(KV);
       machine.files.losePowerAfter(calls);
       try {
-        writePointer(machine.files, KV, 2);
+        await writePointer(machine.files, KV, 2);
       } catch (error) {
         assert.ok(error instanceof PowerLossError);
       }

@@ -128,7 +128,7 @@ describe('defragment', () => {
   it('a state of ours -> all of it is compacted, then closed', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/data/member/kv/1');
-    writePointer(files, '/data/member/kv', 1);
+    await writePointer(files, '/data/member/kv', 1);
     const backend = await MemoryBackend.open(new MemoryBackendDisk());
     const spans: object[] = [];
     const watched: Backend = Object.assign(Object.create(backend) as Backend, {

@@ -46,7 +46,7 @@ describe('hash of the keys of a state at rest', () => {
     const files = withFile('/data/member/snap/db', writtenInPlace(CONTENT));
     const ours = new MemoryFileSystem();
     ours.makeDirectory('/data/member/kv/1');
-    writePointer(ours, '/data/member/kv', 1);
+    await writePointer(ours, '/data/member/kv', 1);
     const state = await inBackend();
     for (const revision of [0, 758, 700, 600]) {
       const ofFile = await hashKv('/data/member/snap/db', revision, {
@@ -73,7 +73,7 @@ describe('hash of the keys of a state at rest', () => {
   it('a state with a batch missing -> refused, and let go of', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/data/member/kv/1');
-    writePointer(files, '/data/member/kv', 1);
+    await writePointer(files, '/data/member/kv', 1);
     const whole = new MemoryBackendDisk();
     const backend = await MemoryBackend.open(whole);
     const start = { consistentIndex: 0, term: 0, currentRevision: 1, batch: 0 };

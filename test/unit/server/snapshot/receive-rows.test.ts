@@ -145,10 +145,52 @@ describe('a snapshot as a row stream', () => {
     for (const _ of [1, 2]) await receiver.save(await streamOf(state));
     await receiver.current.close();
     await receiver.disks.openBackend(KV);
-    receiver.received.removeThrough(PLACE.index - 1);
+    await receiver.received.removeThrough(PLACE.index - 1);
     assert.deepEqual(receiver.list(), ['1', '2', 'current']);
-    receiver.received.removeThrough(PLACE.index);
+    await receiver.received.removeThrough(PLACE.index);
     assert.deepEqual(receiver.list(), EMPTY);
+  });
+
+  it('received twice at the same time -> kept once, and not reported before it is durable', async (t) => {
+    const state = await filledState(3);
+    const receiver = await member(state);
+    const { files } = receiver.disks;
+    const reported: boolean[] = [];
+    t.mock.method(files.background, 'syncDirectory', async (path: string) => {
+      reported.push(receiver.received.has(PLACE.index));
+      files.syncDirectory(path);
+    });
+    const bytes = await streamOf(state);
+    await Promise.all([receiver.save(bytes), receiver.save(bytes)]);
+    assert.deepEqual(reported, [false, false, false]);
+    assert.deepEqual(receiver.list(), ['1', '2', 'current']);
+    assert.equal(receiver.received.has(PLACE.index), true);
+  });
+
+  it('staged twice before either directory exists -> each gets its own', async (t) => {
+    const { disks } = await member(await filledState(3));
+    const create = disks.files.background.createDirectory.bind(undefined);
+    t.mock.method(disks.files.background, 'createDirectory', (path: string) =>
+      noPause().then(() => create(path)),
+    );
+    const both = await Promise.all([disks.stageBackend(KV), disks.stageBackend(KV)]);
+    assert.deepEqual(
+      both.map(({ directory }) => directory),
+      [`${KV}/2`, `${KV}/3`],
+    );
+  });
+
+  it('being removed -> no longer offered for installation', async (t) => {
+    const state = await filledState(3);
+    const { disks, received, save } = await member(state);
+    await save(await streamOf(state));
+    const offered: boolean[] = [];
+    t.mock.method(disks.files.background, 'remove', async (path: string) => {
+      offered.push(received.has(PLACE.index));
+      disks.files.removeTree(path);
+    });
+    await received.removeThrough(PLACE.index);
+    assert.deepEqual(offered, [false, false]);
   });
 
   it('IMAGE-I13: being installed, or being received -> not removed by the other', async () => {
@@ -156,12 +198,12 @@ describe('a snapshot as a row stream', () => {
     const receiver = await member(state);
     await receiver.save(await streamOf(state));
     const staged = await receiver.open();
-    receiver.received.removeThrough(Infinity);
+    await receiver.received.removeThrough(Infinity);
     await receiver.disks.stageBackend(KV);
-    staged.adopt();
+    await staged.adopt();
     await receiver.current.close();
     await staged.removeFormer(noPause);
-    receiver.received.removeThrough(Infinity);
+    await receiver.received.removeThrough(Infinity);
     assert.deepEqual(receiver.list(), ['2', '3', 'current']);
   });
 });

@@ -127,7 +127,7 @@ describe('save a snapshot', () => {
       const files = machine();
       files.failCall(nth, 'FILE_NO_SPACE');
       await assert.rejects(save(files), FileError);
-      snapshotsOn(files).removeFiles();
+      await snapshotsOn(files).removeFiles();
       assert.deepEqual(files.list(SNAP), [], `call ${nth}`);
     }
   });
@@ -151,7 +151,7 @@ describe('save a snapshot', () => {
       } else {
         assert.ok(count < calls, 'what was answered is there');
       }
-      snapshots.removeFiles();
+      await snapshots.removeFiles();
       assert.deepEqual(left.list(SNAP), []);
     }
     assert.ok(kept > 0);
@@ -167,9 +167,9 @@ describe('save a snapshot', () => {
       assert.deepEqual(readdirSync(folder), [NAME]);
       assert.deepEqual(new Uint8Array(readFileSync(join(folder, NAME))), bytes);
       assert.equal(statSync(join(folder, NAME)).mode & 0o777, 0o600);
-      received.removeThrough(PLACE.index - 1);
+      await received.removeThrough(PLACE.index - 1);
       assert.equal(received.has(PLACE.index), true);
-      received.removeThrough(PLACE.index);
+      await received.removeThrough(PLACE.index);
       assert.deepEqual(readdirSync(folder), []);
     }
   });

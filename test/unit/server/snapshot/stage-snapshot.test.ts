@@ -77,10 +77,10 @@ class Machine {
   async install(): Promise<void> {
     const current = await this.disks.openBackend(KV);
     const staged = await this.stage();
-    staged.adopt();
+    await staged.adopt();
     await current.close();
     await staged.removeFormer(noPause);
-    this.received.removeThrough(PLACE.index);
+    await this.received.removeThrough(PLACE.index);
     await staged.backend.close();
   }
 
@@ -193,7 +193,7 @@ describe('stage a snapshot', () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
     const staged = await machine.stage();
-    staged.adopt();
+    await staged.adopt();
     await current.close();
     assert.ok(staged.backend instanceof MemoryBackend);
     const disk = staged.backend.crash();

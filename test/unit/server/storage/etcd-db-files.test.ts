@@ -31,36 +31,36 @@ describe("etcd's database files", () => {
     assert.equal(etcdDb.snapshotAt(10), undefined);
   });
 
-  it('remove: deletes the database last, and keeps .snap files and files created later', () => {
+  it('remove: deletes the database last, and keeps .snap files and files created later', async () => {
     const files = folderWith('db', IMAGE, 'db.tmp.123', OURS);
     const etcdDb = find(files);
     assert.equal(etcdDb?.snapshotAt(10), `${SNAP}/${IMAGE}`);
     const later = '000000000000000b.snap.db';
     files.open(`${SNAP}/${later}`, 'create').close();
     const before = files.calls;
-    etcdDb.remove();
+    await etcdDb.remove();
     assert.deepEqual(files.list(SNAP), [OURS, later]);
     const removed = files.trace.slice(before).filter((call) => call.startsWith('remove'));
     assert.equal(removed.at(-1), `remove ${SNAP}/db`);
     assert.equal(files.trace.at(-1), `sync ${SNAP}`);
   });
 
-  it('remove: a snapshot is already gone -> deletes the other files', () => {
+  it('remove: a snapshot is already gone -> deletes the other files', async () => {
     const files = folderWith('db', IMAGE);
     const etcdDb = find(files);
     files.remove(`${SNAP}/${IMAGE}`);
-    etcdDb?.remove();
+    await etcdDb?.remove();
     assert.deepEqual(files.list(SNAP), []);
   });
 
-  it('remove: an I/O error is logged, and the database stays; a power loss is thrown', () => {
+  it('remove: an I/O error is logged, and the database stays; a power loss is thrown', async () => {
     const files = folderWith('db', IMAGE);
     const etcdDb = find(files);
     files.failCall(1, 'FILE_IO');
-    etcdDb?.remove();
+    await etcdDb?.remove();
     assert.deepEqual(files.list(SNAP), [IMAGE, 'db']);
     assert.equal(logger.lines.at(-1)?.level, 'error');
     files.losePowerAfter(1);
-    assert.throws(() => etcdDb?.remove(), PowerLossError);
+    await assert.rejects(async () => etcdDb?.remove(), PowerLossError);
   });
 });

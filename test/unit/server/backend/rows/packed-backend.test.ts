@@ -364,11 +364,11 @@ describe('packed backend on a nearly full disk', () => {
   test('too little space -> BACKEND_NO_SPACE, and no removals; writes continue; with space it succeeds', async (t) => {
     const { folder, disk, backend } = await compacted(t);
     disk.bytes = usedBytes(folder) + 100_000;
-    assert.equal(backend.hasSpaceToRemove(1), false);
+    assert.equal(await backend.hasSpaceToRemove(1), false);
     await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
     await write(backend, ROWS, ROWS + 10);
     disk.bytes += MIB;
-    assert.equal(backend.hasSpaceToRemove(1), true);
+    assert.equal(await backend.hasSpaceToRemove(1), true);
     await backend.compact({});
     assert.equal(backend.garbageBytes, 0);
     assert.deepEqual(
