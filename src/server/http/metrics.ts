@@ -1,6 +1,6 @@
 /** `/metrics`: sends the page of metrics, compressed if the client accepts gzip. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { gzip } from 'node:zlib';
+import { constants, gzipSync } from 'node:zlib';
 import { sendText } from './answers.ts';
 
 /**
@@ -17,25 +17,21 @@ export function answerMetrics(
   response: ServerResponse,
   source: MetricsSource,
 ): void {
-  source.text().then(
-    (text) => {
+  source
+    .text()
+    .then((text) => {
       response.setHeader('Content-Type', CONTENT_TYPE);
       if (acceptsGzip(request)) zipped(text, response);
       else response.end(text);
-    },
-    (error: unknown) => failed(response, error),
-  );
+    })
+    .catch((error: unknown) => failed(response, error));
 }
 
+/** Not in the thread pool, which a hung disk can occupy. It takes about a millisecond. */
 function zipped(text: string, response: ServerResponse): void {
-  gzip(text, (error, bytes) => {
-    if (error !== null) {
-      failed(response, error);
-      return;
-    }
-    response.setHeader('Content-Encoding', 'gzip');
-    response.end(bytes);
-  });
+  const bytes = gzipSync(text, { level: constants.Z_BEST_SPEED });
+  response.setHeader('Content-Encoding', 'gzip');
+  response.end(bytes);
 }
 
 function failed(response: ServerResponse, error: unknown): void {

@@ -11,8 +11,8 @@ import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
 export function processSeries(): SeriesGroup {
   let facts: Partial<ProcessFacts> = {};
   return {
-    async refresh() {
-      facts = await readProcessFacts();
+    refresh() {
+      facts = readProcessFacts();
     },
     series: [
       counter(

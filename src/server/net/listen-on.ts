@@ -60,7 +60,7 @@ export async function listenOn(
   { callers, logger, onConnection, reusesPort = false, pauses = false }: Acceptor,
 ): Promise<Server> {
   if ('path' in url) prepareSocketPath(url);
-  const { openFilesLimit } = await readProcessFacts();
+  const { openFilesLimit } = readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, callers, { logger, clock: realClock });
   const server = createServer({ ...ACCEPTING, pauseOnConnect: pauses }, (socket) => {
     if (reserve.admits(socket)) onConnection(socket);

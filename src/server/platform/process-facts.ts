@@ -1,5 +1,5 @@
 /** Reads numbers about this process that Linux has and Node does not; elsewhere undefined. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 
 export interface ProcessFacts {
   readonly openFiles: number | undefined;
@@ -17,17 +17,13 @@ export interface ProcessFacts {
 /** The number for no limit in Go's Prometheus client: all bits of a 64-bit number are set. */
 const UNLIMITED = 2 ** 64;
 
-export async function readProcessFacts(folder = '/proc/self'): Promise<ProcessFacts> {
-  const [files, limits, status, netstat] = await Promise.all([
-    readdir(`${folder}/fd`).catch(() => undefined),
-    textOf(`${folder}/limits`),
-    textOf(`${folder}/status`),
-    textOf(`${folder}/net/netstat`),
-  ]);
-  const network = parseNetstat(netstat);
+/** Synchronous: `/proc` needs no disk, whereas a hung disk can occupy the thread pool. */
+export function readProcessFacts(folder = '/proc/self'): ProcessFacts {
+  const limits = textOf(`${folder}/limits`);
+  const status = textOf(`${folder}/status`);
+  const network = parseNetstat(textOf(`${folder}/net/netstat`));
   return {
-    // One of them is the descriptor by which the folder is read.
-    openFiles: files === undefined ? undefined : files.length - 1,
+    openFiles: countDescriptors(`${folder}/fd`),
     openFilesLimit: parseLimit(limits, 'Max open files'),
     virtualBytes: parseBytes(status, 'VmSize'),
     threads: numberOf(/^Threads:\s+(\d+)$/m.exec(status)?.[1]),
@@ -67,8 +63,21 @@ export function parseNetstat(netstat: string): Map<string, number> {
   return new Map(names.map((name, i) => [name, Number(values[i])]));
 }
 
-async function textOf(path: string): Promise<string> {
-  return readFile(path, 'utf8').catch(() => '');
+function countDescriptors(directory: string): number | undefined {
+  try {
+    // Since Linux 6.2 the size is the count. A listing is slower, and includes its own descriptor.
+    return statSync(directory).size || readdirSync(directory).length - 1;
+  } catch {
+    return undefined;
+  }
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 function numberOf(digits: string | undefined): number | undefined {

@@ -12,6 +12,8 @@ import { directLookup } from './direct-lookup.ts';
 
 /** Half of libuv's default pool. */
 const SYSTEM_LOOKUPS_MAX = 2;
+/** A system lookup that takes longer may be waiting for a pool that a hung disk occupies. */
+export const SYSTEM_LOOKUP_WAIT_MS = 500;
 
 type Answered = Parameters<LookupFunction>[2];
 type Lookup = (name: string, options: LookupOptions, answered: Answered) => void;
@@ -54,14 +56,19 @@ export function withBypass(system: Lookup, direct: Lookup): LookupFunction {
     const finish: Answered = (...result) => {
       if (isDone) return;
       isDone = true;
+      clearTimeout(timer);
       answered(...result);
     };
+    const bypass = (): void => {
+      clearTimeout(timer);
+      sharedDirect(name, options, (error, address, family) => {
+        if (error === null) finish(null, address, family);
+      });
+    };
+    const timer = setTimeout(bypass, SYSTEM_LOOKUP_WAIT_MS).unref();
     sharedSystem(name, options, finish);
     // Unlike Go, the system finds no name with a final dot in `/etc/hosts`.
-    if (inFlight <= SYSTEM_LOOKUPS_MAX && !name.endsWith('.')) return;
-    sharedDirect(name, options, (error, address, family) => {
-      if (error === null) finish(null, address, family);
-    });
+    if (inFlight > SYSTEM_LOOKUPS_MAX || name.endsWith('.')) bypass();
   };
 }
 

@@ -96,7 +96,7 @@ async function serve(): Promise<void> {
     return new PortSocket(port1);
   });
   port.serve({ grpc, http });
-  const { openFilesLimit } = await readProcessFacts();
+  const { openFilesLimit } = readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, 'client', { logger, clock });
   const closed = (): void => void Atomics.sub(data.connections, 0, 1);
   // Connecting tells the main thread that this thread is ready, so all setup must come before it.

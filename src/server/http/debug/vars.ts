@@ -10,21 +10,22 @@ import { sendText } from '../answers.ts';
 import type { Exchange } from '../routes.ts';
 
 export function answerVars({ response }: Exchange, raft: RaftStatusView): void {
-  readProcessFacts()
-    .then(({ openFilesLimit }) => {
-      const vars = {
-        cmdline: process.argv,
-        file_descriptor_limit: openFilesLimit ?? 0,
-        memstats: memoryStatistics(),
-        'raft.status': raftStatus(raft),
-      };
-      const lines = Object.entries(vars).map(
-        ([name, value]) => `"${name}": ${JSON.stringify(value)}`,
-      );
-      response.setHeader('Content-Type', 'application/json; charset=utf-8');
-      response.end(`{\n${lines.join(',\n')}\n}\n`);
-    })
-    .catch((error: unknown) => sendText(response, 500, `${String(error)}\n`));
+  try {
+    const { openFilesLimit } = readProcessFacts();
+    const vars = {
+      cmdline: process.argv,
+      file_descriptor_limit: openFilesLimit ?? 0,
+      memstats: memoryStatistics(),
+      'raft.status': raftStatus(raft),
+    };
+    const lines = Object.entries(vars).map(
+      ([name, value]) => `"${name}": ${JSON.stringify(value)}`,
+    );
+    response.setHeader('Content-Type', 'application/json; charset=utf-8');
+    response.end(`{\n${lines.join(',\n')}\n}\n`);
+  } catch (error) {
+    sendText(response, 500, `${String(error)}\n`);
+  }
 }
 
 /**

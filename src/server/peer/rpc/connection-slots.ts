@@ -30,7 +30,7 @@ export class ConnectionSlots {
   #ceiling = CONNECTIONS_MAX;
   #countedAtMs = -Infinity;
 
-  constructor(readFiles: ReadFiles = readProcessFacts) {
+  constructor(readFiles: ReadFiles = () => Promise.resolve(readProcessFacts())) {
     this.#readFiles = readFiles;
   }
 

@@ -40,13 +40,13 @@ describe('process facts', () => {
     assert.equal(parseNetstat('').size, 0);
   });
 
-  it('a system without /proc -> all undefined', async () => {
-    const facts = await readProcessFacts('/no/such/folder');
+  it('a system without /proc -> all undefined', () => {
+    const facts = readProcessFacts('/no/such/folder');
     assert.deepEqual(new Set(Object.values(facts)), new Set([undefined]));
   });
 
-  it('this process, where there is /proc', { skip: process.platform !== 'linux' }, async () => {
-    const facts = await readProcessFacts();
+  it('this process, where there is /proc', { skip: process.platform !== 'linux' }, () => {
+    const facts = readProcessFacts();
     const open = readdirSync('/proc/self/fd').length - 1;
     assert.ok(Math.abs((facts.openFiles ?? 0) - open) < 5, `${facts.openFiles} of ${open}`);
     assert.ok((facts.openFilesLimit ?? 0) >= open);

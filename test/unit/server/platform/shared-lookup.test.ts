@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import type { LookupFunction } from 'node:net';
 import { describe, it } from 'node:test';
-import { addressesOf, shared, withBypass } from '../../../../src/server/platform/shared-lookup.ts';
+import {
+  addressesOf,
+  SYSTEM_LOOKUP_WAIT_MS,
+  shared,
+  withBypass,
+} from '../../../../src/server/platform/shared-lookup.ts';
 
 type Answered = Parameters<LookupFunction>[2];
 
@@ -54,6 +59,16 @@ describe('lookups while libuv runs as many as it can', () => {
     direct.get('live')?.(null, '10.0.0.1', 4);
     system.get('live')?.(null, '10.0.0.2', 4);
     assert.deepEqual(results, ['10.0.0.1']);
+  });
+
+  it('the system lookup gets no thread -> looked up directly after a wait', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { system, direct, results } = busyPool();
+    system.get('dead1')?.(null, '10.0.0.1', 4);
+    t.mock.timers.tick(SYSTEM_LOOKUP_WAIT_MS);
+    assert.deepEqual([...direct.keys()], ['dead2']);
+    direct.get('dead2')?.(null, '10.0.0.2', 4);
+    assert.equal(results.at(-1), '10.0.0.2');
   });
 
   it('an absolute name that only the hosts file has -> found', async () => {
