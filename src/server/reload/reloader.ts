@@ -25,8 +25,8 @@ const POLL_MS = 500;
 export interface Reloadable {
   readonly settings: LiveSettings;
   readonly autoReload: ReloadMeters;
-  /** Has changed nothing when it throws. */
-  use(settings: LiveSettings): void;
+  /** Has changed nothing when it rejects. */
+  use(settings: LiveSettings): Promise<void>;
 }
 
 export class Reloader {
@@ -108,7 +108,7 @@ export class Reloader {
       ? await openLiveSettings(liveConfig(first.config, next.config), this.#logger)
       : { ...target.settings, limits: await limitsOf(first.config) };
     if (this.#target === undefined) return;
-    target.use(settings);
+    await target.use(settings);
     const waiting = changedFlags(first, next).filter((name) =>
       needsRestart(name, first.config, next.config),
     );

@@ -91,6 +91,7 @@ export class Serving implements Reloadable {
   #v2: OpenedV2 | undefined;
   #statusHandler: MemberStatusHandler | undefined;
   #console: WebConsole | undefined;
+  #isClosed = false;
 
   /** Throws the system's error if the audit log cannot be opened; nothing else has been by then. */
   constructor(settings: LiveSettings, parts: ServingParts) {
@@ -147,9 +148,13 @@ export class Serving implements Reloadable {
     this.handlers = this.#handlers();
   }
 
-  use(settings: LiveSettings): void {
+  async use(settings: LiveSettings): Promise<void> {
+    const { auditLog } = settings.config;
+    const logger = this.#parts.logger.named('rpc');
+    const opened = auditLog && (await AuditFile.open(auditLog.path, auditLog.rotation, logger));
+    if (this.#isClosed) return opened?.close();
     const previous = this.#audit;
-    this.#audit = openAuditFile(settings.config, this.#parts.logger.named('rpc'));
+    this.#audit = opened;
     void previous?.close();
     this.#apply(settings);
   }
@@ -260,6 +265,7 @@ export class Serving implements Reloadable {
 
   /** To be called when the ports are closed; resolves when all records are written. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#console?.close();
     this.selfHealing.stop();
     await Promise.all([

@@ -3,7 +3,9 @@
  * that cannot be written are lost, and the member goes on: the log says so, and the file has a line
  * with their number, `{"lost":3}`, as soon as it can be written again.
  */
-import { write } from 'node:fs';
+
+import { open, write } from 'node:fs';
+import { promisify } from 'node:util';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { LogRotation } from '../../config/log-rotation.ts';
 import { RotatingFile } from './rotating-file.ts';
@@ -33,9 +35,14 @@ export class AuditFile {
   #onIdle: (() => void) | undefined;
 
   /** Opens the file, or throws the system's error. */
-  constructor(path: string, rotation: LogRotation, logger: Logger) {
-    this.#file = new RotatingFile(path, { rotation, mode: MODE });
+  constructor(path: string, rotation: LogRotation, logger: Logger, descriptor?: number) {
+    this.#file = new RotatingFile(path, { rotation, mode: MODE, descriptor });
     this.#logger = logger;
+  }
+
+  /** As the constructor, but without blocking a serving member. */
+  static async open(path: string, rotation: LogRotation, logger: Logger): Promise<AuditFile> {
+    return new AuditFile(path, rotation, logger, await promisify(open)(path, 'a', MODE));
   }
 
   /** Takes any number of lines, each with its line feed. */
@@ -56,7 +63,9 @@ export class AuditFile {
         this.#onIdle = resolve;
       });
     }
-    this.#file.close();
+    await this.#file
+      .close()
+      .catch((error: unknown) => this.#logger.warn('failed to close the audit log', { error }));
   }
 
   #writeNext(): void {
@@ -69,7 +78,9 @@ export class AuditFile {
       return;
     }
     const bytes = Buffer.from(this.#opening() + lines);
-    this.#put(this.#file.descriptorFor(bytes.length), bytes);
+    void this.#file
+      .descriptorForAsync(bytes.length)
+      .then((descriptor) => this.#put(descriptor, bytes));
   }
 
   /** Text before further lines: the end of one that was cut, and the count of lost ones. */

@@ -3,17 +3,21 @@
  * the names of lumberjack, which etcd uses. Packages of npm for this write by streams, but a log
  * has to be written before its call returns.
  */
+
 import {
+  close,
   closeSync,
   createReadStream,
   createWriteStream,
   fstatSync,
+  open,
   openSync,
   renameSync,
 } from 'node:fs';
-import { readdir, unlink } from 'node:fs/promises';
+import { readdir, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
 import type { LogRotation } from '../../config/log-rotation.ts';
 
@@ -24,6 +28,8 @@ export interface RotatingFileOptions {
   readonly rotation?: LogRotation | undefined;
   /** The mode of a new file. */
   readonly mode?: number;
+  /** The file, if the caller has opened it for appending. */
+  readonly descriptor?: number | undefined;
 }
 
 export class RotatingFile {
@@ -37,23 +43,28 @@ export class RotatingFile {
   /** Opens or makes the file, or throws the system's error. Without `rotation` it just grows. */
   constructor(
     path: string,
-    { rotation, mode = 0o666 }: RotatingFileOptions,
+    { rotation, mode = 0o666, descriptor }: RotatingFileOptions,
     now: () => number = Date.now,
   ) {
     this.#path = path;
     this.#rotation = rotation;
     this.#now = now;
-    this.#descriptor = openSync(path, 'a', mode);
+    this.#descriptor = descriptor ?? openSync(path, 'a', mode);
     this.#bytes = fstatSync(this.#descriptor).size;
     if (rotation !== undefined) this.#tidy(rotation);
   }
 
   /** Where to write the next `bytes` bytes, all of them and at once. Rotates a full file. */
   descriptorFor(bytes: number): number {
-    const rotation = this.#rotation;
-    const isFull = this.#bytes > 0 && this.#bytes + bytes > (rotation?.fileBytesMax ?? Infinity);
-    if (isFull && rotation !== undefined) this.#rotate(rotation);
-    this.#bytes += bytes;
+    const rotation = this.#count(bytes);
+    if (rotation !== undefined) this.#rotate(rotation);
+    return this.#descriptor;
+  }
+
+  /** {@link descriptorFor} for the main thread; one call at a time. Never rejects. */
+  async descriptorForAsync(bytes: number): Promise<number> {
+    const rotation = this.#count(bytes);
+    if (rotation !== undefined) await this.#rotateAsync(rotation).catch(() => undefined);
     return this.#descriptor;
   }
 
@@ -62,13 +73,27 @@ export class RotatingFile {
     return this.#tidying;
   }
 
-  close(): void {
-    closeSync(this.#descriptor);
+  close(): Promise<void> {
+    return promisify(close)(this.#descriptor);
+  }
+
+  /** Returns the rotation if one is due. If it fails, the next is due after as many bytes again. */
+  #count(bytes: number): LogRotation | undefined {
+    const isFull =
+      this.#bytes > 0 && this.#bytes + bytes > (this.#rotation?.fileBytesMax ?? Infinity);
+    this.#bytes = isFull ? bytes : this.#bytes + bytes;
+    return isFull ? this.#rotation : undefined;
+  }
+
+  async #rotateAsync(rotation: LogRotation): Promise<void> {
+    await rename(this.#path, backupPath(this.#path, this.#now(), rotation));
+    const previous = this.#descriptor;
+    this.#descriptor = await promisify(open)(this.#path, 'a', fstatSync(previous).mode);
+    await promisify(close)(previous);
+    this.#tidy(rotation);
   }
 
   #rotate(rotation: LogRotation): void {
-    // Should this fail, the file grows on, and it is tried again after as many bytes more.
-    this.#bytes = 0;
     try {
       renameSync(this.#path, backupPath(this.#path, this.#now(), rotation));
       const former = this.#descriptor;
