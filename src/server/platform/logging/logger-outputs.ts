@@ -3,7 +3,9 @@
  * none before a crash is missing; only for a full pipe it waits, and the member does not. Writes
  * never throw: a full disk or a closed pipe must not stop the member.
  */
-import { writeSync } from 'node:fs';
+
+import { fstatSync, writeSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 import { CodedError } from '../../../base/coded-error.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import type { LogRotation } from '../../config/log-rotation.ts';
@@ -25,6 +27,8 @@ const PIPE_WAIT_MS = 5;
 /** Bytes that wait for the reader of a full pipe; lines that come while it is more are dropped. */
 export const PIPE_WAITING_BYTES_MAX: number = 1024 * 1024;
 
+const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
+
 /** Writes a whole line. */
 type Output = (line: Uint8Array) => void;
 
@@ -44,10 +48,15 @@ export function openLogOutputs(
   };
 }
 
+/** Whether the output is a path, or a standard stream that is redirected to a file. */
+export function isFileOutput(output: string): boolean {
+  return (output !== 'stderr' && output !== 'stdout') || fstatSync(DESCRIPTORS[output]).isFile();
+}
+
 function openOutput(output: string, rotation: LogRotation | undefined): Output {
   if (output === 'stderr' || output === 'stdout') {
     // Node makes a pipe or socket non-blocking when it opens the stream for it.
-    const { fd } = process[output];
+    const fd = isMainThread ? process[output].fd : DESCRIPTORS[output];
     const pipe = new PipeOutput((rest) => writeSync(fd, rest));
     return (line) => pipe.write(line);
   }

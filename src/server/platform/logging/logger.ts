@@ -11,7 +11,8 @@ import { JOURNAL, type LogLevel, type LogOptions } from '../../config/log-option
 import { realClock } from '../real-ports.ts';
 import { openJournal } from './journal-output.ts';
 import { logTimers, writeLastLines } from './last-lines.ts';
-import { openLogOutputs } from './logger-outputs.ts';
+import { LogThread } from './log-thread.ts';
+import { isFileOutput, openLogOutputs } from './logger-outputs.ts';
 import { zapTime } from './zap-time.ts';
 
 /**
@@ -36,16 +37,28 @@ export interface LogStyle {
 }
 
 /**
- * Opens the outputs and makes the logger of the process. A line is written before its call returns,
- * so that none is lost when the process ends, unless a pipe is full. Rejects with LogOutputError.
+ * Opens the outputs and makes the logger of the process. Lines that wait for a file or a full pipe
+ * are written before the process exits. Rejects with LogOutputError.
  */
 export async function openLogger(options: LogOptions): Promise<NamedLogger> {
   const style: LogStyle = { level: options.logLevel, format: options.logFormat };
-  const { logOutputs, logRotation } = options;
-  const sink = logOutputs.includes(JOURNAL)
-    ? await openJournal()
-    : openLogOutputs(logOutputs, logRotation);
+  const sink = options.logOutputs.includes(JOURNAL) ? await openJournal() : await openSink(options);
   return makeLogger(style, sink);
+}
+
+async function openSink({ logOutputs, logRotation }: LogOptions): Promise<LogSink> {
+  const files = logOutputs.filter(isFileOutput);
+  const thread =
+    files.length === 0
+      ? undefined
+      : await LogThread.start(files, logRotation).catch(() => undefined);
+  // This also reports a file that the thread could not open.
+  if (thread === undefined) return openLogOutputs(logOutputs, logRotation);
+  const writeStreams = openLogOutputs(logOutputs.filter((output) => !files.includes(output)));
+  return (line) => {
+    thread.write(line);
+    writeStreams(line);
+  };
 }
 
 /** Makes a logger that writes to `sink`; `now` gives the wall clock in milliseconds. */

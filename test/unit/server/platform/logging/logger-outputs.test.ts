@@ -38,11 +38,16 @@ describe('logger-outputs: files', () => {
     assert.equal(readFileSync(b, 'utf8'), 'one\ntwo é\n');
   });
 
-  it('a line is in the file when the logger returns', async () => {
+  it('a fatal line is in the file when the logger returns', async () => {
     const path = join(folder, 'sync.log');
     const logger = await openLogger({ ...PLAIN, logOutputs: [path] });
     logger.fatal('last words');
     assert.match(readFileSync(path, 'utf8'), /^\{"level":"fatal",.*"msg":"last words"\}\n$/);
+  });
+
+  it('the log thread cannot open its file -> LogOutputError', async () => {
+    const logOutputs = [join(folder, 'missing', 'a.log')];
+    await assert.rejects(openLogger({ ...PLAIN, logOutputs }), { name: 'LogOutputError' });
   });
 
   it('no outputs: the log is discarded', async () => {

@@ -1,0 +1,69 @@
+/**
+ * Writes the server log to files on a thread of its own. On the main thread, a hung disk would
+ * freeze the member at its next line; in the thread pool, a hung data disk would hide the lines that
+ * report it.
+ */
+import { once } from 'node:events';
+import type { Worker } from 'node:worker_threads';
+import type { Timer } from '../../../base/ports/scheduler.ts';
+import type { LogRotation } from '../../config/log-rotation.ts';
+import { WorkerScript } from '../worker-script.ts';
+import { logTimers } from './last-lines.ts';
+import { PIPE_WAITING_BYTES_MAX } from './logger-outputs.ts';
+
+/** How long an exit or a fatal line waits for the thread to write one more line. */
+const FLUSH_MS_MAX = 1000;
+
+export interface LogThreadData {
+  readonly outputs: readonly string[];
+  readonly rotation: LogRotation | undefined;
+  /** One shared counter: the characters that were posted, and are not written yet. */
+  readonly backlog: Int32Array;
+}
+
+export class LogThread {
+  readonly #worker: Worker;
+  readonly #backlog = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  #flushTimer: Timer | undefined;
+
+  /** Rejects if the thread cannot start, or cannot open an output. */
+  static async start(outputs: readonly string[], rotation?: LogRotation): Promise<LogThread> {
+    const thread = new LogThread(outputs, rotation);
+    await once(thread.#worker, 'message');
+    // A log that cannot be written must not end the process, nor keep it alive.
+    thread.#worker.on('error', () => undefined).unref();
+    return thread;
+  }
+
+  private constructor(outputs: readonly string[], rotation: LogRotation | undefined) {
+    const script = new WorkerScript(new URL('./log-thread-worker.js', import.meta.url));
+    this.#worker = script.start({
+      name: 'log',
+      workerData: { outputs, rotation, backlog: this.#backlog } satisfies LogThreadData,
+      resourceLimits: { maxYoungGenerationSizeMb: 3 },
+    });
+  }
+
+  /** Drops the line if too many are waiting for the disk. */
+  readonly write = (line: string): void => {
+    if (Atomics.load(this.#backlog, 0) >= PIPE_WAITING_BYTES_MAX) return;
+    Atomics.add(this.#backlog, 0, line.length);
+    this.#worker.postMessage(line);
+    this.#flushAtEnd();
+  };
+
+  #flushAtEnd(): void {
+    this.#flushTimer ??= logTimers.after(FLUSH_MS_MAX, (isEnd) => {
+      this.#flushTimer = undefined;
+      if (isEnd) this.#flush();
+      else if (Atomics.load(this.#backlog, 0) > 0) this.#flushAtEnd();
+    });
+  }
+
+  #flush(): void {
+    for (;;) {
+      const left = Atomics.load(this.#backlog, 0);
+      if (left === 0 || Atomics.wait(this.#backlog, 0, left, FLUSH_MS_MAX) === 'timed-out') return;
+    }
+  }
+}
