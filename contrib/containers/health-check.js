@@ -55,7 +55,7 @@ request.on('socket', (socket) => {
 request.on('error', ({ code, message }) => {
   finish(hasHandshake || code?.startsWith('ERR_SSL_') === true, message);
 });
-// Until its first quorum, a member accepts connections but does not respond. A process that hangs
+// While it loads its data, a member accepts connections but does not respond. A process that hangs
 // does not accept them, although the kernel completes the TCP handshake.
 setTimeout(() => {
   const isWaiting = request.socket !== null && isAccepted(request.socket);

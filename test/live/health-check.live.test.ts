@@ -46,7 +46,7 @@ async function start(t: TestContext, logged: string, more: Record<string, string
 describe("the image's health check", { concurrency: true }, () => {
   it('a member that waits for its first quorum -> healthy', async (t) => {
     const { check } = await start(t, 'opened storage', {}, `,absent=${await freeUrl()}`);
-    assert.match(await check(), /^0 .*not serving clients yet/);
+    assert.match(await check(), /^0 .*livez: 200/);
   });
 
   it('--listen-client-http-urls -> healthy; unhealthy once the process hangs', async (t) => {

@@ -12,7 +12,7 @@ import { mvccSeries } from './mvcc-series.ts';
 import { type PeerCounts, peerSeries } from './peer-series.ts';
 import { processSeries, runtimeSeries } from './process-series.ts';
 import type { SeriesGroup } from './series.ts';
-import { featureSeries, serverSeries } from './server-series.ts';
+import { featureSeries, hasLeaderSeries, serverSeries } from './server-series.ts';
 
 export interface MetricsSources {
   readonly member: Member;
@@ -42,5 +42,14 @@ export function memberMetrics(sources: MetricsSources): MetricsPage {
     runtimeSeries(),
     goSeries(),
     ...(sources.more ?? []),
+  ]);
+}
+
+/** The page of a member that has not opened its data yet. */
+export function startingMetrics(): MetricsPage {
+  return new MetricsPage([
+    { series: [hasLeaderSeries(() => false)] },
+    processSeries(),
+    runtimeSeries(),
   ]);
 }

@@ -17,6 +17,7 @@ import {
   infoGauge,
   type NumberSeries,
   type Sample,
+  type Series,
   type SeriesGroup,
 } from './series.ts';
 
@@ -99,11 +100,7 @@ function identitySeries(member: ServerFacts): NumberSeries[] {
 function leaderSeries(member: ServerFacts): NumberSeries[] {
   const { raft } = member;
   return [
-    gauge(
-      'etcd_server_has_leader',
-      'Whether or not a leader exists. 1 is existence, 0 is not.',
-      () => Number(raft.leader !== 0n),
-    ),
+    hasLeaderSeries(() => raft.leader !== 0n),
     gauge(
       'etcd_server_is_leader',
       'Whether or not this member is a leader. 1 if is, 0 otherwise.',
@@ -307,4 +304,12 @@ function alarmSeries(member: ServerFacts): NumberSeries {
 
 function durations(name: string, help: string, read: () => LabelledHistogram[]): HistogramSeries {
   return { type: 'histogram', name, help, read };
+}
+
+export function hasLeaderSeries(hasLeader: () => boolean): Series {
+  return gauge(
+    'etcd_server_has_leader',
+    'Whether or not a leader exists. 1 is existence, 0 is not.',
+    () => Number(hasLeader()),
+  );
 }

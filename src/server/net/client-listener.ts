@@ -11,7 +11,13 @@ import type { Logger } from '../../base/ports/logger.ts';
 import type { ListenPoint, Traffic } from '../config/listen-points.ts';
 import { type ConnectionOrigin, remoteAddress, setOrigin } from './connection-origin.ts';
 import type { CallerKind } from './file-reserve.ts';
-import { type HttpVersion, httpVersion, isTlsHandshake, readFirst } from './first-bytes.ts';
+import {
+  type HttpVersion,
+  httpVersion,
+  isProbe,
+  isTlsHandshake,
+  readFirst,
+} from './first-bytes.ts';
 import { listenOn } from './listen-on.ts';
 import type { Hosts } from './tls/client-certificate.ts';
 import { NOT_TLS, TIMED_OUT } from './tls/handshake-failure.ts';
@@ -60,6 +66,8 @@ export interface ClientServers {
 interface Port {
   readonly point: ListenPoint;
   readonly tls: TlsAcceptor | undefined;
+  /** Used while probes are served: it prefers HTTP/1.1, which gRPC clients do not offer. */
+  readonly probeTls: TlsAcceptor | undefined;
 }
 
 /** The facts about a connection when HTTP begins on it. */
@@ -82,6 +90,10 @@ export class ClientListener {
   readonly #early = new Map<Socket, Port>();
   /** Set by {@link serve}. */
   #takers: ClientServers | undefined;
+  /** Set from {@link serveProbes} until {@link serve}. */
+  #probes: HttpServer | undefined;
+  /** Connections that turned out to be no probes, and how to hand each over later. */
+  readonly #parked = new Map<Socket, () => void>();
   #isProvisional = false;
   #isAccepting = true;
 
@@ -111,18 +123,40 @@ export class ClientListener {
 
   /** Serves HTTP/1 alone until {@link serve} is called. */
   serveProvisionally(http: HttpServer): void {
-    this.serve({ http, http2: (connection) => connection.destroy() });
+    this.#setTakers({ http, http2: (connection) => connection.destroy() });
     this.#isProvisional = true;
+  }
+
+  /**
+   * Until {@link serve} is called, hands HTTP/1 connections that begin with a request for `/livez`
+   * or `/metrics` to `http`, which must close them after it. All others still wait, but they have
+   * been read from, and so can no longer be diverted.
+   */
+  serveProbes(http: HttpServer): void {
+    if (this.#takers !== undefined && !this.#isProvisional) return;
+    this.#probes = http;
+    this.#begin(http);
   }
 
   /** Begins to hand connections over; those first that came before. */
   serve(servers: ClientServers): void {
-    assert(this.#takers === undefined || this.#isProvisional, 'a listener begins to serve once');
+    this.#probes = undefined;
+    this.#setTakers(servers);
     this.#isProvisional = false;
+  }
+
+  #setTakers(servers: ClientServers): void {
+    assert(this.#takers === undefined || this.#isProvisional, 'a listener begins to serve once');
     this.#takers = servers;
-    this.#httpServers.push(servers.http);
-    servers.http.on('request', this.#onRequest);
-    limitLaterHeaders(servers.http, this.#options.readHeaderTimeoutMs);
+    this.#begin(servers.http);
+    for (const handOver of this.#parked.values()) handOver();
+    this.#parked.clear();
+  }
+
+  #begin(http: HttpServer): void {
+    this.#httpServers.push(http);
+    http.on('request', this.#onRequest);
+    limitLaterHeaders(http, this.#options.readHeaderTimeoutMs);
     for (const [socket, port] of this.#early) this.#receive(socket, port);
     this.#early.clear();
   }
@@ -164,7 +198,9 @@ export class ClientListener {
   async #listen(point: ListenPoint): Promise<void> {
     const tls = point.secure ? this.#acceptor(point.serves) : undefined;
     const { callers, logger, reusesPort = false, listens = true } = this.#options;
-    const port = { point, tls };
+    const mayBeProbed = point.secure && listens && callers === 'client';
+    const probeTls = mayBeProbed ? this.#acceptor(point.serves, ['http/1.1', 'h2']) : undefined;
+    const port = { point, tls, probeTls };
     this.#ports.push(port);
     if (!listens) return;
     const onConnection = (socket: Socket): void => this.#accept(socket, port);
@@ -173,10 +209,10 @@ export class ClientListener {
     );
   }
 
-  #acceptor(serves: Traffic): TlsAcceptor {
+  #acceptor(serves: Traffic, protocols = ['h2', 'http/1.1']): TlsAcceptor {
     const { tls, handshakeTimeoutMs, logger, rejections, hosts } = this.#options;
     return new TlsAcceptor(defined(tls, 'TLS is there for a secure point'), {
-      protocols: serves === 'grpc' ? ['h2'] : ['h2', 'http/1.1'],
+      protocols: serves === 'grpc' ? ['h2'] : protocols,
       handshakeTimeoutMs,
       logger,
       rejections,
@@ -190,7 +226,7 @@ export class ClientListener {
 
   #accept(socket: Socket, port: Port): void {
     this.#track(socket);
-    if (this.#takers === undefined) this.#early.set(socket, port);
+    if (this.#takers === undefined && this.#probes === undefined) this.#early.set(socket, port);
     else this.#receive(socket, port);
   }
 
@@ -207,25 +243,27 @@ export class ClientListener {
       this.#decide(socket);
       this.#sockets.delete(socket);
       this.#early.delete(socket);
+      this.#parked.delete(socket);
     });
   }
 
   #receive(socket: Socket, port: Port): void {
     if (this.#takers?.divert?.(socket, this.#ports.indexOf(port)) === true) return;
-    const { point, tls } = port;
+    const { point } = port;
     if (!point.plain) {
       this.#limit(socket, this.#options.handshakeTimeoutMs, () => this.#reject(socket, TIMED_OUT));
     }
     const from = { peer: remoteAddress(socket), clientCommonName: undefined, isTls: false };
     readFirst(socket, (first) => {
-      if (isTlsHandshake(first)) return () => this.#handshake(socket, tls);
+      if (isTlsHandshake(first)) return () => this.#handshake(socket, port);
       if (!point.plain) return () => this.#reject(socket, NOT_TLS);
       return this.#byVersion(first, socket, { from, serves: point.serves });
     });
   }
 
-  #handshake(socket: Socket, tls: TlsAcceptor | undefined): void {
+  #handshake(socket: Socket, port: Port): void {
     this.#decide(socket);
+    const tls = this.#probes === undefined ? port.tls : port.probeTls;
     // A client that tries TLS on an address without it would understand no answer.
     if (tls === undefined) socket.destroy();
     else tls.handshake(socket);
@@ -239,26 +277,28 @@ export class ClientListener {
     this.#track(connection);
     const { alpnProtocol } = connection;
     if (alpnProtocol === 'h2') this.#handOver(connection, 'http2', arrival);
-    else if (alpnProtocol === 'http/1.1') this.#handOver(connection, 'http1', arrival);
+    else if (alpnProtocol === 'http/1.1' && this.#probes === undefined)
+      this.#handOver(connection, 'http1', arrival);
     else readFirst(connection, (first) => this.#byVersion(first, connection, arrival));
   }
 
   #byVersion(first: Buffer, socket: Socket, arrival: Arrival): (() => void) | undefined {
     const version = httpVersion(first);
-    if (version === undefined) return undefined;
+    const probes = this.#probes;
+    const isForProbes = probes !== undefined && isProbe(first);
+    if (version === undefined || isForProbes === undefined) return undefined;
+    if (probes !== undefined && isForProbes) return () => serveHttp1(probes, socket, arrival);
     return () => this.#handOver(socket, version, arrival);
   }
 
-  #handOver(socket: Socket, version: HttpVersion, { from, serves }: Arrival): void {
-    const { http, http2 } = defined(this.#takers, 'nothing is read before somebody serves');
-    if (version === 'http1') {
-      if (serves === 'grpc') socket.destroy();
-      else {
-        setOrigin(socket, from);
-        http.emit('connection', socket);
-      }
+  #handOver(socket: Socket, version: HttpVersion, arrival: Arrival): void {
+    if (this.#takers === undefined) {
+      this.#parked.set(socket, () => this.#handOver(socket, version, arrival));
       return;
     }
+    const { http, http2 } = this.#takers;
+    const { from, serves } = arrival;
+    if (version === 'http1') return serveHttp1(http, socket, arrival);
     // An address that serves HTTP alone takes HTTP/2 only with TLS, as in etcd.
     if (serves === 'http' && !from.isTls) {
       socket.destroy();
@@ -286,6 +326,14 @@ export class ClientListener {
   #decide(socket: Socket): void {
     clearTimeout(this.#undecided.get(socket));
     this.#undecided.delete(socket);
+  }
+}
+
+function serveHttp1(http: HttpServer, socket: Socket, { from, serves }: Arrival): void {
+  if (serves === 'grpc') socket.destroy();
+  else {
+    setOrigin(socket, from);
+    http.emit('connection', socket);
   }
 }
 

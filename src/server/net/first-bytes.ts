@@ -20,6 +20,15 @@ export function httpVersion(first: Buffer): HttpVersion | undefined {
   return compared === HTTP2_PREFACE.length ? 'http2' : undefined;
 }
 
+const PROBE_STARTS = ['GET /livez', 'GET /metrics'];
+
+/** Whether these bytes begin a request for `/livez` or `/metrics`; undefined while they still may. */
+export function isProbe(first: Buffer): boolean | undefined {
+  const text = first.toString('latin1', 0, HTTP2_PREFACE.length);
+  if (PROBE_STARTS.some((start) => text.startsWith(start))) return true;
+  return PROBE_STARTS.some((start) => start.startsWith(text)) ? undefined : false;
+}
+
 /**
  * Reads from a connection until `decide` knows what to do with it. `decide` gets all bytes so far,
  * again with each piece; the function that it returns at last is called when all bytes are back in

@@ -138,6 +138,11 @@ export class ListeningPort {
     this.#listener.adopt(socket, point);
   }
 
+  /** See {@link ClientListener.serveProbes}. */
+  serveProbes(http: HttpServer): void {
+    this.#listener.serveProbes(http);
+  }
+
   /** Serves HTTP/1 alone until {@link serve} is called. */
   serveProvisionally(http: HttpServer): void {
     this.#listener.serveProvisionally(http);

@@ -147,6 +147,16 @@ export class MemberListeners {
     this.#ports.client.serveProvisionally(httpServer(handler));
   }
 
+  /** Responds to `/livez` and `/metrics` on a port until it is served; no effect afterwards. */
+  serveProbes(port: 'client' | 'metrics', handler: RequestListener): void {
+    const closing: RequestListener = (request, response) => {
+      // The next request has to reach the handler of the running member.
+      response.setHeader('Connection', 'close');
+      handler(request, response);
+    };
+    this.#ports[port].serveProbes(httpServer(onCleanPaths(closing)));
+  }
+
   /** Begins to serve other members, once: they are needed before clients can be served. */
   servePeers(handlers: PortHandlers): void {
     const { table, peerHttp } = handlers;

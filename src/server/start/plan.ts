@@ -1,10 +1,12 @@
 /** Phase 3: decides who a member without data is, and whether it creates or joins a cluster. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { startingMemberHandler } from '../peer/serve/starting-member.ts';
 import { DataVolumes } from '../platform/data-volumes.ts';
 import { type BootstrapPlan, planBootstrap } from '../storage/bootstrap-plan.ts';
 import type { StorageIdentity } from '../storage/open-storage.ts';
+import { awaitPeers } from './await-peers.ts';
 import type { Listening } from './listen.ts';
 import { openRejoin } from './open-rejoin.ts';
 
@@ -18,7 +20,7 @@ export interface Planned extends Listening {
 
 /** `replacement` is the plan of a member whose corrupt data has just been moved aside. */
 export async function plan(listening: Listening, replacement?: BootstrapPlan): Promise<Planned> {
-  const { config, attempt, listeners, bootstrapPorts } = listening;
+  const { config, listeners, bootstrapPorts } = listening;
   const volumes = new DataVolumes(config);
   const isEmpty = (): boolean =>
     !existsSync(resolve(config.dataDir, 'member')) && !volumes.hasWal();
@@ -35,12 +37,12 @@ export async function plan(listening: Listening, replacement?: BootstrapPlan): P
     const deciding = async (): Promise<BootstrapPlan> =>
       (await (wal === undefined ? rejoin?.planEmptyStart() : rejoin?.planResumedStart(wal))) ??
       planBootstrap(config, bootstrapPorts);
-    decided ??= await attempt.unlessFailed(deciding());
+    decided ??= await awaitPeers(listening, deciding());
     return decided;
   };
   if (rejoin !== undefined && isEmpty()) {
     // Undefined if a volume with a WAL is mounted while the member waits.
-    decided ??= await attempt.unlessFailed(rejoin.planEmptyStart());
+    decided ??= await awaitPeers(listening, rejoin.planEmptyStart());
   } else if (isEmpty()) await bootstrapPlan();
   return { ...listening, bootstrapPlan };
 }

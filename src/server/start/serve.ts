@@ -1,6 +1,8 @@
 /** Phase 6: serves peers and metrics at once, and clients when the member is ready for them. */
+
 import { askPeersOver } from '../member/corruption/peer-hashes.ts';
 import { DataVolumes } from '../platform/data-volumes.ts';
+import { awaitPeers } from './await-peers.ts';
 import type { Joined } from './member.ts';
 import { Serving } from './serving.ts';
 
@@ -31,10 +33,12 @@ export async function serve(joined: Joined): Promise<Served> {
   // The console starts early, to show why a member has no quorum, unless that would bypass auth.
   const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
   if (!awaitsAuth) await serving.openConsole(listeners);
-  await attempt.unlessFailed(member.published);
-  await attempt.unlessFailed(selfHealing.start());
+  const wait = (step: Promise<unknown>): Promise<unknown> =>
+    awaitPeers(joined, step, handlers.metricsHttp);
+  await wait(member.published);
+  await wait(selfHealing.start());
   backups?.start();
-  if (config.rootPasswordFile !== '') await attempt.unlessFailed(serving.enableAuth());
+  if (config.rootPasswordFile !== '') await wait(serving.enableAuth());
   if (awaitsAuth) await serving.openConsole(listeners);
   await listeners.serveClients(handlers);
   attempt.throwIfFailed();

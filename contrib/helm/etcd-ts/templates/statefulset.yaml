@@ -186,7 +186,7 @@ spec:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
-          # 30 minutes: a member does not respond while it waits for its peers or loads its index.
+          # 30 minutes: a member does not respond while it loads its index.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2

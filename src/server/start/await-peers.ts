@@ -1,0 +1,53 @@
+/** Keeps `/livez` and `/metrics` responding while a start waits for other members or an operator. */
+import type { RequestListener } from 'node:http';
+import { sendText } from '../http/answers.ts';
+import { HttpAccess } from '../http/http-access.ts';
+import { monitoringHandler } from '../http/monitoring-routes.ts';
+import { HealthMeters } from '../meters/health-meters.ts';
+import { startingMetrics } from '../metrics/member-metrics.ts';
+import { realScheduler } from '../platform/real-ports.ts';
+import type { Listening } from './listen.ts';
+
+/**
+ * To find the probes, the main thread reads from all waiting connections, which then cannot move to
+ * connection threads. A restart into a healthy cluster ends its wait before this delay.
+ */
+const PROBE_DELAY_MS = 500;
+
+/** `attempt.unlessFailed`, with probes served by `monitoring`, or as for a member without data. */
+export function awaitPeers<T>(
+  listening: Listening,
+  waiting: Promise<T>,
+  monitoring?: RequestListener,
+): Promise<T> {
+  const timer = realScheduler.after(PROBE_DELAY_MS, () =>
+    serveProbes(listening, monitoring ?? emptyMemberHandler(listening)),
+  );
+  return listening.attempt.unlessFailed(waiting).finally(() => timer.cancel());
+}
+
+function serveProbes({ config, listeners }: Listening, monitoring: RequestListener): void {
+  // Authentication affects only the paths of the API.
+  const access = new HttpAccess(config, () => ({ isEnabled: false }));
+  listeners.serveProbes('metrics', monitoring);
+  listeners.serveProbes('client', (request, response) => {
+    const refusal = access.refusal(request, '');
+    if (refusal !== undefined) return sendText(response, refusal.status, refusal.text);
+    access.allowOrigin(request, response);
+    monitoring(request, response);
+  });
+}
+
+function emptyMemberHandler({ logger }: Listening): RequestListener {
+  return monitoringHandler({
+    metrics: startingMetrics(),
+    health: {
+      hasLeader: false,
+      isLearner: false,
+      alarms: [],
+      meters: new HealthMeters(),
+      logger: logger.named('health'),
+      read: (serializable, done) => done(serializable ? undefined : 'the member is starting'),
+    },
+  });
+}
