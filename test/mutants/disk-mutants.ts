@@ -47,15 +47,16 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: 'rows-directory-unsynced',
     file: 'src/server/backend/state-dir.ts',
-    text: '      files.syncDirectory(folder);\n      files.syncDirectory(path);\n',
-    replacement: '      files.syncDirectory(folder);\n',
+    text: '      await files.background.syncDirectory(folder);\n      await files.background.syncDirectory(path);\n',
+    replacement: '      await files.background.syncDirectory(folder);\n',
     breaks: 'acknowledges a row stream whose directory a power loss can remove',
   },
   {
     name: 'rows-removed-at-start',
     file: 'src/server/backend/state-dir.ts',
-    text: '  for (const other of others) files.removeTree(',
-    replacement: '  for (const other of othersThan(files, path, number)) files.removeTree(',
+    text: '  for (const other of others) await files.background.remove(',
+    replacement:
+      '  for (const other of othersThan(files, path, number)) await files.background.remove(',
     breaks: 'removes a received row stream at startup, although the WAL already depends on it',
   },
   {

@@ -306,7 +306,7 @@ function durations(name: string, help: string, read: () => LabelledHistogram[]):
   return { type: 'histogram', name, help, read };
 }
 
-export function hasLeaderSeries(hasLeader: () => boolean): Series {
+export function hasLeaderSeries(hasLeader: () => boolean): NumberSeries {
   return gauge(
     'etcd_server_has_leader',
     'Whether or not a leader exists. 1 is existence, 0 is not.',
