@@ -17,7 +17,6 @@ import {
   infoGauge,
   type NumberSeries,
   type Sample,
-  type Series,
   type SeriesGroup,
 } from './series.ts';
 

@@ -5,7 +5,6 @@
  */
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
-import type { Timer } from '../../../base/ports/scheduler.ts';
 import type { LogRotation } from '../../config/log-rotation.ts';
 import { WorkerScript } from '../worker-script.ts';
 import { logTimers } from './last-lines.ts';
@@ -24,7 +23,7 @@ export interface LogThreadData {
 export class LogThread {
   readonly #worker: Worker;
   readonly #backlog = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  #flushTimer: Timer | undefined;
+  #isFlushRegistered = false;
 
   /** Rejects if the thread cannot start, or cannot open an output. */
   static async start(outputs: readonly string[], rotation?: LogRotation): Promise<LogThread> {
@@ -53,8 +52,10 @@ export class LogThread {
   };
 
   #flushAtEnd(): void {
-    this.#flushTimer ??= logTimers.after(FLUSH_MS_MAX, (isEnd) => {
-      this.#flushTimer = undefined;
+    if (this.#isFlushRegistered) return;
+    this.#isFlushRegistered = true;
+    logTimers.after(FLUSH_MS_MAX, (isEnd) => {
+      this.#isFlushRegistered = false;
       if (isEnd) this.#flush();
       else if (Atomics.load(this.#backlog, 0) > 0) this.#flushAtEnd();
     });

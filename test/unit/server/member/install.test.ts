@@ -469,25 +469,6 @@ describe('install: ends of a member', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I9: stopped while the pointer is switched -> it stops with the new state', async (t) => {
-    const pair = await lagging();
-    const { follower } = pair;
-    const { member, disks } = follower;
-    const before = member.store;
-    let stopping: Promise<void> | undefined;
-    t.mock.method(disks.files.background, 'rename', async (from: string, to: string) => {
-      if (to === `${KV}/current`) stopping ??= member.stop();
-      disks.files.rename(from, to);
-    });
-    pair.isCut = false;
-    await pair.until(() => stopping !== undefined);
-    await follower.stop();
-    assert.notEqual(member.store, before);
-    await follower.start();
-    await assertEqual(pair);
-    assert.deepEqual([follower.fatals, pair.snapshotsSent], [[], 1]);
-  });
-
   it('INSTALL-I10: a row that cannot be read -> fatal, with the former state in place; a start says the same', async () => {
     const pair = await lagging();
     const { leader, follower } = pair;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -23,6 +23,25 @@ describe('AuditFile', () => {
     await file.close();
     const expected = Array.from({ length: 100 }, (_, i) => `${i}\n`).join('');
     assert.equal(readFileSync(path, 'utf8'), expected);
+    assert.equal(statSync(path).mode & 0o777, 0o600);
+  });
+
+  it('a full file -> rotated, with its mode and without loss', async () => {
+    const path = join(folder, 'full.log');
+    const file = await AuditFile.open(
+      path,
+      { ...ROTATION, fileBytesMax: 8 },
+      new RecordingLogger(),
+    );
+    for (const line of ['first\n', 'second\n']) file.write(line);
+    await file.close();
+    const names = readdirSync(folder)
+      .filter((name) => name.startsWith('full'))
+      .sort();
+    assert.deepEqual(
+      names.map((name) => readFileSync(join(folder, name), 'utf8')),
+      ['first\n', 'second\n'],
+    );
     assert.equal(statSync(path).mode & 0o777, 0o600);
   });
 

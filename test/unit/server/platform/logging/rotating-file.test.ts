@@ -67,7 +67,7 @@ describe('RotatingFile', () => {
     const texts = files().map((name) => readFileSync(join(folder, name), 'utf8'));
     assert.deepEqual(texts, ['a.log12345', '6', 'longer than a file may be', 'x']);
     assert.equal(statSync(join(folder, 'a.log')).mode & 0o777, 0o640);
-    file.close();
+    return file.close();
   });
 
   it('too many, or too old -> removed, and nothing else; compressed ones count, too', async () => {

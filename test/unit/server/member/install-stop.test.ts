@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { assertEqual, lagging } from '../../../support/server/installs.ts';
+
+it('INSTALL-I9: stopped while the pointer is switched -> it stops with the new state', async (t) => {
+  const pair = await lagging();
+  const { follower } = pair;
+  const { member, disks } = follower;
+  const before = member.store;
+  let stopping: Promise<void> | undefined;
+  t.mock.method(disks.files.background, 'rename', async (from: string, to: string) => {
+    if (to === '/data/member/kv/current') stopping ??= member.stop();
+    disks.files.rename(from, to);
+  });
+  pair.isCut = false;
+  await pair.until(() => stopping !== undefined);
+  await follower.stop();
+  assert.notEqual(member.store, before);
+  await follower.start();
+  await assertEqual(pair);
+  assert.deepEqual([follower.fatals, pair.snapshotsSent], [[], 1]);
+});
