@@ -109,6 +109,13 @@ export function campaign(state: RaftState): boolean {
   return true;
 }
 
+/** Ends the leader lease early. Without PreVote, one follower could then depose a live leader. */
+export function forgetLeader(state: RaftState): boolean {
+  if (state.role.name !== 'follower' || !state.isVoter || !state.options.preVote) return false;
+  state.role.leader = NO_MEMBER;
+  return true;
+}
+
 /**
  * Handles MsgTimeoutNow: campaigns immediately for a leadership transfer. It skips the pre-vote,
  * and its vote requests override the voters' leader lease (thesis §3.10).

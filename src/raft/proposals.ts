@@ -41,21 +41,27 @@ export type DropReason =
 /**
  * - `appended`: the entries are consecutive from `index`. Each was committed if the entry that is
  *   applied at its index has `term`.
- * - `forwarded`: sent to the leader, which may drop it silently.
+ * - `forwarded`: sent to the leader, which may drop it silently. If `term` is not 0, the entries
+ *   are appended in that term or never.
  */
 export type ProposeOutcome =
   | { readonly kind: 'appended'; readonly index: LogIndex; readonly term: Term }
-  | { readonly kind: 'forwarded'; readonly to: MemberId }
+  | { readonly kind: 'forwarded'; readonly to: MemberId; readonly term: Term }
   | { readonly kind: 'dropped'; readonly reason: DropReason };
 
 /** Proposes one normal entry per payload. Either all are accepted, in order, or none. */
-export function propose(state: RaftState, payloads: readonly Uint8Array[]): ProposeOutcome {
+export function propose(
+  state: RaftState,
+  payloads: readonly Uint8Array[],
+  isBound: boolean,
+): ProposeOutcome {
   assert(payloads.length > 0, 'a proposal holds something');
   const { role } = state;
   if (role.name !== 'leader') {
     return forwardToLeader(
       state,
       payloads.map((data) => Entry.create({ data })),
+      { term: isBound ? state.term : 0 },
     );
   }
   const reason = dropReason(state, role);
@@ -86,8 +92,11 @@ export function proposeConfChange(state: RaftState, change: ConfChange): Propose
  */
 export function handleProposal(state: RaftState, message: Message): void {
   const { role } = state;
+  // The sender of a bound proposal repeats it once its term is over (RAFT-I14).
+  const isBound = message.term !== 0;
+  if (isBound && message.term !== state.term) return;
   if (role.name !== 'leader') {
-    forwardToLeader(state, message.entries, message.from);
+    if (!isBound) forwardToLeader(state, message.entries, { from: message.from });
     return;
   }
   if (dropReason(state, role) !== undefined) return;
@@ -192,12 +201,12 @@ function dropReason(state: RaftState, leader: LeaderRole): DropReason | undefine
 function forwardToLeader(
   state: RaftState,
   entries: Entry[],
-  from: MemberId = state.id,
+  { from = state.id, term = 0 }: Partial<Pick<Message, 'from' | 'term'>> = {},
 ): ProposeOutcome {
   const to = state.leader;
   if (to === NO_MEMBER) return dropped('no-leader');
-  state.forward({ type: MessageType.MsgProp, to, from, entries });
-  return { kind: 'forwarded', to };
+  state.forward({ type: MessageType.MsgProp, to, from, term, entries });
+  return { kind: 'forwarded', to, term };
 }
 
 function dropped(reason: DropReason): ProposeOutcome {

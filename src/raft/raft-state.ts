@@ -125,7 +125,7 @@ export class RaftState {
   }
 
   /**
-   * Queues a request to the leader on behalf of `message.from`. Proposals and reads carry no term.
+   * Queues a request to the leader on behalf of `message.from`. It gets no term unless it has one.
    */
   forward(message: Partial<Message> & { type: MessageType; to: MemberId; from: MemberId }): void {
     assert(message.to !== this.id, 'no member sends to itself');

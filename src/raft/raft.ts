@@ -19,7 +19,7 @@ import {
 } from '../pb/index.ts';
 import { hasUnsentCommit, maybeSendCommit } from './appends.ts';
 import { configurationOf, confStateOf } from './configuration.ts';
-import { campaign, countOwnVote, tick } from './election.ts';
+import { campaign, countOwnVote, forgetLeader, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
 import { RaftError } from './errors.ts';
 import { applyConfChange, maybeLeaveJoint } from './membership.ts';
@@ -108,6 +108,14 @@ export class Raft {
   }
 
   /**
+   * Makes a following voter grant pre-votes, until its leader's next message. Returns false, and
+   * does nothing, in any other role or without PreVote.
+   */
+  forgetLeader(): boolean {
+    return forgetLeader(this.#state);
+  }
+
+  /**
    * Processes a message from a peer, and takes ownership of it and its bytes. Invalid messages are
    * ignored. Throws RAFT_DIVERGED or RAFT_LOG_LOST, after which the member must stop.
    */
@@ -115,9 +123,12 @@ export class Raft {
     step(this.#state, message);
   }
 
-  /** Proposes one entry per payload, in order, all or none. Takes ownership of the payloads. */
-  propose(payloads: readonly Uint8Array[]): ProposeOutcome {
-    return propose(this.#state, payloads);
+  /**
+   * Proposes one entry per payload, in order, all or none. Takes ownership of the payloads. With
+   * `isBound`, a follower binds them to its term, which its leader must support (RAFT-I14).
+   */
+  propose(payloads: readonly Uint8Array[], isBound = false): ProposeOutcome {
+    return propose(this.#state, payloads, isBound);
   }
 
   proposeConfChange(change: ConfChange): ProposeOutcome {

@@ -31,6 +31,11 @@ export interface PeerTransport<Message> {
   removeAllPeers(): void;
   /** Monotonic milliseconds since when the peer is reachable; undefined while it is not. */
   activeSince(id: MemberId): number | undefined;
+  /**
+   * Whether the peer has announced that it follows decision 0025. That can be outdated, but a bound
+   * proposal is never delivered to a process that does not.
+   */
+  supportsFailover(id: MemberId): boolean;
   /** Peers that are reachable now. */
   readonly activePeers: number;
   /**
@@ -47,6 +52,8 @@ export interface PeerEvents<Message> {
   received(messages: readonly Message[]): void;
   /** A message to `id` was lost. */
   unreachable(id: MemberId): void;
+  /** All streams from `id` have closed, and it refuses connections. Once for each such loss. */
+  gone(id: MemberId): void;
   /** The snapshot that was sent to `id` is saved there, or was lost. */
   snapshotSent(id: MemberId, isSaved: boolean): void;
   /** A peer says that this member was removed from the cluster for ever. */

@@ -2,6 +2,7 @@
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
+import type { LeaderWait } from '../member/peers/leader-wait.ts';
 import type { Quota } from '../member/state/quota.ts';
 import type { MemberStatus } from '../member/state/shared-state.ts';
 import type { Callers } from './callers.ts';
@@ -33,6 +34,7 @@ export interface AdmissionPorts {
   readonly callers: Pick<Callers, 'admitRoot' | 'admitUser'>;
   readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
   readonly limits: { enforce(pending: PendingCall): void };
+  readonly leaderWait: Pick<LeaderWait, 'isElecting' | 'add'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Is notified of streams that open. A stream that is rejected earlier only has an end. */
@@ -93,7 +95,17 @@ const clientVersion: Check = {
 const requireLeader: Check = {
   appliesTo: () => true,
   passes: (status, call) => status.hasLeader || !requiresLeader(call),
-  enforce: rejectWith('SERVER_NO_LEADER'),
+  enforce: ({ call, method, resume }, ports) => {
+    if (!ports.leaderWait.isElecting) return call.fail(failureOf('SERVER_NO_LEADER'));
+    ports.leaderWait.add((hasLeader) => {
+      if (!hasLeader) call.abort(failureOf('SERVER_NO_LEADER'));
+      else if (!isStream(method) && !call.cancelled) resume();
+    });
+    // A stream opens meanwhile, since its messages need their handler.
+    if (!isStream(method)) return;
+    requireLeader.record?.(ports, call, method);
+    resume();
+  },
   record: ({ calls, streams }, call, method) => {
     if (!isStream(method)) return;
     // For a stream the requirement lasts: `LeaderWatch` aborts it when the leader is lost.

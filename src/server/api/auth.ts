@@ -137,12 +137,10 @@ class AuthService {
   passed<K extends Kind>({ kind, method, requests, responses }: Command<K>): ServiceEntry {
     return unary(pathOf(method), requests, (call, request) =>
       this.#ports.callers.identify(call, (identity) =>
-        this.#member.propose<K>(
-          kind,
-          request as RequestOf[K],
-          this.#answer<K>(call, responses),
+        this.#member.propose<K>(kind, request as RequestOf[K], this.#answer<K>(call, responses), {
           identity,
-        ),
+          call,
+        }),
       ),
     );
   }
@@ -152,7 +150,7 @@ class AuthService {
       this.#ports.callers.identify(call, (identity) => {
         if (isNameTooLong(request)) return call.fail(NAME_TOO_LONG);
         const done = this.#answer<'authRoleAdd'>(call, AuthRoleAddResponse);
-        this.#member.propose('authRoleAdd', request, done, identity);
+        this.#member.propose('authRoleAdd', request, done, { identity, call });
       }),
     );
   }
@@ -168,7 +166,7 @@ class AuthService {
       unary(pathOf('UserAdd'), AuthUserAddRequest, (call, request) => {
         const propose = (hashed: AuthUserAddRequest, identity: Identity): void => {
           const done = this.#answer<'authUserAdd'>(call, AuthUserAddResponse);
-          this.#member.propose('authUserAdd', hashed, done, identity);
+          this.#member.propose('authUserAdd', hashed, done, { identity, call });
         };
         callers.admit(call, this.#adminRefusal, (identity) => {
           if (isNameTooLong(request)) call.fail(NAME_TOO_LONG);
@@ -180,7 +178,7 @@ class AuthService {
       unary(pathOf('UserChangePassword'), AuthUserChangePasswordRequest, (call, request) => {
         const propose = (hashed: AuthUserChangePasswordRequest, identity: Identity): void => {
           const done = this.#answer<'authUserChangePassword'>(call, AuthUserChangePasswordResponse);
-          this.#member.propose('authUserChangePassword', hashed, done, identity);
+          this.#member.propose('authUserChangePassword', hashed, done, { identity, call });
         };
         callers.admit(call, this.#adminRefusal, (identity) => {
           if (request.password === '') propose(request, identity);

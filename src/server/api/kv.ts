@@ -37,6 +37,7 @@ import {
   TxnResponse,
 } from '../../pb/index.ts';
 import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
+import type { Outcome } from '../apply/requests.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { answer, reply, type ServiceEntry, unary } from './decoded-request.ts';
@@ -97,7 +98,9 @@ class KvService {
     const wanted = { kind: 'put', request } as const;
     if (refused(call, checkPutRequest(request))) return;
     const done = answer<'put'>(call, (response) => this.#encoded(PutResponse, response));
-    this.#write(call, wanted, (identity) => this.#member.propose('put', request, done, identity));
+    this.#write(call, wanted, (identity) =>
+      this.#member.propose('put', request, done, { identity, call }),
+    );
   }
 
   deleteRange(call: UnaryCall, request: DeleteRangeRequest): void {
@@ -107,7 +110,7 @@ class KvService {
       return this.#encoded(DeleteRangeResponse, response);
     });
     this.#write(call, { kind: 'deleteRange', request }, (identity) =>
-      this.#member.propose('deleteRange', request, done, identity),
+      this.#member.propose('deleteRange', request, done, { identity, call }),
     );
   }
 
@@ -130,11 +133,13 @@ class KvService {
       call.changedKeys = hasWritten(response);
       return this.#encoded(TxnResponse, response);
     });
-    this.#write(call, wanted, (identity) => this.#member.propose('txn', request, done, identity));
+    this.#write(call, wanted, (identity) =>
+      this.#member.propose('txn', request, done, { identity, call }),
+    );
   }
 
   compact(call: UnaryCall, request: CompactionRequest): void {
-    this.#member.propose('compaction', request, (outcome) => {
+    const done = (outcome: Outcome<'compaction'>): void => {
       const respond = answer<'compaction'>(call, (response) =>
         this.#encoded(CompactionResponse, response),
       );
@@ -149,7 +154,8 @@ class KvService {
         .compactionsSettled()
         .then(() => respond(outcome))
         .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
-    });
+    };
+    this.#member.propose('compaction', request, done, { call });
   }
 
   /** Calls `propose` if the caller may write these keys, and fails the call otherwise. */

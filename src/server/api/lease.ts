@@ -84,7 +84,7 @@ function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }:
     return LeaseGrantResponse.encode(response);
   });
   callers.admitUser(call, (identity) =>
-    member.propose('leaseGrant', { ...request, ID }, done, identity),
+    member.propose('leaseGrant', { ...request, ID }, done, { identity, call }),
   );
 }
 
@@ -100,7 +100,7 @@ function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service):
     else member.leadership.afterPredecessors(() => done(outcome));
   };
   admitHolder(call, request.ID, service, (identity) =>
-    member.propose('leaseRevoke', request, respond, identity),
+    member.propose('leaseRevoke', request, respond, { identity, call }),
   );
 }
 

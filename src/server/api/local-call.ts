@@ -7,6 +7,8 @@ import { mappedFailures } from './rpc-errors.ts';
 export abstract class LocalCall implements Call {
   readonly timeoutMs: number | undefined = undefined;
   readonly #caller: Call;
+  /** A call that starts after the client's cancellation cleans up, and must complete. */
+  readonly #isCleanup: boolean;
   #cancelListener: (() => void) | undefined;
   #isOver = false;
   cancelled = false;
@@ -14,6 +16,11 @@ export abstract class LocalCall implements Call {
 
   constructor(caller: Call) {
     this.#caller = caller;
+    this.#isCleanup = caller.cancelled;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#caller.cancelled && !this.#isCleanup;
   }
 
   get origin(): object | undefined {

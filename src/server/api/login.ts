@@ -63,7 +63,7 @@ export class Login {
     const { signedTokens } = this.#ports;
     const simpleToken = signedTokens === undefined ? this.#letters() : '';
     const entry = InternalAuthenticateRequest.create({ name, simpleToken });
-    this.#member.propose('authenticate', entry, (outcome) => {
+    const applied: Done = (outcome) => {
       // Users or roles have changed since the check, perhaps this password: it is checked again.
       const isStale = outcome.error === undefined && this.#member.auth.revision !== revision;
       if (isStale) {
@@ -76,7 +76,8 @@ export class Login {
           (error: unknown) => call.fail(unexpectedFailure(error, this.#member)),
         );
       }
-    });
+    };
+    this.#member.propose('authenticate', entry, applied, { call });
   }
 
   #letters(): string {

@@ -121,7 +121,7 @@ function alarm(
   // A member of etcd crashes at an entry with an unknown action, so none is proposed.
   const isKnown = Object.values<number>(AlarmAction).includes(request.action);
   // As in etcd, a request that only lists alarms goes through the log, too.
-  if (isKnown) member.propose('alarm', request, answer(call, encode), identity);
+  if (isKnown) member.propose('alarm', request, answer(call, encode), { identity, call });
   else call.reply(encode(AlarmResponse.create({})));
 }
 

@@ -61,8 +61,8 @@ export interface LeaderWatchPorts {
 }
 
 /**
- * Ends the streams that need a leader when there has been none for a while. New calls are refused
- * at once, but ending streams waits, since it costs much to open them all again.
+ * Ends the streams that need a leader when there has been none for a while. New calls are rejected
+ * sooner, since it costs much to open all streams again.
  */
 export class LeaderWatch {
   readonly #ports: LeaderWatchPorts;

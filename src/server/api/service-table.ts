@@ -51,7 +51,13 @@ export interface ServicePorts {
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
   const { member } = ports;
   const callers = new Callers(options, member);
-  const admission = { ...ports, callers, status: member.shared, quota: member.quota };
+  const admission = {
+    ...ports,
+    callers,
+    status: member.shared,
+    quota: member.quota,
+    leaderWait: member.peers.leaderWait,
+  };
   const table = withAdmission(
     new Map([
       ...kvService(options, member, callers),

@@ -17,7 +17,7 @@ import {
   type SoftState,
 } from '../../raft/index.ts';
 import type { ApplyEvents } from '../apply/applier.ts';
-import type { RequestKind } from '../apply/requests.ts';
+import type { Outcome, RequestKind } from '../apply/requests.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
@@ -26,10 +26,12 @@ import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { Member } from './member.ts';
 import { type Beginning, type MemberOptions, type MemberPorts } from './member-options.ts';
 import { ConfChangeProposals } from './node/conf-change-proposals.ts';
+import { LostProposals } from './node/lost-proposals.ts';
 import { MemberNode } from './node/member-node.ts';
 import { MemberRequests } from './node/member-requests.ts';
 import { RequestIds } from './node/request-ids.ts';
 import { UnappliedLeases } from './node/unapplied-leases.ts';
+import { Waiters } from './node/waiters.ts';
 import { Leadership } from './peers/leadership.ts';
 import { MemberPeers, peerEnds } from './peers/member-peers.ts';
 import { NO_TRANSPORT } from './peers/peer-links.ts';
@@ -46,6 +48,8 @@ import { Publisher } from './tasks/publisher.ts';
 /** The parts that keep the log, and the state that its entries lead to. */
 interface LogParts {
   readonly ids: RequestIds;
+  readonly waiters: Waiters<Outcome>;
+  readonly lost: LostProposals;
   readonly confChanges: ConfChangeProposals;
   readonly quota: Quota;
   readonly state: CurrentState;
@@ -101,7 +105,7 @@ export function assembleMember(
     { transport, scheduler, requests: ports.atLeader },
   );
   const requests = new MemberRequests(
-    { ...options, ...times, queuedBytesMax: options.memory.shares.requestQueue },
+    { ...options, queuedBytesMax: options.memory.shares.requestQueue },
     { ...parts, clock, meters, timeoutError: (startMs) => peers.timeoutError(startMs) },
   );
   const reconfiguration = new Reconfiguration(
@@ -162,11 +166,14 @@ function logParts(
   const engine = memberRaft(options, storage, ports);
   const ids = new RequestIds(storage.member, clock.wallMs());
   const confChanges = new ConfChangeProposals(times, { ids, clock, wake });
+  const waiters = new Waiters<Outcome>(times.requestTimeoutMs);
+  const lost = new LostProposals(waiters);
+  const proposing = { ids, confChanges, waiters, lost };
   const state = new CurrentState(options, beginning, {
     ...ports,
     raft: engine,
     quota,
-    events: applyEvents(member, confChanges, options),
+    events: applyEvents(member, proposing, options),
     onRoom: wake,
     onCorruption: (error) => member.reportCorruption(error),
     onApplied: (entry) => {
@@ -179,7 +186,7 @@ function logParts(
   const { exchange, installer } = state.snapshots;
   const transport = ports.connect?.(peerEnds(member, exchange)) ?? NO_TRANSPORT;
   const raft = new MemberNode(
-    { requestTimeoutMs: times.requestTimeoutMs, heartbeatIntervalMs: options.heartbeatIntervalMs },
+    { ...times, heartbeatIntervalMs: options.heartbeatIntervalMs },
     {
       ...ports,
       raft: engine,
@@ -187,8 +194,7 @@ function logParts(
       coalesce: (apply) => state.hub.coalesce(apply),
       states: installer,
       transport,
-      ids,
-      confChanges,
+      ...proposing,
       onSoftState: (soft, former) => {
         roleChanged(member, soft, ports.logger);
         if (soft.leader !== former) ports.logger.info(leaderLine(member.raft, former));
@@ -197,7 +203,7 @@ function logParts(
   );
   const leadership = new Leadership(times, { raft: engine, clock, scheduler });
   const unappliedLeases = new UnappliedLeases(engine);
-  return { ids, confChanges, quota, state, removal, transport, raft, leadership, unappliedLeases };
+  return { ...proposing, quota, state, removal, transport, raft, leadership, unappliedLeases };
 }
 
 /** Starts raft where the log and the state on disk end. */
@@ -247,7 +253,7 @@ const MAY_BE_HEARD_OF_LATER: ReadonlySet<RequestKind> = new Set<RequestKind>([
 /** The effects of applied entries beyond the replicated state, such as the answer to the client. */
 function applyEvents(
   member: Member,
-  confChanges: ConfChangeProposals,
+  { confChanges, lost }: Pick<LogParts, 'confChanges' | 'lost'>,
   { electionTicks, heartbeatIntervalMs }: MemberOptions,
 ): ApplyEvents {
   const { clock, meters } = member;
@@ -261,13 +267,16 @@ function applyEvents(
       member.raft.broadcastCommit();
     },
     settled: (request, outcome) => member.requests.settled(request, outcome),
-    outgrown: (request) =>
+    outgrown: (request) => {
+      lost.applied(request.id);
       member.quota.raiseAlarmAfterApply(() => {
         const error = new ServerError('SERVER_NO_SPACE', 'database space exceeded');
         member.requests.settled(request, { error });
-      }),
+      });
+    },
     termStarted: (term) => {
       member.shared.changed();
+      lost.termStarted(term);
       member.raft.retryReadIndex();
       if (!member.raft.isLeader || term !== member.raft.term) return;
       // Everything of earlier terms is applied: this leader's leases may expire from now on.

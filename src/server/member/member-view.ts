@@ -1,6 +1,6 @@
 /** The member as the services see it that run in it (`src/server/api`). */
 
-import type { AuthStore, Identity } from '../../auth/index.ts';
+import type { AuthStore } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Lessor } from '../../lease/index.ts';
@@ -13,6 +13,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import type { HealthConditions } from './health-conditions.ts';
+import type { Requester } from './node/local-proposals.ts';
 import type { WaitingRead } from './node/reads.ts';
 import type { UnappliedLeases } from './node/unapplied-leases.ts';
 import type { LeaderRequestHandler } from './peers/leader-requests.ts';
@@ -56,14 +57,13 @@ export interface MemberView {
   moveLeader(to: MemberId, done: TransferDone): void;
   /**
    * Proposes a write to the cluster. `done` is called once, with the outcome when it is applied
-   * here or with why it was not. `identity` is the user that asks for it; the member itself needs
-   * none.
+   * here or with why it was not. A client's write that a leader change has lost is proposed again.
    */
   propose<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,
-    identity?: Identity,
+    requester?: Requester,
   ): void;
   /** Runs `read` once this member's state is at least as new as now. */
   linearizable(read: WaitingRead): void;

@@ -24,6 +24,7 @@ import type { HealthConditions } from './health-conditions.ts';
 import type { Beginning, MemberOptions, MemberPorts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
 import { guardedScheduler } from './node/guarded.ts';
+import type { Requester } from './node/local-proposals.ts';
 import type { MemberNode } from './node/member-node.ts';
 import type { MemberRequests } from './node/member-requests.ts';
 import type { WaitingRead } from './node/reads.ts';
@@ -243,9 +244,9 @@ export class Member implements MemberView {
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,
-    identity?: Identity,
+    requester?: Requester,
   ): void {
-    this.requests.propose(kind, request, done, identity);
+    this.requests.propose(kind, request, done, requester);
   }
 
   proposeOwn<K extends RequestKind>(
@@ -267,6 +268,7 @@ export class Member implements MemberView {
 
   /** To be called when a snapshot of another member has taken the place of this one's state. */
   stateReplaced(): void {
+    this.#parts.lost.entriesSkipped();
     this.shared.replaced();
     for (const observer of this.observers) observer.replaced?.();
     this.peers.changed();

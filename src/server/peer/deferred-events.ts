@@ -29,6 +29,10 @@ export class DeferredEvents {
     this.#defer(() => this.#events.snapshotSent(id, isSaved));
   }
 
+  gone(id: MemberId): void {
+    this.#defer(() => this.#events.gone(id));
+  }
+
   removed(): void {
     this.#defer(() => this.#events.removed());
   }

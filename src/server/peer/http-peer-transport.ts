@@ -101,6 +101,10 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
+  supportsFailover(id: MemberId): boolean {
+    return this.#peers.get(id)?.status.supportsFailover === true;
+  }
+
   send(messages: readonly Message[]): void {
     const lastResponses = lastAppendResponses(messages);
     for (const message of messages) {
@@ -177,10 +181,10 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   }
 
   /** Attaches a stream that peer `id` has dialled. Messages to that peer are written to `sink`. */
-  attach(id: MemberId, kind: StreamKind, sink: StreamSink): void {
+  attach(id: MemberId, kind: StreamKind, sink: StreamSink, supportsFailover: boolean): void {
     const peer = this.#peers.get(id);
     assert(peer !== undefined, 'only a peer has streams');
-    peer.attach(kind, sink);
+    peer.attach(kind, sink, supportsFailover);
   }
 
   async stop(): Promise<void> {
@@ -218,7 +222,8 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     const counters = this.meters.of(id);
     const boundedLog = new BoundedLog(logger, this.#ports, 1);
     const becameActive = (): void => this.#events.becameActive(id);
-    const status = new PeerStatus(id, counters, { clock, logger, boundedLog, becameActive });
+    const gone = (): void => this.#events.gone(id);
+    const status = new PeerStatus(id, counters, { clock, logger, boundedLog, becameActive, gone });
     return { id, status, counters, boundedLog };
   }
 

@@ -20,13 +20,18 @@ export interface PeerStatusPorts {
   readonly logger: Logger;
   readonly boundedLog: BoundedLog;
   readonly becameActive: (id: MemberId) => void;
+  readonly gone: (id: MemberId) => void;
 }
 
 export class PeerStatus {
+  /** What the peer announced on its latest stream, in either direction. */
+  supportsFailover = false;
   readonly #id: MemberId;
   readonly #counters: PeerCounters;
   readonly #ports: PeerStatusPorts;
   #activeSinceMs: number | undefined;
+  #openReaders = 0;
+  #mayReportGone = false;
 
   constructor(id: MemberId, counters: PeerCounters, ports: PeerStatusPorts) {
     this.#id = id;
@@ -65,6 +70,22 @@ export class PeerStatus {
     this.#counters.isActive = false;
     this.#counters.disconnected++;
     this.#ports.boundedLog.warn('peer became inactive (message send to peer failed)', fields);
+  }
+
+  readerOpened(): void {
+    this.#openReaders++;
+    this.#mayReportGone = true;
+  }
+
+  readerClosed(): void {
+    this.#openReaders--;
+  }
+
+  /** Reports only the first refusal: a leader behind a firewall may still POST its heartbeats. */
+  dialRefused(): void {
+    if (this.#openReaders > 0 || !this.#mayReportGone) return;
+    this.#mayReportGone = false;
+    this.#ports.gone(this.#id);
   }
 
   /** Marks a removed peer as inactive, without counting or logging a failure. */

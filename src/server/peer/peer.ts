@@ -11,6 +11,7 @@ import { UrlPicker } from './dial/url-picker.ts';
 import type { PeerContext, PeerView } from './peer-context.ts';
 import type { PeerStatus } from './peer-status.ts';
 import { type StreamSink, StreamWriter } from './stream-writer.ts';
+import { isBoundProposal } from './wire/bound-proposals.ts';
 import { STREAM_KINDS, type StreamKind } from './wire/stream-codec.ts';
 
 /** A cluster member, with streams in both directions and the pipeline as a fallback. */
@@ -23,6 +24,8 @@ export class Peer {
   readonly #pipeline: Pipeline;
   readonly #snapshots: SnapshotSender;
   readonly #prober: Prober;
+  /** Whether the reader of the current `message` stream accepts bound proposals. */
+  #streamSupportsFailover = false;
 
   /** Starts dialling both streams immediately. */
   constructor(view: PeerView, urls: readonly MemberUrl[], context: PeerContext) {
@@ -56,7 +59,7 @@ export class Peer {
       this.#snapshots.send(message);
       return;
     }
-    const writer = this.#writerFor(message.type);
+    const writer = this.#writerFor(message);
     const isQueued = writer === undefined ? this.#pipeline.send(message) : writer.queue(message);
     if (!isQueued) this.#reportDropped(message);
   }
@@ -67,7 +70,9 @@ export class Peer {
   }
 
   /** Attaches a stream that the peer has dialled. Messages to the peer are written to `sink`. */
-  attach(kind: StreamKind, sink: StreamSink): void {
+  attach(kind: StreamKind, sink: StreamSink, supportsFailover: boolean): void {
+    this.status.supportsFailover = supportsFailover;
+    if (kind === 'message') this.#streamSupportsFailover = supportsFailover;
     this.#writers[kind].attach(sink);
   }
 
@@ -90,10 +95,11 @@ export class Peer {
     for (const writer of Object.values(this.#writers)) writer.checkInvariants();
   }
 
-  /** The stream for a message of this type; undefined if no suitable stream is attached. */
-  #writerFor(type: MessageType): StreamWriter | undefined {
+  /** The stream for a message; undefined if no suitable stream is attached. */
+  #writerFor(outgoing: Message): StreamWriter | undefined {
     const { msgapp, message } = this.#writers;
-    if (type === MessageType.MsgApp && msgapp.isWorking) return msgapp;
+    if (isBoundProposal(outgoing) && !this.#streamSupportsFailover) return undefined;
+    if (outgoing.type === MessageType.MsgApp && msgapp.isWorking) return msgapp;
     return message.isWorking ? message : undefined;
   }
 

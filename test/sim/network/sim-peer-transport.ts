@@ -76,6 +76,10 @@ export class SimPeerTransport implements PeerTransport<Message> {
     return this.#peers.get(id)?.activeSinceMs;
   }
 
+  supportsFailover(id: MemberId): boolean {
+    return this.#peers.has(id);
+  }
+
   addPeer(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || this.#peers.has(id) || id === this.#id) return;
     this.#remotes.delete(id);

@@ -72,6 +72,12 @@ export class RecordedEvents implements PeerEvents<Message> {
     this.others.push(`snapshot to ${id} ${isSaved ? 'saved' : 'lost'}`);
   }
 
+  readonly gonePeers: MemberId[] = [];
+
+  gone(id: MemberId): void {
+    this.gonePeers.push(id);
+  }
+
   removed(): void {
     this.others.push('removed');
   }

@@ -247,7 +247,7 @@ describe('membership', () => {
   it('a change proposed on a follower -> forwarded', () => {
     const { network, leader } = cluster();
     const outcome = network.member(2n).raft.proposeConfChange(change(ConfChangeAddNode, 4n));
-    assert.deepEqual(outcome, { kind: 'forwarded', to: 1n });
+    assert.deepEqual(outcome, { kind: 'forwarded', to: 1n, term: 0 });
     network.settle();
     assert.deepEqual(leader.raft.confState.voters, [1n, 2n, 3n, 4n]);
   });

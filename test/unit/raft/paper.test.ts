@@ -356,7 +356,7 @@ describe('§8 client interaction', () => {
     });
     const leader = network.elect(1n);
     const outcome = network.member(2n).raft.propose([payload('a'), payload('b')]);
-    assert.deepEqual(outcome, { kind: 'forwarded', to: 1n });
+    assert.deepEqual(outcome, { kind: 'forwarded', to: 1n, term: 0 });
     network.settle();
     assert.deepEqual(names(leader.appliedEntries), ['1/1', '2/1', '3/1']);
   });

@@ -29,6 +29,12 @@ export interface PutBundlePorts {
   readonly admission: Admission;
 }
 
+/**
+ * Only the thread knows which calls are cancelled. So a lost put fails with SERVER_LEADER_CHANGED,
+ * and the thread forwards it again.
+ */
+const NO_RETRY = { cancelled: true };
+
 type PutResult = Revision | RpcFailure;
 
 /** Fills its buffer from the end, so both encoders write their fields in reverse order. */
@@ -64,6 +70,7 @@ function proposeAll(
   member: Member,
 ): void {
   const results = requests.map((): PutResult => 0);
+  const requester = { identity, call: NO_RETRY };
   let left = requests.length;
   requests.forEach((request, at) => {
     const done = (outcome: Outcome<'put'>): void => {
@@ -73,7 +80,7 @@ function proposeAll(
           : rpcFailure(outcome.error);
       if (--left === 0) call.reply(encodeResults(member.raft.term, results));
     };
-    member.propose('put', request, done, identity);
+    member.propose('put', request, done, requester);
   });
 }
 

@@ -12,6 +12,7 @@ import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';
 import { LocalUnaryCall } from '../local-call.ts';
+import { failureOf } from '../rpc-errors.ts';
 import { isFastPathOpen, type ThreadPorts } from './fast-path.ts';
 import {
   MainThreadMethod,
@@ -28,6 +29,9 @@ export const BUNDLE_PUTS_MAX = 128;
 const BUNDLE_BYTES = 32_768;
 /** Limit for bundled puts in flight. More are forwarded alone, under `FORWARDED_BYTES_MAX`. */
 const PUTS_IN_FLIGHT_LIMIT = 16_384;
+
+/** The failure of a bundled put that is proven not to be applied. */
+const LOST = failureOf('SERVER_LEADER_CHANGED').message;
 
 /** Consecutive puts with the same credentials, possibly from different connections. */
 interface Bundle {
@@ -136,7 +140,10 @@ export class ThreadPuts {
     calls.forEach((call, at) => {
       const result = defined(results[at], 'each put has a result');
       call.user = first.user;
-      if (typeof result !== 'number') return call.fail(result);
+      if (typeof result !== 'number') {
+        if (result.message !== LOST || call.cancelled) return call.fail(result);
+        return this.#forwardPut(call, requests[at] as Uint8Array);
+      }
       const header = { clusterId, memberId, revision: result, raftTerm };
       call.reply(PutResponse.encode({ header, prevKv: undefined }));
     });

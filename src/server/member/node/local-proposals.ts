@@ -10,6 +10,20 @@ import type { Entry } from '../../../pb/index.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { Waiter } from './waiters.ts';
 
+/** The client's call behind a write. Only such a write is proposed again, and only while it lasts. */
+export interface WriteCall {
+  /** Also true after the call's deadline. */
+  readonly cancelled: boolean;
+  /** For a step of a lock or election call: whether that call has been cancelled since. */
+  readonly isAbandoned?: boolean;
+}
+
+/** On whose behalf a write is proposed. The member's own writes have neither field. */
+export interface Requester {
+  readonly identity?: Identity | undefined;
+  readonly call?: WriteCall;
+}
+
 /** A write proposed on this member. One object is both its waiter and the applier's input. */
 export class LocalRequest<Kind extends RequestKind = RequestKind> extends Waiter<Outcome> {
   readonly kind: Kind;
@@ -18,6 +32,9 @@ export class LocalRequest<Kind extends RequestKind = RequestKind> extends Waiter
   /** Set by {@link LocalProposals} if this member appended the entry as leader; otherwise 0. */
   entryIndex: LogIndex = 0;
   entryTerm: Term = 0;
+  call: WriteCall | undefined = undefined;
+  /** The only term in which its entry can commit; 0 if that is unknown, or it may be applied. */
+  boundTerm: Term = 0;
 
   constructor(
     { kind, request }: { readonly kind: Kind; readonly request: RequestOf[Kind] },
@@ -62,12 +79,13 @@ export class LocalProposals {
   /**
    * Returns the request that the entry encodes, or undefined if the entry must be decoded. To be
    * called for each entry in log order. Discards requests whose entries another leader has
-   * overwritten.
+   * overwritten, so that they can be appended again.
    */
   take({ index, term }: Entry): LocalRequest | undefined {
     for (;;) {
       const next = this.#requests[this.#at];
-      if (next === undefined || next.entryIndex > index) return undefined;
+      if (next === undefined || (next.entryIndex > index && next.entryTerm >= term))
+        return undefined;
       this.#requests[this.#at++] = undefined;
       if (this.#at === this.#requests.length || this.#at > APPLIED_MAX) this.#forgetApplied();
       if (next.entryIndex === index && next.entryTerm === term) return next;

@@ -20,6 +20,7 @@ import { NO_MEMBER, type Ready, type SoftState, type VolatileReady } from '../..
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
+import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
 import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
 import { LocalProposals } from './local-proposals.ts';
@@ -27,6 +28,7 @@ import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
 import { PendingProposals, type WaitingRequest } from './pending-proposals.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
+import { QuickElection } from './quick-election.ts';
 import type { RaftStatusView } from './raft-status-view.ts';
 import {
   AppliedReads,
@@ -37,18 +39,12 @@ import {
 } from './reads.ts';
 import { StateResync } from './state-resync.ts';
 
-/** Time budget for applying entries and running reads, after which the loop yields to I/O. */
-const APPLY_SLICE_MS = 5;
-const ENTRIES_PER_CLOCK_READ = 64;
-
 /**
  * Owns the member's `Raft`. Methods that take input only queue it, or pass it to raft, and schedule
  * a turn; Readys are handled in that turn and when a WAL write completes.
  */
 export class MemberNode {
-  /**
-   * `etcd_server_leader_changes_seen_total`. The same leader counts again after a leaderless gap.
-   */
+  /** `etcd_server_leader_changes_seen_total`. A leader counts again after a leaderless gap. */
   leaderChanges = 0;
   /** Monotonic time at which this member last became leader; 0 if it never has. */
   leaderSinceMs = 0;
@@ -56,7 +52,8 @@ export class MemberNode {
   leaderKnownSinceMs = 0;
   readonly resync: StateResync;
   readonly #ports: MemberNodePorts;
-  readonly #requestTimeoutMs: number;
+  readonly #options: MemberNodeOptions;
+  readonly #quickElection: QuickElection;
   readonly #reads: LinearizableReads;
   readonly #appliedReads = new AppliedReads();
   readonly #pending = new PendingProposals();
@@ -64,16 +61,16 @@ export class MemberNode {
   readonly #afterPersist: MessagesAfterPersist;
   readonly #heartbeats: LateHeartbeatDetector;
   readonly #commitBroadcast: CommitBroadcastTimer;
+  readonly #committed: ApplyQueue;
   readonly #membership: MembershipCommit;
   /** Peer messages that the next turn steps into raft. */
-  #received: Message[] = [];
-  /** Committed entries that are still to be applied. */
-  #committed: Entry[] = [];
+  readonly #received: Message[] = [];
   #isTurnScheduled = false;
   #isStopped = false;
   /** Set by `broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
   #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
+  #leaderLostMs = -Infinity;
   /**
    * A HardState in which only the commit index changed, held for the next entries or tick. Writing
    * each one at once would double the WAL writes and the wake-ups of both threads.
@@ -82,12 +79,15 @@ export class MemberNode {
 
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
     this.#ports = ports;
-    this.#requestTimeoutMs = options.requestTimeoutMs;
+    this.#options = options;
+    this.#quickElection = new QuickElection(options, { ...ports, wake: () => this.wake() });
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, {
       logger: ports.logger,
       requestReadIndex: () => this.#requestReadIndex(),
     });
+    const canApply = (): boolean => this.#canApply;
+    this.#committed = new ApplyQueue({ ...ports, local: this.#local, canApply });
     this.resync = new StateResync({ ...ports, wake: () => this.wake() });
     this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
@@ -113,6 +113,14 @@ export class MemberNode {
 
   get isLeader(): boolean {
     return this.#ports.raft.role === 'leader';
+  }
+
+  /** Without a leader: the monotonic time by which an election should have succeeded. */
+  get leaderExpectedUntilMs(): number {
+    // A tick can lose the leader before a Ready reports it.
+    const lostMs =
+      this.#knownLeader === NO_MEMBER ? this.#leaderLostMs : this.#ports.clock.monotonicMs();
+    return Math.max(lostMs + this.#options.electionTimeoutMs, this.#quickElection.untilMs);
   }
 
   get committedIndex(): LogIndex {
@@ -147,7 +155,7 @@ export class MemberNode {
     return this.#heartbeats.late;
   }
 
-  /** ReadIndex rounds that timed out unconfirmed (slow), or were failed by a leader change. */
+  /** ReadIndex rounds that timed out unconfirmed (slow), or were repeated for a new leader. */
   get readIndexes(): { readonly slowRounds: number; readonly failedRounds: number } {
     return this.#reads;
   }
@@ -201,6 +209,15 @@ export class MemberNode {
   /** Reports that a message to member `id` was lost, like etcd's `ReportUnreachable`. */
   unreachable(id: MemberId): void {
     this.#ports.raft.reportUnreachable(id);
+    this.wake();
+  }
+
+  /** Reports that the process of member `id` seems to have exited. */
+  peerGone(id: MemberId): void {
+    if (this.#isStopped || !this.#ports.transport.supportsFailover(id)) return;
+    // Its last messages come first, or they would make it the leader again.
+    this.#turn();
+    this.#quickElection.peerGone(id);
     this.wake();
   }
 
@@ -259,7 +276,7 @@ export class MemberNode {
    * ReadIndex. Returns the request IDs of the dropped proposals, which the caller must fail.
    */
   sweep(nowMs: number): readonly bigint[] {
-    const neverTaken = this.#pending.dropOverdue(nowMs - this.#requestTimeoutMs);
+    const neverTaken = this.#pending.dropOverdue(nowMs - this.#options.requestTimeoutMs);
     this.#reads.expire(nowMs);
     this.#appliedReads.expire(nowMs);
     this.#reads.retryIfOverdue(nowMs);
@@ -285,6 +302,7 @@ export class MemberNode {
   /** Stops the loop and fails all waiting reads. `MemberRequests.end` fails the writes. */
   stop(): void {
     this.#isStopped = true;
+    this.#quickElection.stop();
     const error = new ServerError('SERVER_STOPPED', 'server stopped');
     this.#reads.failAll(error);
     this.#appliedReads.failAll(error);
@@ -293,11 +311,16 @@ export class MemberNode {
   /** Gives raft all input since the last turn; messages first, since they may change the leader. */
   #turn(): void {
     if (this.#isStopped) return;
-    const { raft, confChanges, clock } = this.#ports;
-    const received = this.#received;
-    this.#received = [];
-    for (const message of received) raft.step(message);
-    this.#pending.offerTo(raft, this.#local);
+    const { raft, confChanges, clock, transport, lost } = this.#ports;
+    for (const message of this.#received.splice(0)) {
+      // Raft would drop it, and if the transfer then failed, no new term would reveal the loss.
+      const mustWait = message.type === MessageType.MsgProp && raft.transferee !== NO_MEMBER;
+      if (mustWait) this.#received.push(message);
+      else raft.step(message);
+    }
+    const canBind = transport.supportsFailover(raft.leader);
+    lost.offerTo(raft, this.#local, canBind);
+    this.#pending.offerTo(raft, this.#local, canBind);
     confChanges.offerTo(raft);
     if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
@@ -369,9 +392,8 @@ export class MemberNode {
       this.#heartbeats.sent(messages);
       this.#ports.transport.send(messages);
     }
-    for (const state of readStates) {
-      this.#reads.confirmed(readContextId(state.context), state.index);
-    }
+    for (const { context, index } of readStates)
+      this.#reads.confirmed(readContextId(context), index);
   }
 
   /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
@@ -395,7 +417,7 @@ export class MemberNode {
 
   /** Restarts the WAL at the leader's snapshot, which supersedes all unapplied entries. */
   #saveSnapshot(snapshot: Snapshot): void {
-    this.#committed = [];
+    this.#committed.clear();
     this.#ports.log.saveSnapshot(snapshot, (error) => {
       if (error !== undefined) this.#ports.fatal(error);
     });
@@ -433,11 +455,13 @@ export class MemberNode {
     const previous = this.#knownLeader;
     const isNew = state.leader !== previous;
     this.#knownLeader = state.leader;
-    if (isNew && state.leader !== NO_MEMBER) {
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (isNew && state.leader === NO_MEMBER) this.#leaderLostMs = nowMs;
+    else if (isNew) {
       this.leaderChanges++;
-      this.leaderKnownSinceMs = this.#ports.clock.monotonicMs();
-      if (state.role === 'leader') this.leaderSinceMs = this.leaderKnownSinceMs;
-      this.#reads.leaderChanged();
+      this.leaderKnownSinceMs = nowMs;
+      if (state.role === 'leader') this.leaderSinceMs = nowMs;
+      this.#reads.leaderChanged(nowMs);
     }
     this.#ports.onSoftState(state, previous);
   }
@@ -463,7 +487,7 @@ export class MemberNode {
   #applySlice(): void {
     const { raft, clock, coalesce } = this.#ports;
     const startMs = clock.monotonicMs();
-    if (this.#committed.length > 0) coalesce(() => this.#applyCommitted(startMs));
+    if (this.#committed.length > 0) coalesce(() => this.#committed.apply(startMs));
     if (this.#committed.length > 0 && this.#canApply) this.wake();
     const areReadsLeft = this.#reads.applied(
       raft.appliedIndex,
@@ -472,24 +496,5 @@ export class MemberNode {
     if (areReadsLeft) this.wake();
     this.#appliedReads.applied(raft.appliedIndex);
     if (this.#hasReady) this.wake();
-  }
-
-  #applyCommitted(startMs: number): void {
-    const { clock } = this.#ports;
-    const entries = this.#ports.entries();
-    const committed = this.#committed;
-    let nowMs = startMs;
-    let at = 0;
-    while (at < committed.length && this.#canApply && nowMs - startMs < APPLY_SLICE_MS) {
-      const limit = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
-      const end = entries.prefetch(committed, at, limit);
-      while (at < end && this.#canApply) {
-        const entry = committed[at++] as Entry;
-        entries.apply(entry, nowMs, this.#local.take(entry)?.logged);
-      }
-      nowMs = clock.monotonicMs();
-    }
-    // Under backpressure the queue never becomes empty, and would keep all applied entries alive.
-    if (at > 0) this.#committed = committed.slice(at);
   }
 }

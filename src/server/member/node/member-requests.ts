@@ -13,21 +13,18 @@ import type {
   ConfChangeProposals,
   ProposedChange,
 } from './conf-change-proposals.ts';
-import { LocalRequest } from './local-proposals.ts';
+import { LocalRequest, type Requester } from './local-proposals.ts';
 import type { MemberNode } from './member-node.ts';
 import { type ProposalOptions, Proposals } from './proposals.ts';
 import type { WaitingRead } from './reads.ts';
 import type { RequestIds } from './request-ids.ts';
 import { neverTaken } from './timeout-error.ts';
-import { type Waiter, Waiters } from './waiters.ts';
-
-export interface MemberRequestsOptions extends ProposalOptions {
-  readonly requestTimeoutMs: number;
-}
+import type { Waiter, Waiters } from './waiters.ts';
 
 export interface MemberRequestsPorts {
   readonly raft: MemberNode;
   readonly ids: RequestIds;
+  readonly waiters: Waiters<Outcome>;
   readonly confChanges: ConfChangeProposals;
   readonly clock: Clock;
   readonly meters: Pick<MemberMeters, 'failedProposals' | 'requests' | 'applies'>;
@@ -45,10 +42,10 @@ export class MemberRequests {
   readonly #waiters: Waiters<Outcome>;
   #isStopped = false;
 
-  constructor(options: MemberRequestsOptions, ports: MemberRequestsPorts) {
+  constructor(options: ProposalOptions, ports: MemberRequestsPorts) {
     this.#ports = ports;
-    this.#waiters = new Waiters(options.requestTimeoutMs);
-    const proposing = { ...ports, target: ports.raft, waiters: this.#waiters };
+    this.#waiters = ports.waiters;
+    const proposing = { ...ports, target: ports.raft };
     this.proposals = new Proposals(options, proposing);
     this.#internal = new Proposals(
       { ...options, maxRequestBytes: Number.MAX_SAFE_INTEGER },
@@ -70,10 +67,10 @@ export class MemberRequests {
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,
-    identity?: Identity,
+    requester?: Requester,
   ): void {
     if (this.#isStopped) done({ error: stopped() });
-    else this.proposals.propose(kind, request, done, identity);
+    else this.proposals.propose(kind, request, done, requester);
   }
 
   /** Like {@link propose}, without the size limit: for requests that the server builds itself. */
@@ -84,7 +81,7 @@ export class MemberRequests {
     identity?: Identity,
   ): void {
     if (this.#isStopped) done({ error: stopped() });
-    else this.#internal.propose(kind, request, done, identity);
+    else this.#internal.propose(kind, request, done, { identity });
   }
 
   /** Proposes a membership change; see {@link ConfChangeProposals}. */

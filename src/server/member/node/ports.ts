@@ -8,6 +8,7 @@ import type { Entry, Message, SnapshotMetadata } from '../../../pb/index.ts';
 import type { Raft, SoftState } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
 import type { LoggedRequest } from '../../apply/requests.ts';
+import type { LostProposals } from './lost-proposals.ts';
 import type { RequestIds } from './request-ids.ts';
 
 /** The state machine, as the Ready loop sees it. */
@@ -53,11 +54,12 @@ export interface MemberNodePorts {
   readonly entries: () => EntrySink;
   /** Undefined for a member that accepts no snapshots: it drops every MsgSnap. */
   readonly states: SnapshotInstaller | undefined;
-  readonly transport: Pick<PeerTransport<Message>, 'send'>;
+  readonly transport: Pick<PeerTransport<Message>, 'send' | 'supportsFailover'>;
   /** The source of ReadIndex request contexts, which must differ between members. */
   readonly ids: RequestIds;
   /** The queue of membership changes; offered to raft in every turn. */
   readonly confChanges: { offerTo(raft: Raft): void };
+  readonly lost: Pick<LostProposals, 'offerTo'>;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -69,5 +71,6 @@ export interface MemberNodePorts {
 
 export interface MemberNodeOptions {
   readonly requestTimeoutMs: number;
+  readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
 }

@@ -9,7 +9,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import { encodedEntry } from '../../apply/entry-data.ts';
 import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { LocalRequest } from './local-proposals.ts';
+import { LocalRequest, type Requester } from './local-proposals.ts';
 import type { WaitingRequest } from './pending-proposals.ts';
 import type { RequestIds } from './request-ids.ts';
 import type { Waiters } from './waiters.ts';
@@ -84,13 +84,14 @@ export class Proposals {
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,
-    identity: Identity = NOBODY,
+    { identity = NOBODY, call }: Requester = {},
   ): void {
     const { target, waiters, clock } = this.#ports;
     const admitted = this.#admit(kind, request, identity);
     if (admitted instanceof ServerError) return done({ error: admitted });
     const { id, data } = admitted;
     const local = new LocalRequest({ kind, request }, { id, identity }, clock.monotonicMs(), done);
+    local.call = call;
     waiters.join(local);
     target.propose(data, local);
   }

@@ -59,7 +59,7 @@ interface Round {
 export class LinearizableReads {
   /** Rounds that timed out unconfirmed: `etcd_server_slow_read_indexes_total`. */
   slowRounds = 0;
-  /** Rounds that were failed by a leader change: `etcd_server_read_indexes_failed_total`. */
+  /** Requests that were lost to a leader change: `etcd_server_read_indexes_failed_total`. */
   failedRounds = 0;
   readonly #timeoutMs: number;
   readonly #ports: LinearizableReadsPorts;
@@ -170,15 +170,12 @@ export class LinearizableReads {
   }
 
   /**
-   * Fails the unconfirmed round with SERVER_LEADER_CHANGED, since the old leader will not respond.
-   * Confirmed rounds stay: their index is committed, whichever member leads.
+   * Repeats the unconfirmed round's request, since the old leader will not respond. Confirmed rounds
+   * need nothing: their index is committed, whichever member leads.
    */
-  leaderChanged(): void {
-    const round = this.#unconfirmed;
-    if (round === undefined) return;
-    this.failedRounds++;
-    this.#rounds.pop();
-    this.#fail(round.reads, new ServerError('SERVER_LEADER_CHANGED', 'leader changed'));
+  leaderChanged(nowMs: number): void {
+    if (this.#unconfirmed !== undefined) this.failedRounds++;
+    this.retry(nowMs);
   }
 
   /** Fails all reads, at shutdown. */

@@ -69,13 +69,18 @@ export class Waiters<Outcome> {
     else this.#link(waiter);
   }
 
+  /** Oldest first. None may be removed during the iteration. */
+  *[Symbol.iterator](): Iterator<Waiter<Outcome>> {
+    for (let waiter = this.#oldest; waiter !== undefined; waiter = waiter.next) yield waiter;
+  }
+
   has(id: bigint): boolean {
-    return this.#find(id) !== undefined;
+    return this.find(id) !== undefined;
   }
 
   /** Completes the request `id` and returns its waiter; undefined if no such request is waiting. */
   settle(id: bigint, outcome: Outcome): Waiter<Outcome> | undefined {
-    const waiter = this.#find(id);
+    const waiter = this.find(id);
     if (waiter !== undefined) this.#end(waiter, outcome);
     return waiter;
   }
@@ -110,7 +115,7 @@ export class Waiters<Outcome> {
     let previous: Waiter<Outcome> | undefined;
     for (let waiter = this.#oldest; waiter !== undefined; waiter = waiter.next) {
       assert(waiter.previous === previous, 'waiters: linked both ways');
-      assert(this.#find(waiter.id) === waiter, 'waiters: each is found by its id');
+      assert(this.find(waiter.id) === waiter, 'waiters: each is found by its id');
       previous = waiter;
       count++;
     }
@@ -128,7 +133,7 @@ export class Waiters<Outcome> {
     return lowHalf(id) & this.#mask;
   }
 
-  #find(id: bigint): Waiter<Outcome> | undefined {
+  find(id: bigint): Waiter<Outcome> | undefined {
     let waiter = this.#buckets[this.#bucketOf(id)];
     while (waiter !== undefined && waiter.id !== id) waiter = waiter.nextInBucket;
     return waiter;

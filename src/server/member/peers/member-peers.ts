@@ -6,6 +6,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { PeerTransport, SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { Message } from '../../../pb/index.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { ServerError } from '../../cluster/server-error.ts';
@@ -16,6 +17,7 @@ import type { WaitingRead } from '../node/reads.ts';
 import { timeoutError } from '../node/timeout-error.ts';
 import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
+import { LeaderWait } from './leader-wait.ts';
 import type { Leadership } from './leadership.ts';
 import { PeerLinks } from './peer-links.ts';
 import type { PromoteAtLeader, ReconfigurationDone } from './reconfiguration.ts';
@@ -40,6 +42,7 @@ export interface MemberPeersPorts {
 
 export class MemberPeers {
   readonly atLeader: LeaderRequestHandler;
+  readonly leaderWait: LeaderWait;
   /** Has the leader promote a learner; undefined for a member that can ask nobody. */
   readonly promoteAtLeader: PromoteAtLeader | undefined;
   readonly #electionTimeoutMs: number;
@@ -72,6 +75,7 @@ export class MemberPeers {
       ports.requests === undefined
         ? undefined
         : (id, token, done) => this.#promote(id, token, done);
+    this.leaderWait = new LeaderWait({ raft, clock, scheduler: ports.scheduler });
     this.#links = new PeerLinks(owner, ports.transport);
     this.#transfers = new LeaderTransfers(options, { raft, clock });
   }
@@ -124,6 +128,7 @@ export class MemberPeers {
   leaderIs(leader: MemberId): void {
     this.#transfers.leaderIs(leader);
     this.atLeader.leaderIs(leader);
+    if (leader !== NO_MEMBER) this.leaderWait.leaderElected();
   }
 
   /** Fails transfers of leadership whose time is over. */
@@ -134,6 +139,7 @@ export class MemberPeers {
   stop(): void {
     this.#isStopped = true;
     this.atLeader.stop();
+    this.leaderWait.release();
     this.#transfers.stop();
   }
 
@@ -183,6 +189,7 @@ export function peerEnds(
     events: {
       received: (messages) => guard(() => member.raft.received(messages)),
       unreachable: (id) => guard(() => member.raft.unreachable(id)),
+      gone: (id) => guard(() => member.raft.peerGone(id)),
       snapshotSent: (id, isSaved) => guard(() => member.raft.snapshotSent(id, isSaved)),
       removed: () => guard(() => member.removal.toldByPeer()),
       becameActive: () => undefined,

@@ -14,6 +14,7 @@ export const NO_TRANSPORT: PeerTransport<Message> = {
   removePeer: () => undefined,
   removeAllPeers: () => undefined,
   activeSince: () => undefined,
+  supportsFailover: () => false,
   activePeers: 0,
   stop: () => Promise.resolve(),
 };

@@ -5,6 +5,7 @@ import { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
+import { BOUND_PROPOSAL_PATH, isBoundProposal } from '../wire/bound-proposals.ts';
 import { awaitPostAccepted } from './response.ts';
 import type { UrlPicker } from './url-picker.ts';
 
@@ -52,7 +53,7 @@ export class Pipeline {
     const request = client.open({
       url,
       method: 'POST',
-      path: '/raft',
+      path: isBoundProposal(message) ? BOUND_PROPOSAL_PATH : '/raft',
       headers: {
         ...requestHeaders(identity),
         'Content-Type': 'application/protobuf',

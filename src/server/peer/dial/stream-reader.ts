@@ -14,6 +14,7 @@ import { type PeerContext, type PeerView, requestHeaders } from '../peer-context
 import { PeerError } from '../peer-error.ts';
 import { hasStreams, headerVersion } from '../versions.ts';
 import { AppendDecoder } from '../wire/append-stream.ts';
+import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
 import { MessageDecoder } from '../wire/message-stream.ts';
 import { STREAM_NAME, type StreamDecoder, type StreamKind } from '../wire/stream-codec.ts';
 import { preconditionError, readResponseText } from './response.ts';
@@ -65,7 +66,11 @@ export class StreamReader {
       url,
       method: 'GET',
       path: `/raft/stream/${this.#kind}/${hexId(identity.memberId)}`,
-      headers: { ...requestHeaders(identity), 'X-Raft-To': hexId(this.#peer.id) },
+      headers: {
+        ...requestHeaders(identity),
+        'X-Raft-To': hexId(this.#peer.id),
+        [FAILOVER_HEADER]: '1',
+      },
       connection: 'stream',
     });
     const idle = new IdleTimer(this.#context, STREAM_READ_TIMEOUT_MS, () => {
@@ -149,6 +154,7 @@ export class StreamReader {
   #onDialFailed(url: MemberUrl, error: unknown): void {
     if (this.#isStopped) return;
     this.#picker.unreachable(url);
+    if (isRefusal(error)) this.#peer.status.dialRefused();
     if (error !== undefined) {
       const reason = reasonOf(error);
       this.#peer.status.deactivate({ action: 'dial', source: STREAM_NAME[this.#kind], reason });
@@ -159,6 +165,9 @@ export class StreamReader {
   #read(response: IncomingMessage, idle: IdleTimer): void {
     const { status, counters } = this.#peer;
     const decoder = this.#newDecoder();
+    status.supportsFailover = announcesFailover(response);
+    status.readerOpened();
+    response.once('close', () => status.readerClosed());
     status.activate();
     this.#log.info('established TCP streaming connection with remote peer', this.#fields());
     response.on('data', (chunk: Buffer) => {
@@ -216,6 +225,12 @@ function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerE
     if (error instanceof PeerError) return error;
     throw error;
   }
+}
+
+/** Whether nothing listens at the address. A host name with several addresses has an error for each. */
+function isRefusal(error: unknown): boolean {
+  const { code, errors = [] } = (error ?? {}) as { code?: string; errors?: unknown[] };
+  return code === 'ECONNREFUSED' || errors.some(isRefusal);
 }
 
 function header(response: IncomingMessage, name: string): string | undefined {

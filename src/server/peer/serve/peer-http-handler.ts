@@ -5,6 +5,7 @@ import { reasonOf } from '../../../base/error-text.ts';
 import { allowMethod, answerVersion, sendText } from '../../http/answers.ts';
 import { requestUrl } from '../../http/routes.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
+import { BOUND_PROPOSAL_PATH } from '../wire/bound-proposals.ts';
 import { SNAPSHOT_PATH } from '../wire/snapshot-paths.ts';
 import { serveExtensionRpc } from './extension-rpc.ts';
 import { serveHashKv } from './hash-kv.ts';
@@ -18,6 +19,7 @@ type PeerCallHandler = (call: PeerCall) => Promise<void> | void;
 
 const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallHandler>([
   ['/raft', serveMessage],
+  [BOUND_PROPOSAL_PATH, serveMessage],
   [SNAPSHOT_PATH.bbolt, (call) => serveSnapshot(call, 'bbolt')],
   [SNAPSHOT_PATH.rows, (call) => serveSnapshot(call, 'rows')],
   ['/raft/probing', serveProbe],

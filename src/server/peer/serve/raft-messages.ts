@@ -5,6 +5,7 @@ import { hexId } from '../../cluster/member.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
 import { allowMethod, sendText } from '../../http/answers.ts';
 import { PeerError } from '../peer-error.ts';
+import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import type { StreamKind } from '../wire/stream-codec.ts';
 import { bodyOf } from './chunked-body.ts';
@@ -85,9 +86,11 @@ export function serveStream(call: PeerCall): void {
     transport.boundedLog.warn('ignored streaming request; ID mismatch', fields);
     sendText(response, 412, 'to field mismatch\n');
   } else {
+    const supportsFailover = announcesFailover(request);
+    if (supportsFailover) response.setHeader(FAILOVER_HEADER, '1');
     response.writeHead(200);
     response.flushHeaders();
-    transport.attach(reader, parts[1] as StreamKind, bodyOf(response));
+    transport.attach(reader, parts[1] as StreamKind, bodyOf(response), supportsFailover);
   }
 }
 

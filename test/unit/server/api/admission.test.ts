@@ -60,18 +60,24 @@ function served() {
     hasRateLimits: false,
     hasSpaceFor: () => true,
   };
+  const waiting: ((hasLeader: boolean) => void)[] = [];
   const unused = () => assert.fail('this check passes by the status alone');
   const ports = {
     status,
     callers: { admitRoot: unused, admitUser: unused },
     quota: { hasRoomFor: unused, raiseAlarm: unused },
     limits: { enforce: unused },
+    leaderWait: {
+      isElecting: false,
+      add: (done: (hasLeader: boolean) => void) => waiting.push(done),
+    },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
   };
   const rules = withAdmission(table, CHECKS, {}, ports);
   return {
     ...ports,
+    waiting,
     raft: state,
     state,
     seen,
@@ -92,6 +98,23 @@ function served() {
 }
 
 describe('admission', () => {
+  for (const hasLeader of [true, false]) {
+    it(`an election that ${hasLeader ? 'succeeds' : 'fails'} -> so do the calls that require a leader`, () => {
+      const { state, leaderWait, waiting, seen, unary, stream } = served();
+      state.leader = 0n;
+      leaderWait.isElecting = true;
+      const calls = [
+        unary(PATHS.put, { hasleader: 'true' }),
+        stream(PATHS.watch, { hasleader: 'true' }),
+      ];
+      assert.equal(seen.length, 1, 'only the stream has reached its handler');
+      for (const done of waiting) done(hasLeader);
+      assert.equal(seen.length, hasLeader ? 2 : 1);
+      for (const call of calls)
+        assert.equal(call.failure?.message, hasLeader ? undefined : 'etcdserver: no leader');
+    });
+  }
+
   it('on a fast path -> any check that does not pass means false, and nothing is failed or counted', () => {
     const { status } = served();
     const admission = new Admission(PATHS.put, {});

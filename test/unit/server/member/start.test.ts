@@ -87,12 +87,12 @@ describe('member: start', () => {
     assert.notEqual(early.response, undefined);
   });
 
-  it('NODE-I2: a read before there is a leader -> leader changed, as when another one takes over', async () => {
+  it('NODE-I2: a read before there is a leader -> served after the election', async () => {
     const sim = new SimMember(1);
     await restarted(sim);
     const early = range(sim, 'a');
     await sim.until(() => early.isOver);
-    assert.deepEqual(early.failure, { code: 'Unavailable', message: 'etcdserver: leader changed' });
+    assert.notEqual(early.response, undefined);
   });
 });
 

@@ -70,6 +70,7 @@ describe('stream writer', () => {
       clock: time,
       logger,
       boundedLog,
+      gone: () => undefined,
       becameActive,
     });
     view = { id: PEER, status, counters, boundedLog };

@@ -27,7 +27,7 @@ describe('waiting entries', () => {
   it('a leader -> takes all in one batch', () => {
     const raft = raftAs('leader', 'appended');
     const waiting = entries(FORWARD_BYTES_MAX, 5, FORWARD_BYTES_MAX);
-    waiting.offerTo(raft, new LocalProposals());
+    waiting.offerTo(raft, new LocalProposals(), false);
     assert.deepEqual(raft.batches, [[FORWARD_BYTES_MAX, 5, FORWARD_BYTES_MAX]]);
     assert.equal(waiting.bytes, 0);
   });
@@ -35,7 +35,7 @@ describe('waiting entries', () => {
   it('FORWARD_BYTES_MAX reached on a follower -> the rest in further messages, a larger one alone', () => {
     const raft = raftAs('follower', 'forwarded');
     const waiting = entries(FORWARD_BYTES_MAX - 5, 5, 1, 2, FORWARD_BYTES_MAX + 1, 3);
-    waiting.offerTo(raft, new LocalProposals());
+    waiting.offerTo(raft, new LocalProposals(), false);
     assert.deepEqual(raft.batches, [
       [FORWARD_BYTES_MAX - 5, 5],
       [1, 2],
@@ -48,7 +48,7 @@ describe('waiting entries', () => {
   it('nobody takes them -> they wait', () => {
     const raft = raftAs('follower', 'dropped');
     const waiting = entries(1, 2);
-    waiting.offerTo(raft, new LocalProposals());
+    waiting.offerTo(raft, new LocalProposals(), false);
     assert.deepEqual([raft.batches, waiting.bytes], [[[1, 2]], 3]);
   });
 });

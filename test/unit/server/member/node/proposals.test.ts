@@ -147,7 +147,7 @@ describe('member node: proposals that raft does not take', () => {
     );
     let nowMs = 0;
     const node = new MemberNode(
-      { requestTimeoutMs: 7000, heartbeatIntervalMs: 100 },
+      { requestTimeoutMs: 7000, electionTimeoutMs: 1000, heartbeatIntervalMs: 100 },
       {
         raft,
         log: { pending: 0 } as never,
@@ -158,7 +158,8 @@ describe('member node: proposals that raft does not take', () => {
         }),
         coalesce: (apply) => apply(),
         states: undefined,
-        transport: { send: () => undefined },
+        transport: { send: () => undefined, supportsFailover: () => false },
+        lost: { offerTo: () => undefined },
         ids: new RequestIds(1n, 0),
         confChanges: { offerTo: () => undefined },
         scheduler,

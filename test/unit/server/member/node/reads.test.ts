@@ -121,7 +121,7 @@ describe('linearizable reads', () => {
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [2, 0], 'counted by round');
   });
 
-  it('the leader changed -> rounds it was asked for fail; others go on', () => {
+  it('the leader changed -> the unconfirmed round is repeated with a new ID', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('confirmed'));
     reads.startRound(0);
@@ -129,11 +129,12 @@ describe('linearizable reads', () => {
     reads.add(read('asked'));
     reads.startRound(0);
     reads.add(read('forming'));
-    reads.leaderChanged();
-    assert.deepEqual(seen, ['asked: SERVER_LEADER_CHANGED']);
-    assert.equal(reads.canStartRound, true);
+    reads.leaderChanged(100);
     reads.applied(7);
-    assert.deepEqual(seen, ['asked: SERVER_LEADER_CHANGED', 'confirmed']);
+    assert.deepEqual([seen, reads.canStartRound], [['confirmed'], false]);
+    reads.confirmed(3n, 8);
+    reads.applied(8);
+    assert.deepEqual(seen, ['confirmed', 'asked']);
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [0, 1], 'counted by round');
   });
 

@@ -1,0 +1,55 @@
+/**
+ * Starts an election without waiting for the election timeout, when the leader's process is gone
+ * (decision 0025). Voters take turns by ID, which avoids split votes. They repeat their pre-votes,
+ * since the others may notice later, and only a voter with the longest log may be able to win.
+ */
+import type { MemberId } from '../../../base/ids.ts';
+import type { Timer } from '../../../base/ports/scheduler.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
+import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
+
+/** In heartbeat intervals: the delay of the first voter, and that from one voter to the next. */
+const FIRST_DELAY = 0.1;
+const STAGGER = 0.5;
+/** Election timeouts after which every voter has lost the leader by its own timer. */
+const DURATION_TIMEOUTS = 2;
+
+type QuickElectionPorts = Pick<MemberNodePorts, 'raft' | 'scheduler' | 'clock'> & {
+  readonly wake: () => void;
+};
+
+export class QuickElection {
+  /** The monotonic time at which the latest attempt ends. */
+  untilMs: number = -Infinity;
+  readonly #options: MemberNodeOptions;
+  readonly #ports: QuickElectionPorts;
+  #timer: Timer | undefined;
+
+  constructor(options: MemberNodeOptions, ports: QuickElectionPorts) {
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  /** Does nothing unless `gone` is this voter's leader, and PreVote is enabled. */
+  peerGone(gone: MemberId): void {
+    const { raft, scheduler, clock, wake } = this.#ports;
+    if (gone !== raft.leader || !raft.forgetLeader()) return;
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.#options;
+    const { term } = raft;
+    const voters = raft.confState.voters.filter((id) => id !== gone);
+    const rank = voters.filter((id) => id < raft.id).length;
+    const campaign = (): void => {
+      if (raft.term !== term || raft.leader !== NO_MEMBER || clock.monotonicMs() >= this.untilMs)
+        return;
+      if (raft.campaign()) wake();
+      this.#timer = scheduler.after(voters.length * STAGGER * heartbeatIntervalMs, campaign);
+    };
+    this.stop();
+    this.untilMs = clock.monotonicMs() + DURATION_TIMEOUTS * electionTimeoutMs;
+    this.#timer = scheduler.after((FIRST_DELAY + rank * STAGGER) * heartbeatIntervalMs, campaign);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+}

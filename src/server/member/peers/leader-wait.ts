@@ -1,0 +1,48 @@
+/** Lets calls that require a leader wait for an election that has just begun, instead of failing. */
+import type { MemberId } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
+
+export interface LeaderWaitPorts {
+  readonly raft: { readonly leader: MemberId; readonly leaderExpectedUntilMs: number };
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export class LeaderWait {
+  readonly #ports: LeaderWaitPorts;
+  readonly #waiting: ((hasLeader: boolean) => void)[] = [];
+  #timer: Timer | undefined;
+
+  constructor(ports: LeaderWaitPorts) {
+    this.#ports = ports;
+  }
+
+  /** For a member without a leader: whether it has only just lost one. */
+  get isElecting(): boolean {
+    return this.#remainingMs > 0;
+  }
+
+  /** Calls `done` once, when there is a leader or the election has taken too long. */
+  add(done: (hasLeader: boolean) => void): void {
+    this.#waiting.push(done);
+    this.#timer ??= this.#ports.scheduler.after(this.#remainingMs, () => this.release());
+  }
+
+  get #remainingMs(): number {
+    const { raft, clock } = this.#ports;
+    return Math.max(0, raft.leaderExpectedUntilMs - clock.monotonicMs());
+  }
+
+  /** To be called when raft reports a leader. The calls resume outside the Ready loop. */
+  leaderElected(): void {
+    if (this.#waiting.length > 0) this.#ports.scheduler.defer(() => this.release());
+  }
+
+  release(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const done of this.#waiting.splice(0)) done(this.#ports.raft.leader !== NO_MEMBER);
+  }
+}

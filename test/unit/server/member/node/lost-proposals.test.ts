@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { PutRequest } from '../../../../../src/pb/index.ts';
+import { decodeEntry } from '../../../../../src/server/apply/entry-data.ts';
+import type { Outcome } from '../../../../../src/server/apply/requests.ts';
+import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
+import {
+  LocalProposals,
+  LocalRequest,
+} from '../../../../../src/server/member/node/local-proposals.ts';
+import { LostProposals } from '../../../../../src/server/member/node/lost-proposals.ts';
+import {
+  type EntryTaker,
+  PendingProposals,
+} from '../../../../../src/server/member/node/pending-proposals.ts';
+import { Waiters } from '../../../../../src/server/member/node/waiters.ts';
+
+const identity = { username: 'u', revision: 4 };
+
+/** A follower that has forwarded one put in term 2. */
+function setUp({ canBind = true, hasCall = true } = {}) {
+  const waiters = new Waiters<Outcome>(7000);
+  const lost = new LostProposals(waiters);
+  const call = { cancelled: false, isAbandoned: false };
+  const errors: unknown[] = [];
+  const put = { kind: 'put', request: PutRequest.create({ lease: 5n }) } as const;
+  const write = new LocalRequest(put, { id: 9n, identity }, 0, ({ error }) =>
+    errors.push(error?.code),
+  );
+  write.call = hasCall ? call : undefined;
+  waiters.join(write);
+  const sent: Uint8Array[] = [];
+  const follower = (term: number): EntryTaker => ({
+    role: 'follower',
+    propose: (payloads, isBound) => {
+      sent.push(...payloads);
+      return { kind: 'forwarded', to: 2n, term: isBound ? term : 0 };
+    },
+  });
+  const pending = new PendingProposals();
+  pending.add(Uint8Array.of(1), write);
+  pending.offerTo(follower(2), new LocalProposals(), canBind);
+  /** Applies the first entry of `term`, and returns how often the put has been sent. */
+  const start = (term: number) => {
+    lost.termStarted(term);
+    lost.offerTo(follower(term), new LocalProposals(), true);
+    return sent.length;
+  };
+  return { waiters, lost, call, errors, sent, start };
+}
+
+describe('lost proposals', () => {
+  it('NODE-I34: proposed again once for each term that loses it, as the same request', () => {
+    const { sent, start } = setUp();
+    assert.deepEqual([1, 2, 3, 3, 5].map(start), [1, 1, 2, 2, 3]);
+    const again = decodeEntry(sent[1] as Uint8Array);
+    assert.ok(again?.kind === 'put');
+    assert.deepEqual([again.id, again.identity, again.request.lease], [9n, identity, 5n]);
+  });
+
+  it('NODE-I34: two terms start before it is sent -> it is queued once', () => {
+    const { lost, start } = setUp();
+    lost.termStarted(3);
+    assert.equal(start(4), 2);
+  });
+
+  it("NODE-I34: never if it was unbound, or the member's own", () => {
+    assert.equal(setUp({ canBind: false }).start(3), 1);
+    assert.equal(setUp({ hasCall: false }).start(3), 1);
+  });
+
+  it('NODE-I34: never if it was applied, or a snapshot may include it', () => {
+    const [applied, skipped] = [setUp(), setUp()];
+    applied.lost.applied(9n);
+    skipped.lost.entriesSkipped();
+    assert.deepEqual([applied.start(3), skipped.start(3)], [1, 1]);
+  });
+
+  for (const how of ['cancelled', 'isAbandoned'] as const) {
+    it(`NODE-I34: never if its call is over (${how}), even after it was queued`, () => {
+      const { lost, call, errors, start } = setUp();
+      lost.termStarted(3);
+      call[how] = true;
+      assert.deepEqual([start(3), errors], [1, ['SERVER_LEADER_CHANGED']]);
+    });
+  }
+
+  it('NODE-I34: never after its timeout', () => {
+    const { lost, waiters, errors, start } = setUp();
+    lost.termStarted(3);
+    waiters.expire(7000, () => ({ error: new ServerError('SERVER_TIMEOUT', '') }));
+    assert.deepEqual([start(3), errors], [1, ['SERVER_TIMEOUT']]);
+  });
+});
