@@ -56,7 +56,7 @@ describe('the interruption of writes in a cluster of three', () => {
     await assertNoGap(t, writers);
   });
 
-  it('kill -9 of the leader -> writes resume within 3 s per election', async (t) => {
+  it('kill -9 of the leader -> writes resume before an election timeout, unless votes split', async (t) => {
     const leader = await cluster.leader();
     const { term } = await cluster.status(leader);
     const survivor = cluster.members.find((member) => member !== leader) ?? assert.fail();
@@ -65,6 +65,9 @@ describe('the interruption of writes in a cluster of three', () => {
     const resumedMs = await writers.untilResumed(performance.now());
     t.diagnostic(`writes resumed after ${resumedMs} ms`);
     const elections = (await cluster.status(survivor)).term - term;
-    assert.ok(resumedMs < 3000 * elections, `${resumedMs} ms for ${elections} elections`);
+    assert.ok(
+      resumedMs < GAP_MS_MAX + 3000 * (elections - 1),
+      `${resumedMs} ms for ${elections} elections`,
+    );
   });
 });

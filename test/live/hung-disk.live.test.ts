@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { FreezableDisk, freezableDiskSkipReason } from '../support/freezable-disk.ts';
 import { call, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { skipWithout } from '../support/prerequisites.ts';
@@ -13,7 +14,7 @@ import { MemberProcess, temporaryFolder } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { until } from '../support/until.ts';
 
-const skip = process.getuid?.() !== 0 && skipWithout('root', 'needs to trace and to mount: root');
+const skip = process.getuid?.() !== 0 && skipWithout('root', 'needs root, for strace');
 const KEY = Buffer.from('k');
 /** Only a frozen member takes this long. */
 const RESPONSE_MS_MAX = 30_000;
@@ -89,23 +90,18 @@ it('the main thread of a serving member changes no file', { skip }, async (t) =>
 });
 
 it('a frozen file system with the data and the log, and no free pool thread -> reads and probes respond', {
-  skip,
+  skip: freezableDiskSkipReason(),
 }, async (t) => {
-  const scratch = temporaryFolder();
-  const [image, mountPoint] = [join(scratch, 'image'), join(scratch, 'mount')];
-  mkdirSync(mountPoint);
-  execFileSync('mkfs.ext4', ['-q', image, '512M']);
-  execFileSync('mount', ['-o', 'loop', image, mountPoint]);
+  const disk = new FreezableDisk();
   let member: MemberProcess | undefined;
   t.after(async () => {
     await member?.kill();
-    execFileSync('umount', ['--lazy', mountPoint]);
-    rmSync(scratch, { recursive: true });
+    disk.dispose();
   });
-  const log = join(mountPoint, 'server.log');
+  const log = join(disk.folder, 'server.log');
   member = await MemberProcess.start({
     kind: 'etcd-ts',
-    folder: mountPoint,
+    folder: disk.folder,
     place: { address: '127.0.0.1', command: ['env', 'UV_THREADPOOL_SIZE=1'] },
     flags: [`--log-outputs=stderr,${log}`, '--backend-batch-interval=1h'],
   });
@@ -114,7 +110,7 @@ it('a frozen file system with the data and the log, and no free pool thread -> r
   t.after(() => client.close());
   await KV.put(client, KEY, Buffer.from('before'));
 
-  execFileSync('fsfreeze', ['--freeze', mountPoint]);
+  disk.freeze();
   const blocked = Promise.allSettled([
     KV.put(client, Buffer.from('other'), Buffer.from('during')),
     call(client, '/etcdserverpb.Maintenance/Defragment', {}),
@@ -130,7 +126,7 @@ it('a frozen file system with the data and the log, and no free pool thread -> r
     const range = await fetch(`http://${endpoint}/v3/kv/range`, { method: 'POST', body, signal });
     assert.ok((await range.text()).includes(btoa('before')));
   } finally {
-    execFileSync('fsfreeze', ['--unfreeze', mountPoint]);
+    disk.thaw();
   }
   await blocked;
   assert.equal(await KV.get(client, Buffer.from('other')), 'during');

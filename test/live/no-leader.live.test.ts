@@ -294,7 +294,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
 
   describe('the leader hangs, and dies', () => {
     for (const kind of ['etcd-ts', 'etcd'] as const) {
-      it(`${kind}: what was under way through a follower -> its error; leases are asked again`, {
+      it(`${kind}: requests in flight at a follower -> ${kind === 'etcd' ? 'only lease calls' : 'all'} succeed`, {
         timeout: 120_000,
       }, async (t) => {
         const cluster = await LiveCluster.start(3, { kind });
@@ -314,6 +314,8 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
             sleep(500).then(() => leader.kill()),
           ]);
           t.diagnostic(JSON.stringify({ put, range, timeToLive }));
+          if (kind === 'etcd-ts')
+            return assert.deepEqual([put.what, range.what, timeToLive.what], ['OK', 'OK', 'OK']);
           // Only a member that has become leader itself says that the one before it failed.
           const lost =
             /^14 etcdserver: request timed out(, possibly due to previous leader failure)?$/;
