@@ -1,14 +1,13 @@
 /** Calls that the server makes to its own services, as a part of a client's call. */
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
+import { isCallOver } from '../member/node/local-proposals.ts';
 import { mappedFailures } from './rpc-errors.ts';
 
 /** A call of the server to itself: a handler sees the client's token and name, but no deadline. */
 export abstract class LocalCall implements Call {
   readonly timeoutMs: number | undefined = undefined;
   readonly #caller: Call;
-  /** A call that starts after the client's cancellation cleans up, and must complete. */
-  readonly #isCleanup: boolean;
   #cancelListener: (() => void) | undefined;
   #isOver = false;
   cancelled = false;
@@ -16,11 +15,11 @@ export abstract class LocalCall implements Call {
 
   constructor(caller: Call) {
     this.#caller = caller;
-    this.#isCleanup = caller.cancelled;
   }
 
+  /** Also for the cleanup of a cancelled Lock: repeated late, it could delete a newer call's key. */
   get isAbandoned(): boolean {
-    return this.#caller.cancelled && !this.#isCleanup;
+    return isCallOver(this.#caller);
   }
 
   get origin(): object | undefined {

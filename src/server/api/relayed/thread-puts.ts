@@ -7,6 +7,7 @@ import { defined } from '../../../base/assert.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
 import { checkPutRequest } from '../../../mvcc/index.ts';
 import { PutRequest, PutResponse } from '../../../pb/index.ts';
+import { isCallOver } from '../../member/node/local-proposals.ts';
 import { SharedStatus } from '../../member/state/shared-state.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
@@ -141,7 +142,7 @@ export class ThreadPuts {
       const result = defined(results[at], 'each put has a result');
       call.user = first.user;
       if (typeof result !== 'number') {
-        if (result.message !== LOST || call.cancelled) return call.fail(result);
+        if (result.message !== LOST || isCallOver(call)) return call.fail(result);
         return this.#forwardPut(call, requests[at] as Uint8Array);
       }
       const header = { clusterId, memberId, revision: result, raftTerm };

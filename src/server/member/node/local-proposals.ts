@@ -12,10 +12,15 @@ import { Waiter } from './waiters.ts';
 
 /** The client's call behind a write. Only such a write is proposed again, and only while it lasts. */
 export interface WriteCall {
-  /** Also true after the call's deadline. */
   readonly cancelled: boolean;
-  /** For a step of a lock or election call: whether that call has been cancelled since. */
+  /** The time until its deadline, which can pass before `cancelled` is set. */
+  readonly timeoutMs?: number | undefined;
+  /** For a step of a lock or election call: whether that call is over. */
   readonly isAbandoned?: boolean;
+}
+
+export function isCallOver({ cancelled, timeoutMs, isAbandoned }: WriteCall): boolean {
+  return cancelled || timeoutMs === 0 || isAbandoned === true;
 }
 
 /** On whose behalf a write is proposed. The member's own writes have neither field. */

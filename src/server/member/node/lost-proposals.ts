@@ -6,7 +6,7 @@ import type { Term } from '../../../base/ids.ts';
 import { encodedEntry } from '../../apply/entry-data.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { type LocalProposals, LocalRequest } from './local-proposals.ts';
+import { isCallOver, type LocalProposals, LocalRequest } from './local-proposals.ts';
 import { type EntryTaker, PendingProposals } from './pending-proposals.ts';
 import type { Waiters } from './waiters.ts';
 
@@ -51,5 +51,5 @@ export class LostProposals {
 }
 
 function isWanted({ isWaiting, call }: LocalRequest): boolean {
-  return isWaiting && call?.cancelled !== true && call?.isAbandoned !== true;
+  return isWaiting && call !== undefined && !isCallOver(call);
 }

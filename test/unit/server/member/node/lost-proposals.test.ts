@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PutRequest } from '../../../../../src/pb/index.ts';
+import { LocalUnaryCall } from '../../../../../src/server/api/local-call.ts';
 import { decodeEntry } from '../../../../../src/server/apply/entry-data.ts';
 import type { Outcome } from '../../../../../src/server/apply/requests.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
+  isCallOver,
   LocalProposals,
   LocalRequest,
 } from '../../../../../src/server/member/node/local-proposals.ts';
@@ -14,6 +16,7 @@ import {
   PendingProposals,
 } from '../../../../../src/server/member/node/pending-proposals.ts';
 import { Waiters } from '../../../../../src/server/member/node/waiters.ts';
+import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 
 const identity = { username: 'u', revision: 4 };
 
@@ -21,7 +24,7 @@ const identity = { username: 'u', revision: 4 };
 function setUp({ canBind = true, hasCall = true } = {}) {
   const waiters = new Waiters<Outcome>(7000);
   const lost = new LostProposals(waiters);
-  const call = { cancelled: false, isAbandoned: false };
+  const call = { cancelled: false };
   const errors: unknown[] = [];
   const put = { kind: 'put', request: PutRequest.create({ lease: 5n }) } as const;
   const write = new LocalRequest(put, { id: 9n, identity }, 0, ({ error }) =>
@@ -76,14 +79,21 @@ describe('lost proposals', () => {
     assert.deepEqual([applied.start(3), skipped.start(3)], [1, 1]);
   });
 
-  for (const how of ['cancelled', 'isAbandoned'] as const) {
-    it(`NODE-I34: never if its call is over (${how}), even after it was queued`, () => {
+  for (const how of [{ cancelled: true }, { timeoutMs: 0 }, { isAbandoned: true }]) {
+    it(`NODE-I34: never if its call is over (${JSON.stringify(how)}), even after it was queued`, () => {
       const { lost, call, errors, start } = setUp();
       lost.termStarted(3);
-      call[how] = true;
+      Object.assign(call, how);
       assert.deepEqual([start(3), errors], [1, ['SERVER_LEADER_CHANGED']]);
     });
   }
+
+  it('NODE-I34: the cleanup that follows a cancelled lock call counts as over', () => {
+    const outer = new FakeUnaryCall();
+    assert.equal(isCallOver(new LocalUnaryCall(outer, () => undefined)), false);
+    outer.abort({ code: 'Canceled', message: '' });
+    assert.equal(isCallOver(new LocalUnaryCall(outer, () => undefined)), true);
+  });
 
   it('NODE-I34: never after its timeout', () => {
     const { lost, waiters, errors, start } = setUp();
