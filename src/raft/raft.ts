@@ -335,6 +335,11 @@ export class Raft {
     return this.#state.log.lastIndex;
   }
 
+  /** Whether the unapplied entries have reached `unappliedBytesMax`. Only a leader enforces that. */
+  get isLogFull(): boolean {
+    return this.#state.log.unappliedBytes >= this.#state.options.unappliedBytesMax;
+  }
+
   /** Memory used by the log, in bytes. Call {@link compact} to bound it. */
   get logBytes(): number {
     return this.#state.log.bytes;

@@ -50,7 +50,7 @@ export interface MemberView {
   readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
   readonly leadership: Pick<Leadership, 'confirm' | 'afterPredecessors'>;
   readonly unappliedLeases: Pick<UnappliedLeases, 'has'>;
-  readonly stalls: Pick<StallDetector, 'recentWaitMs'>;
+  readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
   /** Asks the leader, which may be this member, for what only a leader can tell. */
   readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
   /** Hands leadership over to a voter, as leader; `done` is called once. */

@@ -23,6 +23,7 @@ export const NO_SERVICES: PeerServices = {
     visitKeys: (keys, visit) => Promise.resolve([...keys].forEach(visit)),
   },
   recentWaitMs: () => 0,
+  isStalled: () => false,
   downgradeEnabled: unavailable,
 };
 

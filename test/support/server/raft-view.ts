@@ -12,6 +12,7 @@ export const LEADER_VIEW: RaftStatusView = {
   commitIndex: 9,
   appliedIndex: 8,
   persistedIndex: 8,
+  isLogFull: false,
   confState: ConfState.create({ voters: [0xan, 0xffffffffffffffffn], learners: [0xcn] }),
   progressOf: (id) =>
     id === 0xcn

@@ -12,6 +12,7 @@ export type RaftStatusView = Pick<
   | 'commitIndex'
   | 'appliedIndex'
   | 'persistedIndex'
+  | 'isLogFull'
   | 'confState'
   | 'progressOf'
 >;

@@ -5,7 +5,7 @@ import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { PeerTransport, SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import type { Message } from '../../../pb/index.ts';
+import { type Message, MessageType } from '../../../pb/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
@@ -15,6 +15,7 @@ import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import type { WaitingRead } from '../node/reads.ts';
 import { timeoutError } from '../node/timeout-error.ts';
+import type { StallDetector } from '../stall/stall-detector.ts';
 import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
 import { LeaderWait } from './leader-wait.ts';
@@ -178,16 +179,22 @@ export function peerEnds(
     readonly raft: MemberNode;
     readonly cluster: Cluster;
     readonly removal: Removal;
+    readonly stalls: Pick<StallDetector, 'stall'>;
     fatal(error: unknown): void;
   },
   snapshots: SnapshotExchange<Message>,
 ): PeerEnds {
   const guard = (event: () => void): void => guarded(event, (error) => member.fatal(error));
+  // A follower with a working WAL and a hung backend would keep all further entries in memory.
+  const acceptable = (messages: readonly Message[]): readonly Message[] =>
+    member.stalls.stall?.stage === 'apply' && member.raft.status.isLogFull
+      ? messages.filter(({ type }) => type !== MessageType.MsgApp)
+      : messages;
   return {
     isRemoved: (id) => member.cluster.isRemoved(id),
     snapshots,
     events: {
-      received: (messages) => guard(() => member.raft.received(messages)),
+      received: (messages) => guard(() => member.raft.received(acceptable(messages))),
       unreachable: (id) => guard(() => member.raft.unreachable(id)),
       gone: (id) => guard(() => member.raft.peerGone(id)),
       snapshotSent: (id, isSaved) => guard(() => member.raft.snapshotSent(id, isSaved)),

@@ -39,6 +39,8 @@ export interface StalledLeaderPorts {
 interface Episode {
   ticks: number;
   retryTick: number;
+  /** The WAL's last synced index when the stall was detected. */
+  readonly persistedIndex: LogIndex;
   /** The latest responses to `wait-ms`. */
   readonly waitsMs: Map<MemberId, number>;
   /** The transferees so far, in order. */
@@ -70,7 +72,13 @@ export class StalledLeader {
       this.#episode = undefined;
       return;
     }
-    const episode = (this.#episode ??= { ticks: 0, retryTick: 0, waitsMs: new Map(), tried: [] });
+    const episode = (this.#episode ??= {
+      ticks: 0,
+      retryTick: 0,
+      persistedIndex: raft.status.persistedIndex,
+      waitsMs: new Map(),
+      tried: [],
+    });
     if (episode.ticks++ % this.#electionTicks === 0) this.#askVoters(episode);
     if (episode.ticks < episode.retryTick || raft.status.transferee !== NO_MEMBER) return;
     const successor = this.#chooseSuccessor(stall, episode);
@@ -105,8 +113,10 @@ export class StalledLeader {
         match(id) >= (this.#lastIndexes[0] ?? 0) &&
         waitMs(id) <= waitMsMax,
     );
-    // This member's own vote needs its WAL.
-    const votes = healthy.length + (stall.stage === 'WAL' ? 0 : 1);
+    // This member's own vote needs its WAL, which may be idle on the disk that hangs.
+    const canVote =
+      stall.stage !== 'WAL' && member.raft.status.persistedIndex > episode.persistedIndex;
+    const votes = healthy.length + Number(canVote);
     if (2 * votes <= others.length + 1) return undefined;
     const lastTry = (id: MemberId): number => episode.tried.lastIndexOf(id);
     return healthy.sort(

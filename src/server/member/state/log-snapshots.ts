@@ -69,6 +69,7 @@ export class LogSnapshots {
   /** Size of the log in memory after the last attempt to trim it. */
   #trimmedLogBytes = 0;
   #isRunning = false;
+  #isPurging = false;
   #isForced = false;
 
   constructor(options: LogSnapshotOptions, lastIndex: LogIndex, ports: LogSnapshotPorts) {
@@ -126,8 +127,12 @@ export class LogSnapshots {
 
   /** Removes files that are not needed any more. */
   purge(): void {
+    // Purges would otherwise fill the queue of a WAL that hangs.
+    if (this.#isPurging) return;
+    this.#isPurging = true;
     const { maxWals, maxSnapshots } = this.#options;
     this.#ports.log.purge({ maxWals, maxSnapshots }, (error) => {
+      this.#isPurging = false;
       if (error !== undefined) this.#ports.fatal(error);
     });
   }

@@ -16,6 +16,7 @@ export interface PeerServices {
   readonly leases: PeerLeases;
   /** Serves `wait-ms`, by which a stalled leader chooses its successor. */
   readonly recentWaitMs: () => number;
+  readonly isStalled: () => boolean;
   /**
    * Serves `/downgrade/enabled` after a linearizable read, and rejects if the read fails. A joining
    * member that receives `true` starts only if the cluster version is one minor above its own.
@@ -98,6 +99,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
     recentWaitMs: () => member.stalls.recentWaitMs,
+    isStalled: () => member.stalls.stall !== undefined,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
     // (docs/decisions/0007).

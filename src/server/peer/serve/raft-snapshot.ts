@@ -18,6 +18,9 @@ export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 64 * 1024 * 1024;
 /** Maximum number of concurrent incoming snapshots. Another one gets 503. */
 export const SNAPSHOTS_RECEIVING_MAX = 4;
 
+/** A stalled member fails a snapshot only after this time, since leaders retry without a pause. */
+const STALLED_DELAY_MS = 4000;
+
 interface ReceivedHead {
   readonly message: Message;
   /** The first bytes of the database, which were read together with the message. */
@@ -26,6 +29,12 @@ interface ReceivedHead {
 
 export async function serveSnapshot(call: PeerCall, format: SnapshotFormat): Promise<void> {
   const { request, response, transport } = call;
+  if (call.services.isStalled()) {
+    // It could not be installed, and one copy after another would fill the disk.
+    const timer = call.scheduler.after(STALLED_DELAY_MS, () => response.destroy());
+    response.once('close', () => timer.cancel());
+    return;
+  }
   if (format === 'rows' && request.method === 'GET') {
     response.writeHead(204).end();
     return;

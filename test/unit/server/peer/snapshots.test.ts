@@ -17,7 +17,7 @@ import { BODY_READ_TIMEOUT_MS } from '../../../../src/server/peer/serve/request-
 import { FrameBuffer } from '../../../../src/server/peer/wire/frame-buffer.ts';
 import { messageEncoder } from '../../../../src/server/peer/wire/message-stream.ts';
 import { ManualTime, until } from '../../../support/peer/manual-time.ts';
-import { TestMember } from '../../../support/peer/test-member.ts';
+import { NO_SERVICES, TestMember } from '../../../support/peer/test-member.ts';
 
 const A = 0xan;
 const B = 0xbn;
@@ -81,6 +81,15 @@ describe('snapshot transfer between peers', () => {
       body(req);
     });
   }
+
+  it('NODE-I35: a stalled receiver -> the transfer fails before the sender reads its backend', async (t) => {
+    const isStalled = t.mock.method(NO_SERVICES, 'isStalled', () => true);
+    a.transport.send([snapshotMessage()]);
+    await until(() => isStalled.mock.callCount() > 0, 'the request');
+    time.advance(4000);
+    await until(() => outcome() !== undefined, 'the failure');
+    assert.deepEqual([a.snapshots.opened, b.events.messages], [0, []]);
+  });
 
   it('a snapshot -> saved completely, then delivered to raft, then reported as sent (PEER-I6)', async () => {
     const database = randomBytes(3 << 20);

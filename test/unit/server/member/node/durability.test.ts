@@ -77,6 +77,16 @@ describe('member node: durability', () => {
     assert.equal(appends, 0);
   });
 
+  it('NODE-I35: the WAL hangs for minutes -> its queue does not grow', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    sim.log.isStalled = true;
+    await sim.pass(35_000);
+    const { pending } = sim.log;
+    await sim.pass(90_000);
+    assert.deepEqual([pending > 0, sim.log.pending], [true, pending]);
+  });
+
   it('so much waits for the disk that no more is given to it -> nothing spins, and reads are still confirmed', async () => {
     const sim = new SimMember(1);
     await sim.start();

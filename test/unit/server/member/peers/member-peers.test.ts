@@ -1,6 +1,7 @@
 /** A member among the others, with a transport that the test answers for. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Message, MessageType } from '../../../../../src/pb/index.ts';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import type { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import type { LeaderRequests } from '../../../../../src/server/member/peers/leader-requests.ts';
@@ -217,6 +218,23 @@ describe('member peers', () => {
 });
 
 describe('what the transport tells a member', () => {
+  it('NODE-I35: appends are dropped while apply is stalled and the raft log is full', () => {
+    const types = [MessageType.MsgApp, MessageType.MsgHeartbeat];
+    const delivered = (stall: object | undefined, isLogFull: boolean) => {
+      let seen: Message[] = [];
+      const raft = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
+      peerEnds({ raft, stalls: { stall } } as never, {} as never).events.received(
+        types.map((type) => Message.create({ type })),
+      );
+      return seen.map(({ type }) => type);
+    };
+    assert.deepEqual(delivered({ stage: 'apply' }, true), [MessageType.MsgHeartbeat]);
+    assert.deepEqual(
+      [delivered({ stage: 'apply' }, false), delivered(undefined, true)],
+      [types, types],
+    );
+  });
+
   it('each event reaches it; what it throws ends it', () => {
     const told: string[] = [];
     const fatals: unknown[] = [];
@@ -230,6 +248,7 @@ describe('what the transport tells a member', () => {
         },
       },
       cluster: { isRemoved: (id: bigint) => id === 3n },
+      stalls: {},
       removal: { toldByPeer: () => told.push('removed') },
       fatal: (error: unknown) => fatals.push(error),
     } as unknown as Parameters<typeof peerEnds>[0];

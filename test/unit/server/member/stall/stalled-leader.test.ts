@@ -14,7 +14,7 @@ interface Peer {
 }
 
 /** The transfers that leader 1 attempts, all in vain, during a stall of 10 s. `peers` are 2, 3… */
-async function attempts(peers: Peer[], stage: Stage = 'WAL'): Promise<string[]> {
+async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Promise<string[]> {
   const peer = (id: bigint) => peers[Number(id) - 2] ?? {};
   const members = [{}, ...peers].map(({ isLearner = false }: Peer, at) => {
     return { id: BigInt(at + 1), isLearner, name: '', peerURLs: [], clientURLs: [] };
@@ -24,7 +24,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL'): Promise<string[]> 
     isLeader: true,
     lastIndex: 100,
     matchOf: (id: bigint) => peer(id).match ?? 100,
-    status: { transferee: 0n } as RaftStatusView,
+    status: { transferee: 0n, persistedIndex: 1 } as RaftStatusView,
   };
   const seen: string[] = [];
   let durationMs = 1000;
@@ -46,6 +46,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL'): Promise<string[]> 
   );
   for (; durationMs <= 10_000; durationMs += 100) {
     leader.tick({ stage, durationMs });
+    if (!isIdle) Object.assign(raft.status, { persistedIndex: 2 });
     await Promise.resolve();
   }
   return seen;
@@ -71,6 +72,7 @@ describe('stalled leader', () => {
   for (const sick of [{ waitMs: 1000 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
     it(`NODE-I33: with the peer ${JSON.stringify(sick)}, the quorum needs the leader's WAL`, async () => {
       assert.deepEqual(await attempts([sick, {}]), []);
+      assert.deepEqual(await attempts([sick, {}], 'backend', true), []);
       assert.deepEqual(await attempts([sick, sick], 'apply'), []);
       assert.deepEqual(await attempts([sick, {}], 'apply'), [
         '3 at 1100',
