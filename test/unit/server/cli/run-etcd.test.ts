@@ -9,6 +9,7 @@ import type { StartServer } from '../../../../src/server/cli/member-or-proxy.ts'
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { FLAG_NAMES } from '../../../../src/server/config/flag-table.ts';
+import { writeLastLines } from '../../../../src/server/platform/logging/last-lines.ts';
 import { load } from '../../../support/config-sources.ts';
 import { recordingHost } from '../../../support/run-command.ts';
 
@@ -31,11 +32,14 @@ function trial(argv: readonly string[], signal: Promise<StopSignal> = NEVER): Tr
   const { host, out, err } = recordingHost(
     argv.includes('run') ? ['--name=m', '--log-outputs', path] : argv,
   );
-  const log = (): ReturnType<Trial['log']> =>
-    readFileSync(path, 'utf8')
+  const log = (): ReturnType<Trial['log']> => {
+    // As the end of the process does.
+    writeLastLines();
+    return readFileSync(path, 'utf8')
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line));
+  };
   return {
     host: {
       ...host,
@@ -51,6 +55,8 @@ function trial(argv: readonly string[], signal: Promise<StopSignal> = NEVER): Tr
 const unexpected: StartServer = () => assert.fail('the server must not start');
 
 function starting(server: Partial<RunningServer>): StartServer {
+  // As `Attempt` does: it may reject before anything awaits it.
+  server.failed?.catch(() => undefined);
   return () => Promise.resolve({ failed: NEVER, stop: () => Promise.resolve(), ...server });
 }
 

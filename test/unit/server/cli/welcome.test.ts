@@ -5,6 +5,7 @@ import type { CommandHost } from '../../../../src/server/cli/command-host.ts';
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
 import { wantsWelcome, welcomeText } from '../../../../src/server/cli/welcome.ts';
 import { listenPoints } from '../../../../src/server/config/listen-points.ts';
+import { writeLastLines } from '../../../../src/server/platform/logging/last-lines.ts';
 import { Server } from '../../../../src/server/server.ts';
 import { load } from '../../../support/config-sources.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
@@ -82,6 +83,7 @@ describe('welcome: a member that starts', () => {
     ]);
     try {
       await runEtcd({ ...host, ...given }, (config, logger) => Server.start(config, logger));
+      writeLastLines();
       return { printed: out() + err(), log: readFileSync(`${folder}/log`, 'utf8') };
     } finally {
       rmSync(folder, { recursive: true });
