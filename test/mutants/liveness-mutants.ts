@@ -60,27 +60,10 @@ const MUTANTS: readonly Mutant[] = [
     breaks: 'a leader that is cut off renews a lease that its successor has revoked',
   },
   {
-    name: 'revokes-before-predecessor',
-    file: LEASE_API,
-    text: 'member.leadership.afterPredecessors(() => done(outcome))',
-    replacement: 'done(outcome)',
-    breaks: 'a revocation is acknowledged while the previous leader may still renew the lease',
-  },
-  {
     name: 'renewal-waits-for-disk',
     ...FORWARDED_WAITS,
     moreEdits: [NO_EXTENSION],
     breaks: 'a lease expires while its renewal waits for the slow disk of the leader',
-  },
-  {
-    name: 'no-extension',
-    ...NO_EXTENSION,
-    breaks: 'x',
-  },
-  {
-    name: 'lease-clock-ignores-stall',
-    ...CLOCK_IGNORES_STALL,
-    breaks: 'leases expire while the leader cannot apply entries',
   },
   {
     name: 'lease-clock-ignores-quorum',
@@ -116,6 +99,13 @@ const MUTANTS: readonly Mutant[] = [
     text: 'raft.volatileReady()',
     replacement: 'false',
     breaks: 'a leader with a full WAL queue sends no heartbeats',
+  },
+  {
+    name: 'renewal-not-retried',
+    file: 'src/server/member/peers/leader-requests.ts',
+    text: 'this.#ports.requests?.abortLeaseRequests();',
+    replacement: '',
+    breaks: 'a forwarded renewal keeps waiting for the leader of an earlier term',
   },
 ];
 

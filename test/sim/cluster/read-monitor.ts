@@ -69,7 +69,17 @@ export class ReadMonitor {
     const takeReady = raft.ready.bind(raft);
     raft.ready = () => {
       const ready = takeReady();
-      this.#checkReady(observed, ready);
+      this.#checkOutput(
+        observed,
+        [...ready.messages, ...ready.messagesAfterPersist],
+        ready.readStates,
+      );
+      return ready;
+    };
+    const takeVolatile = raft.volatileReady.bind(raft);
+    raft.volatileReady = () => {
+      const ready = takeVolatile();
+      if (ready !== undefined) this.#checkOutput(observed, ready.messages, ready.readStates);
       return ready;
     };
   }
@@ -81,8 +91,12 @@ export class ReadMonitor {
     acknowledged.set(message.from, Math.max(sent, acknowledged.get(message.from) ?? 0));
   }
 
-  #checkReady(observed: Observed, { messages, messagesAfterPersist, readStates }: Ready): void {
-    for (const message of [...messages, ...messagesAfterPersist]) {
+  #checkOutput(
+    observed: Observed,
+    messages: readonly Message[],
+    readStates: Ready['readStates'],
+  ): void {
+    for (const message of messages) {
       if (message.type === MessageType.MsgHeartbeatResp) {
         this.#responses.set(responseKey(message), ++this.#sequence);
       } else if (message.type === MessageType.MsgReadIndexResp) {

@@ -6,7 +6,7 @@ import type { SeededRandom } from '../seeded-random.ts';
 const SLOW_SYNC_MS_MIN = 30;
 const SLOW_SYNC_MS_MAX = 5000;
 
-/** A slow disk is listed three times, since its effects differ with its latency. */
+/** Those whose effects depend most on timing are listed more than once. */
 export const SICKNESSES = [
   'hung WAL',
   'hung backend',
@@ -17,6 +17,7 @@ export const SICKNESSES = [
   'pause',
   'crash',
   'cannot send',
+  'cannot receive',
   'cannot receive',
   'cut off',
 ] as const;
