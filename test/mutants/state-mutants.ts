@@ -5,8 +5,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'proposes-twice',
     file: 'src/server/member/node/pending-proposals.ts',
-    text: 'const outcome = raft.propose(batch);',
-    replacement: 'raft.propose([...batch]); const outcome = raft.propose(batch);',
+    text: 'const outcome = raft.propose(batch,',
+    replacement: 'raft.propose([...batch]); const outcome = raft.propose(batch,',
     breaks: 'a request that may have been taken is proposed once more',
   },
   {
