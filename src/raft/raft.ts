@@ -213,10 +213,12 @@ export class Raft {
 
   /**
    * Takes what needs no write out of the next Ready, for a caller that cannot start another write.
-   * Undefined if that Ready commits a configuration change, whose messages a caller may hold back.
+   * Undefined without a Ready, or if it commits a configuration change, whose messages a caller may
+   * hold back.
    */
   volatileReady(): VolatileReady | undefined {
-    return this.#state.log.hasApplicableConfChange ? undefined : this.#ready.takeVolatile();
+    if (!this.hasReady() || this.#state.log.hasApplicableConfChange) return undefined;
+    return this.#ready.takeVolatile();
   }
 
   /** Reports that all Readys up to `number` are persisted. */

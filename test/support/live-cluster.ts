@@ -47,7 +47,7 @@ export class LiveCluster {
   /** Starts that many members, of ours unless told, at once, and waits until all serve. */
   static async start(size: number, options: ClusterOptions = {}): Promise<LiveCluster> {
     const { kind = 'etcd-ts', flags = [], places = [], folders = [], servesTls = false } = options;
-    const { memberFlags = [], syncDelayMs } = options;
+    const { memberFlags, syncDelayMs } = options;
     const cluster = new LiveCluster();
     const ports: number[] = [];
     for (let at = 0; at < size; at++) ports.push(await freePort());
@@ -73,7 +73,7 @@ export class LiveCluster {
         peerPort,
         advertisedPeerPort: advertised[at] ?? peerPort,
         initialCluster,
-        flags: [...flags, ...(memberFlags[at] ?? [])],
+        flags: [...flags, ...(memberFlags?.[at] ?? [])],
         syncDelayMs: typeof syncDelayMs === 'object' ? syncDelayMs[at] : syncDelayMs,
         servesTls,
         ...where,

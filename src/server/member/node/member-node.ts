@@ -338,8 +338,8 @@ export class MemberNode {
     const { raft } = this.#ports;
     while (this.#hasReady) this.#handle(raft.ready());
     // With a full WAL queue, heartbeats, reads and a leadership transfer must still proceed.
-    const volatile = raft.hasReady() && !this.#membership.isSyncing && raft.volatileReady();
-    if (volatile) this.#handleVolatile(volatile);
+    const volatile = this.#membership.isSyncing ? undefined : raft.volatileReady();
+    if (volatile !== undefined) this.#handleVolatile(volatile);
     this.#commitBroadcast.check();
     this.#applySlice();
     this.resync.check();

@@ -317,6 +317,32 @@ describe('keep-alive stream', () => {
     assert.deepEqual([...ttls, await forwarded], [0, 0]);
   });
 
+  it('NODE-I30: a revocation is acknowledged only after earlier leaders have stopped renewing', async (t) => {
+    const sim = await started();
+    await grant(sim, 7n, 10);
+    const held: (() => void)[] = [];
+    t.mock.method(sim.member.leadership, 'afterPredecessors', (run: () => void) => held.push(run));
+    const call = sim.unary('/etcdserverpb.Lease/LeaseRevoke', LeaseRevokeRequest, { ID: 7n });
+    await sim.until(() => !sim.member.lessor.exists(7n));
+    assert.equal(call.isOver, false);
+    held[0]?.();
+    assert.equal(call.isOver, true);
+  });
+
+  it('NODE-I31: a renewal that has to wait, direct or forwarded -> extends its lease on arrival', async (t) => {
+    const sim = await started();
+    for (const id of [7n, 8n, 9n]) await grant(sim, id, 10);
+    await sim.pass(8000);
+    t.mock.method(sim.member.leadership, 'confirm', () => undefined);
+    sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive').receive(keepAlive(7n));
+    void memberServices(sim.member, { clusterVersion: '', storageVersion: '' }).leases.renew(8n);
+    await sim.pass(5000);
+    assert.deepEqual(
+      [7n, 8n, 9n].map((id) => sim.member.lessor.exists(id)),
+      [true, true, false],
+    );
+  });
+
   it('NODE-I31: apply stalls for longer than the TTL -> the lease keeps its time, then expires', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 10);

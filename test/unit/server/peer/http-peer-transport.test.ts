@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
-import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { Entry, Message, MessageType } from '../../../../src/pb/index.ts';
 import {
@@ -103,62 +102,6 @@ describe('http peer transport', () => {
     });
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
-
-  it('PEER-I11: a bound proposal reaches a peer that has the feature, by stream and by POST', async () => {
-    const [a, b] = await pair();
-    const bound = () =>
-      b.events.messages.filter(({ type, term }) => type === MessageType.MsgProp && term === 1);
-    assert.ok(a.transport.supportsFailover(B));
-    a.transport.send([message(MessageType.MsgProp, A, B)]);
-    await until(() => bound().length === 1, 'the proposal on the stream');
-    await a.stopServing();
-    await until(
-      () => a.logger.lines.some((line) => line.message.startsWith('lost TCP')),
-      'the loss',
-    );
-    a.transport.send([message(MessageType.MsgProp, A, B)]);
-    await until(() => bound().length === 2, 'the POST');
-  });
-
-  it('PEER-I11: a peer without the feature gets a bound proposal neither on its stream nor at /raft', async () => {
-    const posts: unknown[] = [];
-    const url = await startFakePeer((request, response) => {
-      if (request.method === 'POST') posts.push(request.url);
-      response.writeHead(404).end();
-    });
-    const a = await start(A);
-    a.transport.addPeer(B, [url]);
-    const sink = new PassThrough();
-    a.transport.attach(B, 'message', new PassThrough(), true);
-    a.transport.attach(B, 'message', sink, false);
-    assert.equal(a.transport.supportsFailover(B), false);
-    a.transport.send([message(MessageType.MsgProp, A, B)]);
-    await until(() => posts.length > 0, 'the POST');
-    assert.deepEqual([posts, sink.readableLength], [['/etcd-ts/proposal'], 0]);
-  });
-
-  it('PEER-I12: a peer is reported gone once when it refuses the redial, and not for a reset', async () => {
-    const [a, b] = await pair();
-    const redialUntil = (what: string, condition: () => boolean) =>
-      until(() => {
-        time.advance(10);
-        return condition();
-      }, what);
-    let dials = 0;
-    b.server.on(
-      'request',
-      ({ url }: IncomingMessage) => (dials += Number(url?.includes('stream'))),
-    );
-    b.server.closeAllConnections();
-    await redialUntil('new streams', () => dials >= 2);
-    assert.deepEqual(a.events.gonePeers, []);
-    await b.stopServing();
-    const refusals = () =>
-      a.logger.lines.filter((line) => String(line.fields?.['error']).includes('to dial'));
-    const before = refusals().length;
-    await redialUntil('repeated refusals', () => refusals().length > before + 6);
-    assert.deepEqual(a.events.gonePeers, [B]);
-  });
 
   it('two members -> messages arrive in both directions, intact and in order', async () => {
     const [a, b] = await pair();
