@@ -4,18 +4,25 @@ import { BenchError } from './bench-error.ts';
 import { onServerCore } from './run/affinity.ts';
 import { type BenchOptions, parseOptions } from './run/options.ts';
 import { planOf, type Step } from './run/plan.ts';
-import { realSizeLoadText } from './run/real-size-report.ts';
-import { describeMachine, loadText, machineText, type Result, resultText } from './run/report.ts';
+import {
+  conditionsText,
+  describeMachine,
+  machineText,
+  type Result,
+  resultText,
+} from './run/report.ts';
 import { runCatchUp } from './run/run-catch-up.ts';
 import { runClusterRecovery } from './run/run-cluster-recovery.ts';
 import { runClusterSteady } from './run/run-cluster-steady.ts';
 import { runCompaction } from './run/run-compaction.ts';
 import { runFailover } from './run/run-failover.ts';
+import { runFaults } from './run/run-faults.ts';
 import { runKubernetes } from './run/run-kubernetes.ts';
 import { runKubernetesModel } from './run/run-kubernetes-model.ts';
 import { runLargeMember } from './run/run-large-member.ts';
 import { runMemberMaintenance } from './run/run-member-maintenance.ts';
 import { runMemoryWorkload } from './run/run-memory-workload.ts';
+import { runPauses } from './run/run-pauses.ts';
 import { runRestart } from './run/run-restart.ts';
 import { runSnapshot } from './run/run-snapshot.ts';
 import { runStalls } from './run/run-stalls.ts';
@@ -24,19 +31,21 @@ import { runStarvedLeases } from './run/run-starved-leases.ts';
 import { runWorkload } from './run/run-workload.ts';
 import { seriesOf, seriesText } from './run/series-table.ts';
 import { runningServer, type Server, startServer, startTransport } from './run/servers.ts';
-import { isRealSize } from './workloads/index.ts';
-import type { RealSizeWorkload, Workload } from './workloads/workload.ts';
+import type { AvailabilityWorkload, RealSizeWorkload, Workload } from './workloads/workload.ts';
 
 /** Servers to be stopped when we are. */
 const running = new Set<Server>();
 
-const REAL_SIZE_RUNS = {
+/** The workloads that are defined by the options alone. */
+const RUNS = {
+  faults: runFaults,
+  pauses: runPauses,
   'cluster-steady': runClusterSteady,
   'cluster-recovery': runClusterRecovery,
   'large-member': runLargeMember,
   'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,
-} satisfies Record<RealSizeWorkload['kind'], unknown>;
+} satisfies Record<(AvailabilityWorkload | RealSizeWorkload)['kind'], unknown>;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
@@ -46,7 +55,7 @@ async function main(): Promise<void> {
   let said = '';
   for (const { workload, ...step } of planOf(options)) {
     const own = { ...options, ...step.change };
-    const text = isRealSize(workload) ? realSizeLoadText(workload, own) : loadText(own);
+    const text = conditionsText(workload, own);
     if (text !== said) console.log(`\n${text}`);
     said = text;
     const result = await resultOf(workload, own);
@@ -62,7 +71,6 @@ async function main(): Promise<void> {
 
 async function resultOf(workload: Workload, options: BenchOptions): Promise<Result> {
   const starts = startsOf(workload, options);
-  if (isRealSize(workload)) return REAL_SIZE_RUNS[workload.kind](options, starts);
   switch (workload.kind) {
     case 'memory':
       return runMemoryWorkload(workload, options, starts);
@@ -88,6 +96,8 @@ async function resultOf(workload: Workload, options: BenchOptions): Promise<Resu
     case 'login':
     case 'no-op':
       return runWorkload(workload, options, starts);
+    default:
+      return RUNS[workload.kind](options, starts);
   }
 }
 

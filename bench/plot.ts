@@ -1,6 +1,7 @@
-/** `npm run bench:plot -- FOLDER FILE...`: draws the series among the figures that `--json` wrote. */
+/** `npm run bench:plot -- FOLDER FILE...`: plots the sweeps and the leader's crash in `--json` files. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crashCharts } from './plot/crash-chart.ts';
 import { seriesCharts } from './plot/series-charts.ts';
 
 const [folder, ...files] = process.argv.slice(2);
@@ -12,7 +13,7 @@ if (folder === undefined || files.length === 0) {
     (file) => (JSON.parse(readFileSync(file, 'utf8')) as { results: object[] }).results,
   );
   mkdirSync(folder, { recursive: true });
-  for (const { name, content } of seriesCharts(results)) {
+  for (const { name, content } of [...seriesCharts(results), ...crashCharts(results)]) {
     writeFileSync(join(folder, name), content);
     console.log(join(folder, name));
   }

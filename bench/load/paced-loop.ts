@@ -9,6 +9,7 @@ import type { OutgoingMessage } from '../http2/request-sender.ts';
 import type { ConnectionGroup } from './connection-group.ts';
 import type { RequestKind, RequestSource } from './request-set.ts';
 import { Stretch } from './stretch.ts';
+import type { Sample } from './timeline.ts';
 
 /** Requests without an answer; one more ends the run as BENCH_STALLED. */
 export const IN_FLIGHT_MAX = 20_000;
@@ -26,6 +27,8 @@ export interface PacedLoopOptions {
   readonly isRoundRobin?: boolean;
   /** True: errors are counted, and the load goes on. They end the run unless given. */
   readonly toleratesErrors?: boolean;
+  /** If given, each request is appended when it completes. */
+  readonly samples?: Sample[];
 }
 
 export class PacedLoop {
@@ -35,6 +38,7 @@ export class PacedLoop {
   readonly #perMs: number;
   readonly #inFlightMax: number;
   readonly #toleratesErrors: boolean;
+  readonly #samples: Sample[] | undefined;
   readonly #free: PacedSlot[] = [];
   #stretch = new Stretch();
   #timer: NodeJS.Timeout | undefined;
@@ -55,6 +59,7 @@ export class PacedLoop {
     this.#inFlightMax = options.inFlightMax ?? IN_FLIGHT_MAX;
     this.#toleratesErrors = options.toleratesErrors === true;
     this.#isRoundRobin = options.isRoundRobin === true;
+    this.#samples = options.samples;
     this.#group = group;
     this.#requests = requests;
     this.#perMs = perSecond / 1000;
@@ -135,6 +140,7 @@ export class PacedLoop {
     const connection = this.#group.connection(this.#slots++);
     return new PacedSlot(connection, this.#requests, (slot, writes, error) => {
       if (error !== undefined && !this.#toleratesErrors) throw error;
+      this.#samples?.push(slot.sample(error));
       this.#free.push(slot);
       this.#answered++;
       if (writes && error === undefined) this.writes++;
@@ -179,6 +185,21 @@ class PacedSlot implements StreamListener {
     this.connection.send(this.#stream, this.#message, true);
   }
 
+  /** Describes the request that has just completed. */
+  sample(error: BenchError | undefined): Sample {
+    const dueAtMs = this.#dueAtMs;
+    return {
+      dueAtMs,
+      latencyMs: this.#latencyMs,
+      isWrite: this.#kind.writes,
+      error: error?.message,
+    };
+  }
+
+  get #latencyMs(): number {
+    return this.connection.receivedAtMs - this.#dueAtMs;
+  }
+
   onMessage(bytes: Uint8Array, start: number, end: number): void {
     this.#kind.check(bytes, start, end, this.#index);
   }
@@ -192,8 +213,7 @@ class PacedSlot implements StreamListener {
   }
 
   #end(error: BenchError | undefined): void {
-    const latencyMs = this.connection.receivedAtMs - this.#dueAtMs;
-    this.#stretch?.record(latencyMs, error !== undefined);
+    this.#stretch?.record(this.#latencyMs, error !== undefined);
     this.#answered(this, this.#kind.writes, error);
   }
 }

@@ -25,12 +25,12 @@ export interface Chart {
 
 const WIDTH = 580;
 const HEIGHT = 300;
-const PLOT = { left: 52, right: WIDTH - 140, top: 44, bottom: HEIGHT - 46 };
+export const PLOT = { left: 52, right: WIDTH - 140, top: 44, bottom: HEIGHT - 46 };
 /** Between points and the edges of the plot. */
 const INSET = 14;
-const LABEL_HEIGHT = 16;
-const GREY = '#7a828c';
-const COLOURS = ['#c9731a', '#2f7fd6', '#2d9a5f', '#a864c4'] as const;
+export const LABEL_HEIGHT = 16;
+export const GREY = '#7a828c';
+export const COLOURS = ['#c9731a', '#2f7fd6', '#2d9a5f', '#a864c4'] as const;
 
 interface Place {
   readonly x: number;
@@ -53,22 +53,35 @@ export function lineChart(chart: Chart): string {
       value === undefined ? [] : [{ x: x.at(xs[at] as number), y: y.at(value.median), value }],
     ),
   );
+  const xTicks = xs.map((one) => ({ x: x.at(one), label: chart.xText(one) }));
+  return chartFrame({ title, axis, xTicks, y }, [
+    ...places.flatMap((line, at) => lineText(line, y, COLOURS[at] ?? GREY)),
+    ...endLabels(lines, places),
+  ]);
+}
+
+interface Frame extends Pick<Chart, 'title' | 'axis'> {
+  readonly xTicks: readonly { readonly x: number; readonly label: string }[];
+  readonly y: Scale;
+}
+
+/** An SVG document with a title and axes around the elements of `content`. */
+export function chartFrame({ title, axis, xTicks, y }: Frame, content: readonly string[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${HEIGHT}"` +
       ` viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escaped(title)}, by ${escaped(axis)}"` +
       ` font-family="system-ui, sans-serif" font-size="12" fill="${GREY}">`,
     text({ x: 8, y: 20 }, title, 'font-weight="600" font-size="14"'),
     ...y.ticks.map((tick) => gridLine(y.at(tick), shortNumber(tick))),
-    ...xs.map((one) =>
-      text({ x: x.at(one), y: PLOT.bottom + 18 }, chart.xText(one), 'text-anchor="middle"'),
+    ...xTicks.map(({ x, label }) =>
+      text({ x, y: PLOT.bottom + 18 }, label, 'text-anchor="middle"'),
     ),
     text(
       { x: (PLOT.left + PLOT.right) / 2, y: HEIGHT - 8 },
       axis,
       'text-anchor="middle" font-style="italic"',
     ),
-    ...places.flatMap((line, at) => lineText(line, y, COLOURS[at] ?? GREY)),
-    ...endLabels(lines, places),
+    ...content,
     '</svg>',
     '',
   ].join('\n');
@@ -116,11 +129,15 @@ function endLabels(lines: readonly Line[], places: readonly (readonly Place[])[]
   });
 }
 
-function text(place: { readonly x: number; readonly y: number }, content: string, style: string) {
+export function text(
+  place: { readonly x: number; readonly y: number },
+  content: string,
+  style: string,
+) {
   return `<text x="${round(place.x)}" y="${round(place.y)}" ${style}>${escaped(content)}</text>`;
 }
 
-function round(pixels: number): string {
+export function round(pixels: number): string {
   return String(Number(pixels.toFixed(1)));
 }
 

@@ -2,6 +2,7 @@
 import yargs from 'yargs';
 import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
+import { FAULTS } from './faults.ts';
 import { SERIES } from './series.ts';
 
 const COLUMNS = 100;
@@ -32,7 +33,7 @@ export function parseCommandLine(argv: readonly string[]) {
     .options({
       workloads: {
         type: 'string',
-        defaultDescription: 'all but the last four',
+        defaultDescription: 'all that are listed before faults',
         describe: 'which, in which order',
       },
       series: { type: 'string', describe: 'vary one thing, and keep the others' },
@@ -68,6 +69,7 @@ export function parseCommandLine(argv: readonly string[]) {
       revisions: { type: 'number', default: 1_000_000, describe: 'history of compaction' },
       pace: { type: 'number', default: 2000, describe: 'paced requests per second' },
       kills: { type: 'number', default: 10, describe: 'of each cluster, by failover' },
+      faults: { type: 'string', default: FAULTS.join(), describe: 'of the faults workload' },
       busy: { type: 'number', default: 40, describe: 'processes beside starved-leases' },
       'busy-ms': { type: 'number', default: 30_000, describe: 'how long they run' },
       'phase-ms': {
@@ -100,25 +102,26 @@ export function parseCommandLine(argv: readonly string[]) {
       'data-scale': {
         type: 'number',
         default: 1,
-        describe: 'multiplies the stored data of the last four workloads',
+        describe: 'multiplies the stored data of pauses and the real-size workloads',
       },
       'rate-scale': {
         type: 'number',
         default: 1,
-        describe: 'multiplies the rates of cluster-steady and kubernetes-model',
+        describe: 'multiplies the rates of pauses, cluster-steady and kubernetes-model',
       },
       'object-size': {
         type: 'number',
-        describe: 'bytes of a value in the real-size workloads, except kubernetes-model',
+        describe: 'bytes of a value in pauses and the real-size workloads, except kubernetes-model',
       },
       'compaction-interval-ms': {
         type: 'number',
-        defaultDescription: '30000 in cluster-steady, 300000 in kubernetes-model',
+        defaultDescription: '30000 in pauses and cluster-steady, 300000 in kubernetes-model',
         describe: 'time between two compactions',
       },
       'duration-ms': {
         type: 'number',
-        defaultDescription: '4 compaction intervals in cluster-steady, 2.2 in kubernetes-model',
+        defaultDescription:
+          '600000 in pauses; 4 compaction intervals in cluster-steady, 2.2 in kubernetes-model',
         describe: 'length of a measured steady load',
       },
       'rest-ms': {
@@ -132,6 +135,11 @@ export function parseCommandLine(argv: readonly string[]) {
         describe: 'puts that the follower of cluster-recovery misses',
       },
       'server-flags': { type: 'string', default: '', describe: 'of both servers' },
+      'sync-delay': {
+        type: 'number',
+        default: 0,
+        describe: 'milliseconds added to each disk sync of both servers; needs strace',
+      },
       pin: { type: 'boolean', default: false, describe: 'server on core 0, load on core 1' },
       endpoint: { type: 'string', describe: 'load this running server, host:port, instead' },
       pid: { type: 'number', describe: 'process of --endpoint, for CPU and memory' },

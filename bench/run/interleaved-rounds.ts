@@ -60,6 +60,17 @@ export async function separateRounds<Figures>(
   return columns;
 }
 
+/** Measures all servers at the same time: for light loads that mostly wait. */
+export async function concurrentRounds<Figures>(
+  starts: readonly (() => Promise<Server>)[],
+  options: Interleaved<Figures>,
+): Promise<ServerRounds<Figures>[]> {
+  const runs = starts.map((start) => interleavedRounds([start], options));
+  // Every server is disposed of before a failure is thrown.
+  await Promise.allSettled(runs);
+  return (await Promise.all(runs)).flat();
+}
+
 function inOrder<T>(candidates: readonly T[], round: number): readonly T[] {
   return round % 2 === 0 ? candidates : candidates.toReversed();
 }

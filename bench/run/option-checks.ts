@@ -46,6 +46,7 @@ export function checkServers(options: BenchOptions): void {
       endpoint !== undefined && first !== undefined && first > 0,
       '--first is of servers that are started, not of --endpoint',
     ],
+    [endpoint !== undefined && options.syncDelayMs > 0, '--sync-delay does not go with --endpoint'],
     [endpoint !== undefined && tls, '--endpoint is spoken to in plain text, without --tls'],
     [
       official && (endpoint !== undefined || series !== undefined),
@@ -77,6 +78,7 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['idleMs', 0],
   ['nodes', 1],
   ['restMs', 0],
+  ['syncDelayMs', 0],
   ['missedPuts', 1],
   ['keyBytes', KEY_BYTES_MIN],
   ['valueBytes', VALUE_BYTES_MIN],

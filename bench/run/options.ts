@@ -1,15 +1,17 @@
 /** The command line. */
 import { BenchError } from '../bench-error.ts';
 import type { Endpoint } from '../load/connection-group.ts';
-import { isRealSize, WORKLOADS } from '../workloads/index.ts';
+import { runsByDefault, WORKLOADS } from '../workloads/index.ts';
 import { OFFICIAL_WORKLOADS } from '../workloads/official.ts';
 import { parseCommandLine } from './command-line.ts';
+import { FAULTS } from './faults.ts';
 import { ROLES, type Role } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
 import type { RealSizeOptions } from './real-size.ts';
 import type { CatchUpOptions } from './run-catch-up.ts';
 import type { FailoverOptions } from './run-failover.ts';
+import type { FaultsOptions } from './run-faults.ts';
 import type { MemoryOptions } from './run-memory-workload.ts';
 import type { RestartOptions } from './run-restart.ts';
 import type { SnapshotOptions } from './run-snapshot.ts';
@@ -31,6 +33,7 @@ export interface BenchOptions
     StallsOptions,
     CatchUpOptions,
     FailoverOptions,
+    FaultsOptions,
     RealSizeOptions,
     RestartOptions,
     SnapshotOptions,
@@ -44,6 +47,8 @@ export interface BenchOptions
   readonly servers: readonly ServerKind[];
   /** Given to each server, besides its addresses and folder. */
   readonly serverFlags: readonly string[];
+  /** Added to each fsync and fdatasync of each member. */
+  readonly syncDelayMs: number;
   /** What the no-op workloads compare. */
   readonly transports: readonly TransportKind[];
   /** Of each server. */
@@ -94,6 +99,8 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     revisions: given.revisions,
     pace: given.pace,
     kills: given.kills,
+    faults: list(given.faults, FAULTS, 'fault'),
+    syncDelayMs: given['sync-delay'],
     busy: given.busy,
     busyMs: given['busy-ms'],
     phaseMs: given['phase-ms'],
@@ -144,7 +151,7 @@ function workloadsOf(given: Given, ofSeries: readonly string[] | undefined): rea
   const possible = WORKLOADS.filter(({ kind }) => isPossible(kind, circumstances));
   const named = given.workloads ?? (given.nodes === undefined ? undefined : 'kubernetes-model');
   if (named === undefined) {
-    return ofSeries ?? possible.filter((one) => !isRealSize(one)).map(({ name }) => name);
+    return ofSeries ?? possible.filter(runsByDefault).map(({ name }) => name);
   }
   const asked = list(named, NAMES, 'workload');
   const impossible = asked.find((name) => !possible.some((one) => one.name === name));

@@ -58,6 +58,8 @@ function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<
 function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptions> {
   if (isRealSize(workload)) return realSizeOf(workload, options);
   const { kind } = workload;
+  if (kind === 'faults') return { members: 3 };
+  if (kind === 'pauses') return { members: Math.max(3, options.members) };
   if (kind === 'login') return loginsOf(options);
   if (kind === 'starved-leases') return { clients: STARVED_LEASES, connections: STARVED_LEASES };
   if (kind === 'start') return { keys: Math.min(options.keys, START_KEYS_MAX) };
@@ -66,7 +68,11 @@ function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptio
 
 /** Throws BENCH_OPTIONS for a point that cannot be. */
 export function planOf(options: BenchOptions): Step[] {
-  const steps = stepsOf(options);
+  const steps = stepsOf(options).flatMap((step) =>
+    step.workload.kind === 'faults'
+      ? options.faults.map((fault) => ({ ...step, change: { ...step.change, fault } }))
+      : [step],
+  );
   return options.to.flatMap((role) =>
     role === 'all' ? steps : steps.map((step) => ({ ...step, change: { ...step.change, role } })),
   );

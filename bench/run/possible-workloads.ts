@@ -44,6 +44,8 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   'starved-leases': ['running', 'small', 'oneLoaded'],
   // Its clients speak plain text.
   failover: ['running', 'small', 'oneLoaded', 'tls', 'auth'],
+  faults: [...REAL_SIZE, 'tls'],
+  pauses: REAL_SIZE,
   'cluster-steady': REAL_SIZE,
   'cluster-recovery': REAL_SIZE,
   'large-member': [...REAL_SIZE, 'cluster'],

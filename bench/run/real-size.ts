@@ -39,7 +39,9 @@ const DATA = {
   'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
+  pauses: { totalBytes: 100e6, valueBytes: 16_000 },
 } as const;
+const PAUSES_PUTS_PER_SECOND = 300;
 const STEADY_PUTS_PER_SECOND = 200;
 const MAINTENANCE_PUTS_PER_SECOND = 500;
 /** The other half of the events' TTL is left for the preload and the other phases. */
@@ -60,6 +62,11 @@ export function steadyLoadOf(options: RealSizeOptions): Schedule & { readonly pe
   };
 }
 
+export function pausesLoadOf(options: RealSizeOptions): Schedule & { readonly perSecond: number } {
+  const { compactionIntervalMs = 30_000, durationMs = 600_000, rateScale } = options;
+  return { compactionIntervalMs, durationMs, perSecond: PAUSES_PUTS_PER_SECOND * rateScale };
+}
+
 export function maintenancePutsPerSecond({ rateScale }: RealSizeOptions): number {
   return MAINTENANCE_PUTS_PER_SECOND * rateScale;
 }
@@ -78,6 +85,7 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   }
   if (workloads.includes('cluster-steady')) checkRate(steadyLoadOf(options).perSecond);
   if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
+  if (workloads.includes('pauses')) checkRate(pausesLoadOf(options).perSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);
   checkRate(writesPerSecond);

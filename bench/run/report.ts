@@ -1,17 +1,22 @@
 /** Results as text: what they were taken on, and a table per workload. */
 import { cpus, loadavg } from 'node:os';
 import type { PaceFigures } from '../load/stretch.ts';
+import { isRealSize } from '../workloads/index.ts';
+import type { Workload } from '../workloads/workload.ts';
+import { faultsLoadText, faultsText, pausesLoadText, pausesText } from './availability-report.ts';
 import type { BenchOptions } from './options.ts';
-import { type RealSizeResult, realSizeText } from './real-size-report.ts';
+import { type RealSizeResult, realSizeLoadText, realSizeText } from './real-size-report.ts';
 import type { CatchUpFigures, CatchUpResult } from './run-catch-up.ts';
 import type { CompactionFigures, CompactionResult } from './run-compaction.ts';
 import type { FailoverFigures, FailoverResult } from './run-failover.ts';
+import type { FaultsResult } from './run-faults.ts';
 import {
   KUBERNETES_PHASES,
   type KubernetesFigures,
   type KubernetesResult,
 } from './run-kubernetes.ts';
 import type { MemoryFigures, MemoryResult } from './run-memory-workload.ts';
+import type { PausesResult } from './run-pauses.ts';
 import type { RestartFigures, RestartResult } from './run-restart.ts';
 import type { SnapshotFigures, SnapshotResult, UnderLoad } from './run-snapshot.ts';
 import { PHASES, type StallsFigures, type StallsResult } from './run-stalls.ts';
@@ -162,7 +167,15 @@ export function machineText(machine: Machine, pinned: boolean): string {
 }
 
 /** What a step runs. */
-export function loadText(options: BenchOptions): string {
+export function conditionsText(workload: Workload, options: BenchOptions): string {
+  const { syncDelayMs } = options;
+  const delay = syncDelayMs > 0 ? `Each disk sync is delayed by ${syncDelayMs} ms. ` : '';
+  if (workload.kind === 'faults') return delay + faultsLoadText(options);
+  if (workload.kind === 'pauses') return delay + pausesLoadText(options);
+  return delay + (isRealSize(workload) ? realSizeLoadText(workload, options) : loadText(options));
+}
+
+function loadText(options: BenchOptions): string {
   const { connections, clients, role, total, warmUp, rounds } = options;
   const { keys, keyBytes, valueBytes, tls } = options;
   const member = role === undefined ? '' : ` to a ${role}`;
@@ -181,6 +194,8 @@ export type Result =
   | MemoryResult
   | CompactionResult
   | FailoverResult
+  | FaultsResult
+  | PausesResult
   | StarvedLeasesResult
   | StartResult
   | RestartResult
@@ -191,6 +206,8 @@ export type Result =
 
 export function resultText(result: Result): string {
   if ('liveBytes' in result) return realSizeText(result);
+  if ('fault' in result) return faultsText(result);
+  if ('durationMs' in result) return pausesText(result);
   if ('revisions' in result) return compactionText(result);
   if ('objects' in result) return kubernetesText(result);
   if ('kills' in result) return failoverText(result);

@@ -1,5 +1,5 @@
 /** The servers that are measured: started here in fresh folders, or running already. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,7 @@ import { withAuth } from '../load/accounts.ts';
 import type { Endpoint } from '../load/connection-group.ts';
 import { ControlClient } from '../load/control-client.ts';
 import { KEY_RANGE } from '../workloads/key-space.ts';
+import { type Fault, type FaultName, prepareFault } from './faults.ts';
 
 /** What can be started. `trivial` is no store: it shows what the load itself costs. */
 export const SERVER_KINDS = ['etcd', 'etcd-ts', 'trivial'] as const;
@@ -21,7 +22,9 @@ export type ServerKind = (typeof SERVER_KINDS)[number];
 export const TRANSPORT_KINDS = ['etcd-ts', 'grpc-js', 'node-http2', 'trivial'] as const;
 export type TransportKind = (typeof TRANSPORT_KINDS)[number];
 
-export type StoreOptions = Required<Pick<MemberOptions, 'kind' | 'flags' | 'servesTls'>>;
+export type StoreOptions = Required<
+  Pick<MemberOptions, 'kind' | 'flags' | 'servesTls' | 'syncDelayMs'>
+>;
 
 export interface Server {
   readonly name: string;
@@ -35,6 +38,8 @@ export interface Server {
   readonly cluster?: LiveCluster;
   /** How the members of `cluster` were started. */
   readonly memberOptions?: StoreOptions;
+  /** The fault that `cluster` was started for. */
+  readonly fault?: Fault;
   /** The end of its log, for who has to find out why it failed. */
   log(): string;
   /** Stops it and removes its data; of a server that was running already, only our keys. */
@@ -60,6 +65,9 @@ export interface ServerOptions {
   readonly hasAuth: boolean;
   /** Of a value that the trivial server answers with. */
   readonly valueBytes: number;
+  /** Added to each fsync and fdatasync of each member. */
+  readonly syncDelayMs?: number;
+  readonly fault?: FaultName;
 }
 
 /** Starts a server on free ports, and waits until it serves. */
@@ -112,15 +120,21 @@ async function startStore(
   if (kind === 'etcd' && realTool('etcd') === undefined) {
     throw new BenchError('BENCH_OPTIONS', 'no etcd in ETCD_BIN_DIR or on the PATH');
   }
-  const { members } = options;
+  const { members, syncDelayMs = 0 } = options;
+  const needsStrace = syncDelayMs > 0 || options.fault === 'slow-disk';
+  if (needsStrace && spawnSync('strace', ['-V']).status !== 0) {
+    throw new BenchError('BENCH_OPTIONS', 'delaying syncs needs strace on the PATH');
+  }
   const certificate =
     tls === undefined ? [] : [`--cert-file=${tls.certFile}`, `--key-file=${tls.keyFile}`];
   const memberOptions = {
     kind,
     flags: [QUOTA, ...certificate, ...options.flags],
     servesTls: tls !== undefined,
+    syncDelayMs,
   };
-  const cluster = await LiveCluster.start(members, memberOptions);
+  const fault = options.fault === undefined ? {} : prepareFault(options.fault, syncDelayMs);
+  const cluster = await LiveCluster.start(members, { ...memberOptions, ...fault.clusterOptions });
   await pause(IDLE_MS);
   const plain = cluster.members.map(({ endpoint }) => parseEndpoint(endpoint));
   return {
@@ -132,8 +146,9 @@ async function startStore(
     pids: cluster.members.map(({ pid }) => pid),
     cluster,
     memberOptions,
+    fault,
     log: () => cluster.members.map(({ log }) => tailOf(log)).join('\n'),
-    dispose: async () => cluster.dispose(),
+    dispose: () => fault.dispose?.(() => cluster.dispose()) ?? cluster.dispose(),
   };
 }
 

@@ -6,6 +6,7 @@ import { NO_OP_WORKLOADS } from './no-op.ts';
 import { UNARY_WORKLOADS } from './unary.ts';
 import { WATCH_WORKLOADS } from './watch.ts';
 import type {
+  AvailabilityWorkload,
   CatchUpWorkload,
   CompactionWorkload,
   FailoverWorkload,
@@ -83,6 +84,20 @@ const CATCH_UP: CatchUpWorkload = {
   unit: 'events',
 };
 
+const FAULTS: AvailabilityWorkload = {
+  kind: 'faults',
+  name: 'faults',
+  about: '3 members, one with each of --faults: failed and slow requests at the others',
+  unit: 'requests',
+};
+
+const PAUSES: AvailabilityWorkload = {
+  kind: 'pauses',
+  name: 'pauses',
+  about: '3 members, 300 puts/s of 16 kB, with maintenance: the longest pause',
+  unit: 'writes',
+};
+
 function realSize(kind: RealSizeWorkload['kind'], about: string): RealSizeWorkload {
   return { kind, name: kind, about, unit: 'writes' };
 }
@@ -106,6 +121,11 @@ export function isRealSize(workload: Workload): workload is RealSizeWorkload {
   return REAL_SIZE_WORKLOADS.some(({ kind }) => kind === workload.kind);
 }
 
+/** False for the workloads that write gigabytes or need root. */
+export function runsByDefault(workload: Workload): boolean {
+  return !isRealSize(workload) && workload !== FAULTS && workload !== PAUSES;
+}
+
 export const WORKLOADS: readonly Workload[] = [
   ...NO_OP_WORKLOADS,
   ...UNARY_WORKLOADS,
@@ -122,5 +142,7 @@ export const WORKLOADS: readonly Workload[] = [
   SNAPSHOT,
   STALLS,
   CATCH_UP,
+  FAULTS,
+  PAUSES,
   ...REAL_SIZE_WORKLOADS,
 ];

@@ -129,7 +129,13 @@ export interface RealSizeWorkload extends Described {
     | 'kubernetes-model';
 }
 
+/** How long a cluster leaves its clients waiting: during maintenance, or when a member fails. */
+export interface AvailabilityWorkload extends Described {
+  readonly kind: 'pauses' | 'faults';
+}
+
 export type Workload =
+  | AvailabilityWorkload
   | LoadWorkload
   | KubernetesWorkload
   | MemoryWorkload

@@ -13,7 +13,7 @@ const refuses = (...argv: string[]): void => {
   );
 };
 
-const OF_CLUSTERS = ['failover', 'starved-leases'];
+const OF_CLUSTERS = ['failover', 'starved-leases', 'faults', 'pauses'];
 
 describe('parseOptions', () => {
   it('nothing -> every workload of a server alone, real etcd first, a serious number of requests', () => {

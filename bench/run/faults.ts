@@ -1,0 +1,99 @@
+/** The faults of the `faults` workload, and what a cluster must be started with to suffer them. */
+import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
+import type { ClusterOptions } from '../../test/support/live-cluster.ts';
+import type { MemberProcess } from '../../test/support/processes.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
+import { BenchError } from '../bench-error.ts';
+
+export const FAULTS = [
+  'kill',
+  'pause',
+  'hung-disk',
+  'cut-off',
+  'slow-disk',
+  'rolling-restart',
+] as const;
+export type FaultName = (typeof FAULTS)[number];
+
+/** A fault of one of three members. Faults of the disk and the network hit the first member only. */
+export interface Fault {
+  readonly clusterOptions?: ClusterOptions;
+  inject?(member: MemberProcess): Promise<void> | void;
+  repair?(member: MemberProcess): Promise<void> | void;
+  /** Runs `disposeCluster`, and releases what the fault holds. */
+  dispose?(disposeCluster: () => Promise<void>): Promise<void>;
+}
+
+const SLOW_SYNC_MS = 400;
+
+/** `syncDelayMs` is that of a healthy disk. Throws BENCH_OPTIONS if a prerequisite is missing. */
+export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
+  switch (name) {
+    case 'kill':
+      return { inject: (member) => member.kill(), repair: (member) => member.restart() };
+    case 'pause':
+      return {
+        inject: (member) => member.signal('SIGSTOP'),
+        repair: (member) => member.signal('SIGCONT'),
+      };
+    case 'hung-disk':
+      checkPrerequisite(name, freezableDiskSkipReason());
+      return prepareHungDisk();
+    case 'cut-off':
+      checkPrerequisite(name, networkSkipReason());
+      return prepareCutOff();
+    case 'slow-disk':
+      return { clusterOptions: { syncDelayMs: [SLOW_SYNC_MS, syncDelayMs, syncDelayMs] } };
+    case 'rolling-restart':
+      return {
+        async inject(member) {
+          // SIGKILL (-9) means that the cluster is being disposed of.
+          if ((await member.stop()) !== -9) await member.restart();
+        },
+      };
+  }
+}
+
+function prepareHungDisk(): Fault {
+  const disk = new FreezableDisk();
+  const release = releaseOnce(() => disk.dispose());
+  let isDisposing = false;
+  return {
+    clusterOptions: { folders: [disk.folder] },
+    inject() {
+      if (!isDisposing) disk.freeze();
+    },
+    repair: () => disk.thaw(),
+    dispose(disposeCluster) {
+      // A process cannot be killed, nor its directory removed, while the disk is frozen.
+      isDisposing = true;
+      disk.thaw();
+      return disposeCluster().finally(release);
+    },
+  };
+}
+
+function prepareCutOff(): Fault {
+  const network = new SwitchedNetwork(3);
+  const release = releaseOnce(() => network.dispose());
+  return {
+    clusterOptions: { places: network.places },
+    inject: () => network.split([0], [1, 2]),
+    repair: () => network.heal(),
+    dispose: (disposeCluster) => disposeCluster().finally(release),
+  };
+}
+
+/** Mounts and namespaces outlive the process, so `release` runs at its exit at the latest. */
+function releaseOnce(release: () => void): () => void {
+  process.once('exit', release);
+  return () => {
+    if (!process.listeners('exit').includes(release)) return;
+    process.off('exit', release);
+    release();
+  };
+}
+
+function checkPrerequisite(name: FaultName, missing: string | false): void {
+  if (missing !== false) throw new BenchError('BENCH_OPTIONS', `the fault ${name} ${missing}`);
+}
