@@ -71,7 +71,7 @@ export function answerHealth({ query, response }: Exchange, probe: HealthProbe):
   const serializable = query.get('serializable') === 'true';
   const reason =
     alarmReason(probe.alarms, new Set(query.getAll('exclude'))) ??
-    (serializable ? undefined : probe.conditions?.state) ??
+    (serializable ? undefined : (probe.conditions?.state ?? probe.conditions?.stall)) ??
     (serializable || probe.hasLeader ? undefined : 'RAFT NO LEADER');
   if (reason !== undefined) {
     unhealthy(response, probe, reason);
