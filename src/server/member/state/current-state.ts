@@ -18,6 +18,7 @@ import { MemberSnapshotExchange } from '../../snapshot/member-snapshots.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { closeStorage } from '../../storage/open-storage.ts';
+import { isFatal } from '../fatal-errors.ts';
 import type { Beginning, MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
 import { defragmentServing } from './defragmentation.ts';
@@ -105,10 +106,19 @@ export class CurrentState {
 
   /** Gives the space of removed rows back to the disk; resolves when that is done. */
   defragment(): Promise<void> {
-    const { store, size } = this.#machine.state;
-    return this.#meters.defragmentations.measured(() =>
-      defragmentServing({ ...this.#ports, store, size }),
-    );
+    return this.#meters.defragmentations.measured(() => this.#defragmentNewest());
+  }
+
+  /** Starts again if a snapshot replaces the state meanwhile, which closes the old backend. */
+  async #defragmentNewest(): Promise<void> {
+    for (;;) {
+      const { store, size } = this.#machine.state;
+      try {
+        return await defragmentServing({ ...this.#ports, store, size });
+      } catch (error) {
+        if (isFatal(error) || this.#machine.state.store === store) throw error;
+      }
+    }
   }
 
   /** Keeps `member/snap/db` fresh from now on, if the member is to. */
