@@ -211,7 +211,7 @@ async function freeze(member: MemberProcess): Promise<void> {
   if (process.platform !== 'linux') return;
   const tasks = `/proc/${member.pid}/task`;
   const isStopped = (task: string): boolean =>
-    readFileSync(`${tasks}/${task}/stat`, 'utf8').includes(') T ');
+    /\) [Tt] /.test(readFileSync(`${tasks}/${task}/stat`, 'utf8'));
   await until('all threads are stopped', () => readdirSync(tasks).every(isStopped));
 }
 

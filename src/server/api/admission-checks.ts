@@ -34,7 +34,7 @@ export interface AdmissionPorts {
   readonly callers: Pick<Callers, 'admitRoot' | 'admitUser'>;
   readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
   readonly limits: { enforce(pending: PendingCall): void };
-  readonly leaderWait: Pick<LeaderWait, 'isElecting' | 'add'>;
+  readonly leaderWait: Pick<LeaderWait, 'add'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Is notified of streams that open. A stream that is rejected earlier only has an end. */
@@ -96,15 +96,12 @@ const requireLeader: Check = {
   appliesTo: () => true,
   passes: (status, call) => status.hasLeader || !requiresLeader(call),
   enforce: ({ call, method, resume }, ports) => {
-    if (!ports.leaderWait.isElecting) return call.fail(failureOf('SERVER_NO_LEADER'));
     ports.leaderWait.add((hasLeader) => {
-      if (!hasLeader) call.abort(failureOf('SERVER_NO_LEADER'));
-      else if (!isStream(method) && !call.cancelled) resume();
+      if (call.cancelled) return;
+      if (!hasLeader) return call.fail(failureOf('SERVER_NO_LEADER'));
+      requireLeader.record?.(ports, call, method);
+      resume();
     });
-    // A stream opens meanwhile, since its messages need their handler.
-    if (!isStream(method)) return;
-    requireLeader.record?.(ports, call, method);
-    resume();
   },
   record: ({ calls, streams }, call, method) => {
     if (!isStream(method)) return;

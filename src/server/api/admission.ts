@@ -4,7 +4,7 @@
  * list holds on both.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
-import type { Call, ServiceMethod, ServiceTable } from '../../grpc/index.ts';
+import type { BidiCall, Call, ServiceMethod, ServiceTable } from '../../grpc/index.ts';
 import type { MemberStatus } from '../member/state/shared-state.ts';
 import {
   type AdmissionOptions,
@@ -57,9 +57,13 @@ export class Admission {
 
   #enforce(at: number, call: Call, request: Uint8Array, enforcer: Enforcer): void {
     const { ports, handler } = enforcer;
+    // The check may decide later, and no message must arrive before the handler listens.
+    const stream = this.#method.requestStream ? (call as BidiCall) : undefined;
+    stream?.pause();
     const resume = (): void => {
-      if (this.admits(call, request, ports.status, { ...enforcer, from: at + 1 }))
-        handler(call, request);
+      if (!this.admits(call, request, ports.status, { ...enforcer, from: at + 1 })) return;
+      handler(call, request);
+      stream?.resume();
     };
     this.#checks[at]?.enforce({ call, request, method: this.#method, resume }, ports);
   }

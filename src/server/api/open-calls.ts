@@ -57,6 +57,7 @@ const TIMEOUTS_WITHOUT_LEADER = 3;
 export interface LeaderWatchPorts {
   readonly scheduler: Scheduler;
   readonly raft: Pick<RaftStatus, 'leader'>;
+  readonly leaderWait: { readonly remainingMs: number };
   readonly calls: OpenCalls;
 }
 
@@ -71,16 +72,20 @@ export class LeaderWatch {
 
   constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWatchPorts) {
     this.#ports = ports;
-    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () => this.#check());
+    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () =>
+      this.#check(options.electionTimeoutMs),
+    );
   }
 
   stop(): void {
     this.#timer.cancel();
   }
 
-  #check(): void {
-    const { raft, calls } = this.#ports;
-    this.#timeoutsWithout = raft.leader === NO_MEMBER ? this.#timeoutsWithout + 1 : 0;
+  #check(electionTimeoutMs: number): void {
+    const { raft, calls, leaderWait } = this.#ports;
+    // A leader that was forgotten early counts for as long as a silent one would.
+    const isMissed = raft.leader === NO_MEMBER && leaderWait.remainingMs <= electionTimeoutMs;
+    this.#timeoutsWithout = isMissed ? this.#timeoutsWithout + 1 : 0;
     if (this.#timeoutsWithout >= TIMEOUTS_WITHOUT_LEADER) calls.endThoseNeedingLeader();
   }
 }

@@ -140,7 +140,12 @@ export class Serving implements Reloadable {
     this.#apply(settings);
     this.#leaderWatch = new LeaderWatch(
       { electionTimeoutMs: electionTimeoutMs(config) },
-      { scheduler: realScheduler, raft: member.raft, calls: this.#calls },
+      {
+        scheduler: realScheduler,
+        raft: member.raft,
+        leaderWait: member.peers.leaderWait,
+        calls: this.#calls,
+      },
     );
     this.#v2 = this.#openV2(parts.pendingV2Rows);
     this.selfHealing = this.#openSelfHealing();

@@ -7,7 +7,7 @@ import { CodedError } from '../../../base/coded-error.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
-import type { BidiCall, Call } from '../../../grpc/index.ts';
+import type { Call } from '../../../grpc/index.ts';
 import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
 import { keyRefusal } from '../../apply/key-permissions.ts';
 import type { LimitRule } from '../../config/limits-file.ts';
@@ -80,17 +80,12 @@ export class RateLimiter {
 
   /** Charges the call to the rules that match it and resumes it, or rejects it. */
   enforce(pending: PendingCall): void {
-    const { call, method, resume } = pending;
-    // Verifying a token may be asynchronous. Pause the stream, so that no message arrives before
-    // the handler listens.
-    const stream = method.requestStream ? (call as BidiCall) : undefined;
-    stream?.pause();
+    const { call, resume } = pending;
     this.#ports.callers.find(call, (identity) => {
       if (call.cancelled) return;
       // A call that fails authentication is not charged; that error is left to its handler.
       if (!(identity instanceof CodedError) && !this.#admit(pending, identity)) return;
       resume();
-      stream?.resume();
     });
   }
 

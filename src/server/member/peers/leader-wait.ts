@@ -19,18 +19,15 @@ export class LeaderWait {
     this.#ports = ports;
   }
 
-  /** For a member without a leader: whether it has only just lost one. */
-  get isElecting(): boolean {
-    return this.#remainingMs > 0;
-  }
-
   /** Calls `done` once, when there is a leader or the election has taken too long. */
   add(done: (hasLeader: boolean) => void): void {
+    if (this.remainingMs === 0) return done(false);
     this.#waiting.push(done);
-    this.#timer ??= this.#ports.scheduler.after(this.#remainingMs, () => this.release());
+    this.#timer ??= this.#ports.scheduler.after(this.remainingMs, () => this.release());
   }
 
-  get #remainingMs(): number {
+  /** For a member without a leader: how long the election may still take. */
+  get remainingMs(): number {
     const { raft, clock } = this.#ports;
     return Math.max(0, raft.leaderExpectedUntilMs - clock.monotonicMs());
   }

@@ -30,7 +30,12 @@ type Headers = Record<string, string>;
 
 /** Handlers behind the rules, and a member whose state the tests can change. */
 function served() {
-  const state = { version: '3.6.0' as string | undefined, leader: 1n, isLearner: false };
+  const state = {
+    isElecting: false,
+    version: '3.6.0' as string | undefined,
+    leader: 1n,
+    isLearner: false,
+  };
   const seen: string[] = [];
   const answering = (path: string): ServiceMethod => ({
     kind: 'unary',
@@ -68,8 +73,8 @@ function served() {
     quota: { hasRoomFor: unused, raiseAlarm: unused },
     limits: { enforce: unused },
     leaderWait: {
-      isElecting: false,
-      add: (done: (hasLeader: boolean) => void) => waiting.push(done),
+      add: (done: (hasLeader: boolean) => void) =>
+        state.isElecting ? waiting.push(done) : done(false),
     },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
@@ -100,16 +105,16 @@ function served() {
 describe('admission', () => {
   for (const hasLeader of [true, false]) {
     it(`an election that ${hasLeader ? 'succeeds' : 'fails'} -> so do the calls that require a leader`, () => {
-      const { state, leaderWait, waiting, seen, unary, stream } = served();
+      const { state, waiting, seen, unary, stream } = served();
       state.leader = 0n;
-      leaderWait.isElecting = true;
+      state.isElecting = true;
       const calls = [
         unary(PATHS.put, { hasleader: 'true' }),
         stream(PATHS.watch, { hasleader: 'true' }),
       ];
-      assert.equal(seen.length, 1, 'only the stream has reached its handler');
+      assert.equal(seen.length, 0);
       for (const done of waiting) done(hasLeader);
-      assert.equal(seen.length, hasLeader ? 2 : 1);
+      assert.equal(seen.length, hasLeader ? 2 : 0);
       for (const call of calls)
         assert.equal(call.failure?.message, hasLeader ? undefined : 'etcdserver: no leader');
     });
@@ -265,8 +270,14 @@ describe('leader watch', () => {
     };
     const needing = stream(PATHS.watch, { hasleader: 'true' });
     const other = stream(PATHS.watch);
-    const watch = new LeaderWatch({ electionTimeoutMs: 1000 }, { scheduler, raft, calls });
+    const leaderWait = { remainingMs: 1500 };
+    const watch = new LeaderWatch(
+      { electionTimeoutMs: 1000 },
+      { scheduler, raft, leaderWait, calls },
+    );
     state.leader = 0n;
+    await pass(1);
+    leaderWait.remainingMs = 500;
     await pass(2);
     state.leader = 7n;
     await pass(1);
