@@ -14,7 +14,7 @@ import {
   openSync,
   renameSync,
 } from 'node:fs';
-import { readdir, rename, unlink } from 'node:fs/promises';
+import { readdir, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
@@ -138,7 +138,12 @@ async function tidy(path: string, rotation: LogRotation, nowMs: number): Promise
 }
 
 async function compress(path: string): Promise<void> {
-  await pipeline(createReadStream(path), createGzip(), createWriteStream(path + COMPRESSED));
+  const { mode } = await stat(path);
+  await pipeline(
+    createReadStream(path),
+    createGzip(),
+    createWriteStream(path + COMPRESSED, { mode }),
+  );
   await unlink(path);
 }
 

@@ -88,14 +88,16 @@ describe('RotatingFile', () => {
     assert.ok(START_MS - Date.UTC(2026, 0, 1) < 5 * DAY_MS);
   });
 
-  it('compressed, also what was left half done', async () => {
+  it('compressed with the same permissions, also what was left half done', async () => {
     const left = 'a-2026-01-01T00-00-00.000.log';
     const { folder, file, write, files } = opened('packed', { isCompressed: true }, [
       left,
       `${left}.gz`,
     ]);
+    chmodSync(join(folder, 'a.log'), 0o600);
     for (const text of ['1234567', '2234567']) write(text);
     await file.tidied;
+    assert.equal(statSync(join(folder, files()[1] ?? '')).mode & 0o777, 0o600);
     assert.deepEqual(files(), [`${left}.gz`, 'a-2026-01-02T03-06-05.006.log.gz', 'a.log']);
     const texts = files()
       .slice(0, 2)
