@@ -6,6 +6,7 @@ import { Figures } from './cluster/figures.ts';
 import { simulateOperator } from './cluster/operator-simulation.ts';
 import { simulateSelfHealing } from './cluster/self-healing-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
+import { simulateFailover } from './failover/failover-simulation.ts';
 import { simulateLiveness } from './liveness/liveness-simulation.ts';
 
 const { values } = parseArgs({
@@ -20,6 +21,7 @@ const { values } = parseArgs({
     'self-healing': { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
     liveness: { type: 'boolean', default: false },
+    failover: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -36,6 +38,7 @@ if (values.auth) run = simulateAuth;
 if (values['self-healing']) run = simulateSelfHealing;
 if (values.operator) run = simulateOperator;
 if (values.liveness) run = simulateLiveness;
+if (values.failover) run = simulateFailover;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -55,7 +58,7 @@ for (let seed = first; seed < first + count; seed++) {
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = (['compare', 'auth', 'self-healing', 'operator', 'liveness'] as const)
+    const kind = (['compare', 'auth', 'self-healing', 'operator', 'liveness', 'failover'] as const)
       .map((name) => (values[name] ? ` --${name}` : ''))
       .join('');
     console.error(

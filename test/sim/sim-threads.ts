@@ -2,10 +2,13 @@
  * Connection threads of a simulated member. Each batch between one and the main thread is delayed by a draw, and
  * each call goes to a thread by a draw, too.
  */
+import { assert } from '../../src/base/assert.ts';
+import { latin1 } from '../../src/base/bytes.ts';
 import type { Clock } from '../../src/base/ports/clock.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { Scheduler } from '../../src/base/ports/scheduler.ts';
 import { type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
+import { PutRequest } from '../../src/pb/index.ts';
 import { Callers } from '../../src/server/api/callers.ts';
 import { ClientRequests } from '../../src/server/api/client-requests.ts';
 import { withMainThreadMethods } from '../../src/server/api/relayed/main-thread-methods.ts';
@@ -28,6 +31,8 @@ const RING_BYTES = 4096;
 export class SimThreads {
   readonly table: ServiceTable;
   readonly #threads: { reads: ThreadReads; table: ServiceTable }[];
+  /** The values of the puts that a thread forwarded alone, although their calls were over. */
+  readonly latePuts: Set<string> = new Set();
   readonly requests = new ClientRequests();
 
   constructor(count: number, member: Member, services: ServiceTable, ports: SimThreadPorts) {
@@ -52,10 +57,23 @@ export class SimThreads {
         requests: this.requests,
         ranges: member.meters.ranges,
       };
+      this.#observePuts(own.main.table);
       const reads = new ThreadReads(options, own);
       return { reads, table: threadTable(reads, options, own) };
     });
     this.table = routed(services, () => this.#threads[random.below(count)]?.table);
+  }
+
+  #observePuts(table: ServiceTable): void {
+    const method = table.get('/etcdserverpb.KV/Put');
+    assert(method?.kind === 'unary', 'Put is a unary method');
+    const forward = method.handler;
+    const handler: typeof forward = (call, bytes) => {
+      if (call.cancelled || call.timeoutMs === 0)
+        this.latePuts.add(latin1(PutRequest.decode(bytes).value));
+      forward(call, bytes);
+    };
+    Object.assign(method, { handler });
   }
 
   /** Reads that the threads have answered themselves. */

@@ -24,6 +24,8 @@ export interface ClientOptions {
   readonly thinkMs: number;
   /** Longest wait for an answer. */
   readonly timeoutMs: number;
+  /** See {@link WireCall.deadlineMs}. */
+  readonly deadlineMs?: number | undefined;
 }
 
 /** An answer; undefined when it is not known that there was a good one. */
@@ -123,7 +125,8 @@ export abstract class SimClient {
   ): void {
     const { host } = this.ports;
     this.#underWay++;
-    const giveUp = connection.unary(request, (outcome) => {
+    const { deadlineMs } = this.options;
+    const giveUp = connection.unary({ ...request, deadlineMs }, (outcome) => {
       timer.cancel();
       this.#underWay--;
       done(outcome);

@@ -3,6 +3,11 @@ import type { KeyRow } from '../check/history.ts';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l'];
 
+/** Whether `value` comes from {@link WorkloadState.freshValue}, so that only one request has it. */
+export function isFreshValue(value: string): boolean {
+  return /^v\d+\.+$/.test(value);
+}
+
 export class WorkloadState {
   readonly keys: readonly string[];
   /** Leases that keys may be put under. */

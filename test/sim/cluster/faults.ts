@@ -288,7 +288,10 @@ export class Faults {
   ): void {
     const { network } = this.#cluster;
     const all = [...pairsOf(some, others), ...(how.isOneWay ? [] : pairsOf(others, some))];
-    for (const [from, to] of all) network.cut(from, to, how.kind);
+    for (const [from, to] of all) {
+      network.cut(from, to, how.kind);
+      if (how.kind === 'refused') network.raiseFirewall(from, to);
+    }
     this.#later(() => {
       for (const [from, to] of all) network.heal(from, to);
     });

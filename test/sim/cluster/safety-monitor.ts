@@ -7,7 +7,14 @@ import { latin1 } from '../../../src/base/bytes.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
 import type { Change as StoredChange } from '../../../src/mvcc/ports.ts';
-import { Entry, EntryType, KeyValue, type Message, MessageType } from '../../../src/pb/index.ts';
+import {
+  ConfChange,
+  Entry,
+  EntryType,
+  KeyValue,
+  type Message,
+  MessageType,
+} from '../../../src/pb/index.ts';
 import { decodeEntry } from '../../../src/server/apply/entry-data.ts';
 import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import type { Member } from '../../../src/server/member/member.ts';
@@ -19,6 +26,7 @@ import { areSameChanges } from '../check/agreement.ts';
 import type { AppliedRevision } from '../check/auth.ts';
 import type { Change } from '../check/history.ts';
 import { type EntryFact, RaftFacts } from '../check/raft-facts.ts';
+import { ProposalMonitor } from './proposal-monitor.ts';
 import { ReadMonitor } from './read-monitor.ts';
 import type { SimMachine } from './sim-machine.ts';
 
@@ -27,6 +35,8 @@ interface LogEntry extends EntryFact {
   /** The encoded request of a normal entry. */
   readonly data: Uint8Array | undefined;
   readonly isReconfiguration: boolean;
+  /** The request ID of a membership change. */
+  readonly changeId: bigint | undefined;
 }
 
 /** What is known of a member that runs. */
@@ -51,6 +61,8 @@ export interface SafetyEvents {
   failed(text: string): void;
   /** A member has become the leader of a new term. */
   elected(machine: SimMachine): void;
+  /** A snapshot has replaced the state of a member. */
+  installed(machine: SimMachine): void;
   /** An entry with a request was applied for the first time. */
   applied(index: LogIndex, logged: LoggedRequest): void;
   /** A write has changed keys, and is about to yield its turn. */
@@ -63,6 +75,9 @@ export class SafetyMonitor {
   installed = 0;
   /** Members that crashed, and members that accepted a snapshot, while a write was suspended. */
   readonly whileSuspended = { crashes: 0, snapshots: 0 };
+  readonly proposals: ProposalMonitor = new ProposalMonitor((text) =>
+    this.#events.failed(`exactly once: ${text}`),
+  );
   readonly #events: SafetyEvents;
   readonly #facts = new RaftFacts();
   readonly #reads = new ReadMonitor();
@@ -97,6 +112,7 @@ export class SafetyMonitor {
     this.#byId.set(member.raft.id, watched);
     this.#facts.restored(machine.name, applied);
     this.#tap(machine, member);
+    this.proposals.observe(machine, member);
     this.#reads.observe(member, {
       voters: () => [watched.voters, votersOf(member)],
       failed: (text) => this.#events.failed(`read index: ${machine.name} ${text}`),
@@ -208,6 +224,12 @@ export class SafetyMonitor {
   #replaced(watched: Watched, applied: LogIndex): void {
     const { machine, log } = watched;
     this.installed++;
+    this.#events.installed(machine);
+    if (machine.isPublished)
+      this.proposals.figures.add(
+        'proposals waiting at a snapshot',
+        watched.member.requests.pending,
+      );
     for (const index of log.keys()) if (index <= applied) log.delete(index);
     watched.firstIndex = applied + 1;
     watched.applied = applied;
@@ -232,12 +254,15 @@ export class SafetyMonitor {
     watched.applied = applied;
   }
 
-  #firstApplied({ index, term, data }: LogEntry): void {
+  #firstApplied({ index, term, data, changeId }: LogEntry): void {
     this.#lastApplied = index;
     this.#terms.set(index, term);
+    if (changeId !== undefined) this.proposals.applied(changeId, term);
     if (data === undefined) return;
     const logged = decodeEntry(data);
-    if (logged !== undefined) this.#events.applied(index, logged);
+    if (logged === undefined) return;
+    this.proposals.applied(logged.id, term, logged);
+    this.#events.applied(index, logged);
   }
 
   /** Observes each revision that the store reports to the watch hub, even if it has no watcher. */
@@ -294,7 +319,9 @@ function logEntry({ index, term, type, data }: Entry, bytes: Uint8Array): LogEnt
   const isRequest = type === EntryType.EntryNormal && data !== undefined && data.length > 0;
   const isReconfiguration = type !== EntryType.EntryNormal;
   const hash = crc32c(bytes);
-  return { index, term, hash, data: isRequest ? data : undefined, isReconfiguration };
+  const isChange = type === EntryType.EntryConfChange && data !== undefined;
+  const changeId = isChange ? ConfChange.decode(data).id : undefined;
+  return { index, term, hash, changeId, data: isRequest ? data : undefined, isReconfiguration };
 }
 
 function changeOf({ type, kv }: StoredChange): Change {

@@ -6,6 +6,7 @@ import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import type { Config } from '../../../src/server/config/config.ts';
 import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
+import type { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { load } from '../../support/config-sources.ts';
 import { type Host, SimNetwork } from '../network/sim-network.ts';
@@ -39,6 +40,8 @@ export interface SimClusterOptions {
   readonly selfHealing?: SimSelfHealing;
   /** Interval between the members' checks of their invariants. */
   readonly invariantsMs?: number;
+  /** See {@link SimNetwork.legacyPermille}. */
+  readonly legacyPermille?: number;
 }
 
 export interface SimClusterEvents {
@@ -50,6 +53,8 @@ export interface SimClusterEvents {
   writeSuspended?(machine: SimMachine): void;
   /** A member has become the leader of a new term. */
   elected?(machine: SimMachine): void;
+  /** A snapshot has replaced the state of a member. */
+  installed?(machine: SimMachine): void;
   /** A life has ended by itself. */
   ended(machine: SimMachine): void;
 }
@@ -88,6 +93,7 @@ export class SimCluster {
     this.time = new SimTime(random.fork());
     this.trace = new SimTrace(this.time, ports.print);
     this.network = new SimNetwork(random.fork(), this.trace);
+    this.network.legacyPermille = options.legacyPermille ?? 0;
     this.control = new ProcessTime(this.time);
     this.#options = options;
     this.#events = ports.events;
@@ -95,6 +101,7 @@ export class SimCluster {
       failed: (text) => this.fail(text),
       applied: (index, logged) => ports.events.applied(index, logged),
       elected: (machine) => ports.events.elected?.(machine),
+      installed: (machine) => ports.events.installed?.(machine),
       suspended: (machine) => ports.events.writeSuspended?.(machine),
     });
   }
@@ -213,6 +220,7 @@ export class SimCluster {
       config: () => configOf(machine, cluster(machine)),
       events: {
         started: (_, member, opened) => {
+          if (host.transport?.isLegacy === true) disableRepetition(member);
           this.monitor.started(machine, member, opened);
           this.#promises.started(machine, opened);
         },
@@ -298,6 +306,13 @@ async function configOf(machine: SimMachine, { initial, state }: InitialCluster)
     initialAdvertisePeerUrls: [parseMemberUrl(machine.peerUrl)],
     maxLearners: 2,
   };
+}
+
+/** Hides the calls behind writes, so that the member does not repeat even its own entries. */
+function disableRepetition({ requests }: Member): void {
+  const propose = requests.propose.bind(requests);
+  requests.propose = (kind, request, done, requester) =>
+    propose(kind, request, done, { identity: requester?.identity });
 }
 
 function peerUrl(number: number): string {

@@ -183,6 +183,7 @@ export class SimMachine {
   /** Ends the life, if there is one, between two steps. */
   crash(how: CrashKind): void {
     this.#note(`crashes (${how})`);
+    if (how === 'kill') this.host.transport?.closeStreams();
     this.disks =
       how === 'power'
         ? this.disks.afterPowerLoss(this.#ports.random)

@@ -92,6 +92,7 @@ class Simulation {
     const clusterOptions = {
       founders: members ?? drawn,
       threads,
+      legacyPermille: legacyPermilleOf(seed),
       members: {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),
@@ -169,6 +170,8 @@ class Simulation {
     for (const [kind, count] of Object.entries(cluster.monitor.whileSuspended)) {
       figures.add(`${kind} in a suspended write`, count);
     }
+    figures.addAll(cluster.monitor.proposals.figures);
+    figures.addAll(cluster.network.figures);
     figures.add('revisions', cluster.monitor.revisions.length);
     for (const machine of cluster.machines) {
       if (machine.member !== undefined)
@@ -277,6 +280,11 @@ class Simulation {
       endpoints: () => this.#cluster.hosts,
     };
   }
+}
+
+/** In two of seven seeds, each start of a member may lack the feature of decision 0025. */
+export function legacyPermilleOf(seed: number): number {
+  return seed % 7 >= 5 ? 400 : 0;
 }
 
 /** Clocks that run a little fast or slow, and wall times that are minutes apart. */

@@ -10,11 +10,10 @@ import { EXPIRY_LOOP_MS } from '../../../src/server/member/tasks/lease-expiry.ts
 const FAILOVER_TIMEOUTS = 2 + 3 * 2;
 
 /**
- * A read or write may fail if an election or a leadership transfer ends within this many election
- * timeouts of its start. As in etcd, a proposal that was forwarded to a failing or transferring
- * leader times out, and a pending read gets "leader changed". With 0, every request has to succeed.
+ * In a cluster with a legacy member, a write may fail if an election or a leadership transfer ends
+ * within this many election timeouts of its start: an unbound proposal is never repeated.
  */
-const LEADER_CHANGE_GRACE_TIMEOUTS = FAILOVER_TIMEOUTS;
+const LEGACY_GRACE_TIMEOUTS = FAILOVER_TIMEOUTS;
 
 /** A write waits for the sync in progress and for its own, in the WAL and in a full backend. */
 const SYNCS_PER_WRITE = 4;
@@ -38,7 +37,7 @@ export interface Bounds {
 }
 
 /** `syncMs`: the longest sync of the members whose clients are checked. */
-export function boundsOf(options: MemberOptions, syncMs: number): Bounds {
+export function boundsOf(options: MemberOptions, syncMs: number, hasLegacy: boolean): Bounds {
   const electionMs = electionTimeoutMs(options);
   const diskMs = SYNCS_PER_WRITE * syncMs;
   const failoverMs = FAILOVER_TIMEOUTS * electionMs + diskMs;
@@ -50,7 +49,7 @@ export function boundsOf(options: MemberOptions, syncMs: number): Bounds {
     announceMs: options.heartbeatIntervalMs,
     steadyMs: electionMs + diskMs,
     failoverMs,
-    graceMs: LEADER_CHANGE_GRACE_TIMEOUTS * electionMs,
+    graceMs: hasLegacy ? LEGACY_GRACE_TIMEOUTS * electionMs : 0,
     // A new leader adds an election timeout to each lease, and may fail just before its expiry.
     expiryMs: electionMs + EXPIRY_LOOP_MS + failoverMs,
     clientTimeoutMs: requestTimeoutMs(options) + electionMs,

@@ -18,17 +18,20 @@ export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number)
   });
 }
 
-/** Whether the request met an outage or, unless members retry it themselves, a leader change. */
+/** Whether the request met an outage, or is a write whose loss its member cannot prove. */
 export function mayFail(
-  { kind, sentMs, outcome }: TimedRequest,
-  { outage, electionsMs, disruptionsMs, transfersMs }: Observations,
+  { kind, member, sentMs, outcome }: TimedRequest,
+  { outage, electionsMs, disruptionsMs, transfersMs, installs }: Observations,
   { announceMs, electionMs, graceMs }: Bounds,
 ): boolean {
   const endMs = outcome?.atMs ?? Infinity;
   if (outage !== undefined && sentMs < outage.untilMs && endMs >= outage.fromMs) return true;
+  if (kind === 'renewal' || kind === 'range') return false;
+  if (installs.some((at) => at.member === member && sentMs < at.atMs && at.atMs < endMs))
+    return true;
   // A request that ended before the first fault has no excuse.
-  if (kind === 'renewal' || disruptionsMs.every((ms) => endMs < ms)) return false;
-  // A leader drops forwarded proposals until it aborts a transfer, after one election timeout.
+  if (disruptionsMs.every((ms) => endMs < ms)) return false;
+  // A legacy leader may drop forwarded proposals until it aborts a transfer, after one election timeout.
   return [...electionsMs, ...transfersMs.map((ms) => ms + electionMs)].some((settledMs) => {
     const aheadMs = settledMs + announceMs - sentMs;
     return aheadMs >= 0 && aheadMs < graceMs;

@@ -4,7 +4,12 @@ import type { MemberOptions } from '../../../src/server/member/member-options.ts
 import { recovered } from '../cluster/convergence.ts';
 import { Figures } from '../cluster/figures.ts';
 import { SimCluster, type SimClusterEvents } from '../cluster/sim-cluster.ts';
-import { type SimulationOptions, type SimulationReport, skewOf } from '../cluster/simulation.ts';
+import {
+  legacyPermilleOf,
+  type SimulationOptions,
+  type SimulationReport,
+  skewOf,
+} from '../cluster/simulation.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import { OPTIONS_DEFAULT } from '../sim-member.ts';
 import { type Bounds, boundsOf } from './bounds.ts';
@@ -28,6 +33,7 @@ const BURST_PERMILLE: Readonly<Record<ScenarioName, number>> = {
   'sick minority': 80,
   'all disks slow': 0,
   'stalled majority': 300,
+  'one firewall': 0,
 };
 
 /** Runs the liveness simulation of a seed. Rejects with SimulationError on a violation. */
@@ -36,7 +42,11 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   const name = scenarioOf(given);
   const hasBurst = random.chance(BURST_PERMILLE[name]);
   // A burst, or a majority that lags, would reach the scaled-down limits with any leader.
-  const options = drawOptions(random, name === 'sick minority' && !hasBurst);
+  const options = {
+    ...drawOptions(random, name === 'sick minority' && !hasBurst),
+    // Without PreVote, a member that cannot receive disrupts every leader, as in etcd.
+    preVote: name !== 'one firewall' || random.chance(500),
+  };
   const drawn = random.pick(name === 'stalled majority' ? [1, 3, 3, 5] : [3, 3, 5]);
   const context = await startCluster(
     { ...given, members: given.members ?? drawn },
@@ -45,7 +55,8 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   );
   const { cluster, figures, electionMs } = context;
   const scenario = SCENARIOS[name](context);
-  const bounds = boundsOf(options, scenario.syncMs);
+  const hasLegacy = cluster.hosts.some(({ transport }) => transport?.isLegacy === true);
+  const bounds = boundsOf(options, scenario.syncMs, hasLegacy);
   const workload = new Workload({ served: scenario.served, bounds }, context);
   const isIdle = !hasBurst && random.chance(250);
   const title = `scenario ${name}${isIdle ? ', nearly idle' : ''}${hasBurst ? ', with a burst' : ''}`;
@@ -71,10 +82,10 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
 
 function scenarioOf({ seed, members }: SimulationOptions): ScenarioName {
   if (seed % 10 === 0 || members === 1) return 'stalled majority';
+  if (seed % 20 === 2) return 'one firewall';
   return seed % 10 === 5 ? 'all disks slow' : 'sick minority';
 }
 
-/** PreVote stays on: without it, a member that cannot receive disrupts every leader, as in etcd. */
 function drawOptions(random: SeededRandom, isScaledDown: boolean): MemberOptions {
   // With 7 ticks, the minimum TTL is shortest in proportion to the election timeout.
   const options = { ...OPTIONS_DEFAULT, electionTicks: random.pick([5, 7, 7, 10]) };
@@ -90,7 +101,7 @@ function drawOptions(random: SeededRandom, isScaledDown: boolean): MemberOptions
 
 /** Resolves when all members serve, on healthy disks. */
 async function startCluster(
-  { members, threads, print }: SimulationOptions & { readonly members: number },
+  { seed, members, threads, print }: SimulationOptions & { readonly members: number },
   options: MemberOptions,
   random: SeededRandom,
 ): Promise<ScenarioContext> {
@@ -101,6 +112,7 @@ async function startCluster(
     threads,
     members: options,
     invariantsMs: INVARIANTS_MS,
+    legacyPermille: legacyPermilleOf(seed),
   };
   const cluster: SimCluster = new SimCluster(random.fork(), clusterOptions, { print, events });
   cluster.found(() => skewOf(random));
@@ -125,6 +137,7 @@ function recordEvents(seen: Observations, nowMs: () => number): SimClusterEvents
       }
     },
     elected: () => seen.electionsMs.push(nowMs()),
+    installed: ({ name }) => seen.installs.push({ member: name, atMs: nowMs() }),
     snapshotSaved: () => undefined,
     ended: () => undefined,
   };
@@ -168,6 +181,8 @@ function addFigures({ cluster, seen, figures }: ScenarioContext, bounds: Bounds)
   figures.add('seeds', 1);
   figures.add('simulated ms', cluster.time.nowMs);
   figures.add('steps', cluster.steps);
+  figures.addAll(cluster.monitor.proposals.figures);
+  figures.addAll(cluster.network.figures);
   figures.add('leader changes', seen.electionsMs.length);
   for (const request of seen.requests) {
     figures.add(

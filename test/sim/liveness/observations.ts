@@ -21,6 +21,8 @@ export class Observations {
   readonly disruptionsMs: number[] = [];
   /** When an operator began a leadership transfer. */
   readonly transfersMs: number[] = [];
+  /** When snapshots replaced the states of members. */
+  readonly installs: { readonly member: string; readonly atMs: number }[] = [];
   /** A period without a healthy majority. */
   outage: { readonly fromMs: number; readonly untilMs: number } | undefined;
 }

@@ -33,13 +33,14 @@ export interface Scenario {
   inject(): Promise<void>;
 }
 
-export type ScenarioName = 'sick minority' | 'all disks slow' | 'stalled majority';
+export type ScenarioName = 'sick minority' | 'all disks slow' | 'stalled majority' | 'one firewall';
 
 /** Each plans the faults of a cluster that has a leader. */
 export const SCENARIOS: Readonly<Record<ScenarioName, (context: ScenarioContext) => Scenario>> = {
   'sick minority': planSickMinority,
   'all disks slow': planSlowDisks,
   'stalled majority': planStalledMajority,
+  'one firewall': planFirewall,
 };
 
 function planSickMinority(context: ScenarioContext): Scenario {
@@ -103,6 +104,26 @@ function planStalledMajority(context: ScenarioContext): Scenario {
       for (const machine of stalled) machine.calmDown();
       seen.outage = { fromMs, untilMs: time.nowMs };
       seen.disruptionsMs.push(time.nowMs);
+    },
+  };
+}
+
+/** One follower reports its leader as gone, again and again. */
+function planFirewall({ cluster, random, electionMs }: ScenarioContext): Scenario {
+  return {
+    served: cluster.machines,
+    syncMs: HEALTHY_SYNC_MS_MAX,
+    electionsMax: 0,
+    async inject() {
+      const leader = defined(cluster.leaders[0], 'a healthy cluster has a leader');
+      const follower = random.pick(cluster.machines.filter((machine) => machine !== leader));
+      for (let times = 0; times < 4; times++) {
+        cluster.network.healAll();
+        await cluster.pass(random.upTo(electionMs));
+        cluster.trace.note(`fault: ${follower.name} cannot dial ${leader.name}`);
+        cluster.network.raiseFirewall(follower.host, leader.host);
+        await cluster.pass(electionMs / 2);
+      }
     },
   };
 }

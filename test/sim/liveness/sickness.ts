@@ -16,6 +16,8 @@ export const SICKNESSES = [
   'slow disk',
   'pause',
   'crash',
+  'kill',
+  'firewall',
   'cannot send',
   'cannot receive',
   'cannot receive',
@@ -23,6 +25,20 @@ export const SICKNESSES = [
 ] as const;
 
 export type Sickness = (typeof SICKNESSES)[number];
+
+/** All peers report the running member as gone. */
+function raiseFirewalls(
+  { host }: SimMachine,
+  { hosts, network }: SimCluster,
+  isCut: boolean,
+): void {
+  for (const peer of hosts.filter((other) => other !== host)) {
+    network.raiseFirewall(peer, host);
+    if (!isCut) continue;
+    network.cut(peer, host, 'refused');
+    network.cut(host, peer, 'silent');
+  }
+}
 
 export function sicken(
   machine: SimMachine,
@@ -45,9 +61,12 @@ export function sicken(
     }
     case 'pause':
       return host.time.pause();
+    case 'kill':
     case 'crash':
       cluster.monitor.ended(machine);
-      return machine.crash('power');
+      return machine.crash(sickness === 'kill' ? 'kill' : 'power');
+    case 'firewall':
+      return raiseFirewalls(machine, cluster, random.chance(750));
     case 'cannot send':
     case 'cannot receive':
     case 'cut off': {

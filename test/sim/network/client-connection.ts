@@ -5,6 +5,7 @@
 
 import { assert } from '../../../src/base/assert.ts';
 import { joined, type MaybeChunked } from '../../../src/base/chunks.ts';
+import type { Clock } from '../../../src/base/ports/clock.ts';
 import type { RpcFailure, ServiceTable } from '../../../src/grpc/index.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../support/server/fake-calls.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
@@ -22,6 +23,8 @@ export interface WireCall {
   readonly path: string;
   readonly bytes: Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
+  /** The time from arrival to the deadline. Only the client cancels the call, like a late timer. */
+  readonly deadlineMs?: number | undefined;
 }
 
 /** `lost`: the connection broke; what became of the call is not known. */
@@ -73,7 +76,10 @@ export class ClientConnection {
   }
 
   /** Calls a unary method; `done` is called once. The return value gives the call up. */
-  unary({ path, bytes, headers }: WireCall, done: (outcome: CallOutcome) => void): () => void {
+  unary(
+    { path, bytes, headers, deadlineMs }: WireCall,
+    done: (outcome: CallOutcome) => void,
+  ): () => void {
     let call: RemoteUnaryCall | undefined;
     const end = (outcome: CallOutcome): void => {
       if (this.#waiting.delete(end)) done(outcome);
@@ -81,6 +87,7 @@ export class ClientConnection {
     this.#waiting.add(end);
     this.#toServer((serving) => {
       call = new RemoteUnaryCall((outcome) => this.#toClient(() => end(outcome)), headers);
+      if (deadlineMs !== undefined) call.setDeadline(this.#server.time, deadlineMs);
       this.#serve(call, () => {
         const method = serving.table.get(path);
         assert(method?.kind === 'unary', `${path} is a unary method`);
@@ -216,6 +223,12 @@ class RemoteUnaryCall extends FakeUnaryCall {
   constructor(done: (outcome: CallOutcome) => void, headers: WireCall['headers']) {
     super(headers);
     this.#done = done;
+  }
+
+  setDeadline(clock: Clock, afterMs: number): void {
+    const atMs = clock.monotonicMs() + afterMs;
+    const get = (): number => Math.max(0, Math.ceil(atMs - clock.monotonicMs()));
+    Object.defineProperty(this, 'timeoutMs', { get });
   }
 
   override reply(answer: Uint8Array | readonly Uint8Array[]): void {

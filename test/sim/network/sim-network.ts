@@ -8,6 +8,7 @@ import type { Backups } from '../../../src/server/backup/backups.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
 import type { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
+import { Figures } from '../cluster/figures.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { SimTrace } from '../sim-trace.ts';
@@ -72,6 +73,7 @@ interface Link {
   /** Added to the delay of `quality`. */
   extraDelayMs: number;
   cut: CutKind | undefined;
+  hasFirewall: boolean;
   /** What arrives in order arrives after this. */
   lastArrivalMs: number;
 }
@@ -105,6 +107,9 @@ export class SimNetwork {
   snapshotPartMs = 0;
   /** How long it takes to open the connection of a peer request. Raft's streams stay open. */
   connectMs = 0;
+  /** How often a member starts without the feature of decision 0025. */
+  legacyPermille = 0;
+  readonly figures: Figures = new Figures();
   readonly #links = new Map<number, Link>();
   readonly #byUrl = new Map<string, Host>();
   #hosts = 0;
@@ -145,15 +150,31 @@ export class SimNetwork {
     this.#link(from, to).cut = kind;
   }
 
-  /** Undoes `cut` for the link from `from` to `to`. The link keeps its quality. */
+  /**
+   * Resets the streams that `from` has dialled to `to`, and refuses new ones. Unless the link is cut
+   * too, messages still cross, on the connections that `to` dials.
+   */
+  raiseFirewall(from: Host, to: Host): void {
+    this.#link(from, to).hasFirewall = true;
+    from.time.arrive(0, () => from.transport?.streamsClosed(to));
+  }
+
+  refusesDials(from: Host, to: Host): boolean {
+    const { hasFirewall, cut } = this.#link(from, to);
+    return hasFirewall || cut === 'refused';
+  }
+
+  /** Undoes `cut` and `raiseFirewall` for the link from `from` to `to`. The link keeps its quality. */
   heal(from: Host, to: Host): void {
     this.#link(from, to).cut = undefined;
+    this.#link(from, to).hasFirewall = false;
   }
 
   /** Undoes every cut, and resets every link to good quality. */
   healAll(): void {
     for (const link of this.#links.values()) {
       link.cut = undefined;
+      link.hasFirewall = false;
       link.quality = GOOD_LINK;
       link.extraDelayMs = 0;
     }
@@ -209,7 +230,13 @@ export class SimNetwork {
     const number = from.number * 1024 + to.number;
     let link = this.#links.get(number);
     if (link === undefined) {
-      link = { quality: GOOD_LINK, extraDelayMs: 0, cut: undefined, lastArrivalMs: 0 };
+      link = {
+        quality: GOOD_LINK,
+        extraDelayMs: 0,
+        cut: undefined,
+        hasFirewall: false,
+        lastArrivalMs: 0,
+      };
       this.#links.set(number, link);
     }
     return link;

@@ -11,6 +11,8 @@ import type {
 } from '../../../src/base/ports/peer-transport.ts';
 import type { Timer } from '../../../src/base/ports/scheduler.ts';
 import { Message, MessageType } from '../../../src/pb/index.ts';
+import { DIAL_RETRY_MS } from '../../../src/server/peer/dial/stream-reader.ts';
+import { isBoundProposal } from '../../../src/server/peer/wire/bound-proposals.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
 import { IncomingSnapshot, sendSnapshot } from './snapshot-transfer.ts';
 
@@ -36,6 +38,10 @@ interface Peer {
   activeSinceMs: number | undefined;
   heardMs: number;
   greetedMs: number;
+  /** The streams from the peer. They are `closed` from their loss until it is reported as `gone`. */
+  streams: 'none' | 'open' | 'closed';
+  /** As announced on the latest stream, which may be that of an earlier process. */
+  supportsFailover: boolean;
 }
 
 const LOOK_MS = 250;
@@ -50,10 +56,14 @@ const TOLD_PERMILLE = 300;
 
 export class SimPeerTransport implements PeerTransport<Message> {
   readonly clusterId: ClusterId;
+  /** Whether this process lacks the feature of decision 0025, as etcd-ts 0.4.0 does. */
+  readonly isLegacy: boolean;
   readonly #id: MemberId;
   readonly #ports: SimPeerPorts;
   readonly #peers = new Map<MemberId, Peer>();
   readonly #remotes = new Map<MemberId, Host>();
+  /** The peers that have ever announced the feature to this process. */
+  readonly #announcers = new Set<MemberId>();
   readonly #timer: Timer;
   #isStopped = false;
 
@@ -62,6 +72,9 @@ export class SimPeerTransport implements PeerTransport<Message> {
     this.#id = identity.member;
     this.clusterId = identity.cluster;
     this.#ports = ports;
+    const { legacyPermille, random, figures } = ports.network;
+    this.isLegacy = legacyPermille > 0 && random.chance(legacyPermille);
+    if (this.isLegacy) figures.add('starts of legacy members', 1);
     this.#timer = ports.host.time.every(LOOK_MS, () => this.#look());
     ports.host.transport = this;
   }
@@ -77,14 +90,61 @@ export class SimPeerTransport implements PeerTransport<Message> {
   }
 
   supportsFailover(id: MemberId): boolean {
-    return this.#peers.has(id);
+    return this.#peers.get(id)?.supportsFailover === true;
+  }
+
+  /** To be called when the process exits. After a power loss, peers notice only the silence. */
+  closeStreams(): void {
+    const { network, host } = this.#ports;
+    for (const { host: to } of this.#peers.values()) {
+      if (to !== undefined) network.stream(host, to, () => to.transport?.streamsClosed(host));
+    }
+  }
+
+  streamsClosed(from: Host): void {
+    const {
+      network: { random },
+      host,
+    } = this.#ports;
+    for (const [id, peer] of this.#peers) {
+      if (peer.host !== from || peer.streams !== 'open') continue;
+      peer.streams = 'closed';
+      host.time.after(random.upTo(random.pick([2, DIAL_RETRY_MS])), () => this.#redial(id, peer));
+    }
+  }
+
+  /** Reports the first refusal. A dial that succeeds is modelled by the greetings. */
+  #redial(id: MemberId, peer: Peer): void {
+    const { network, host, events } = this.#ports;
+    const target = peer.host;
+    if (target === undefined) return;
+    const { life } = host.time;
+    const refused = (): void => {
+      if (this.#peers.get(id) !== peer || peer.streams !== 'closed' || this.isLegacy) return;
+      peer.streams = 'none';
+      const when = target.transport === undefined ? 'after an exit' : 'while running';
+      network.figures.add(`peers reported gone ${when}`, 1);
+      network.trace.note(`${host.name} reports ${target.name} gone ${when}`);
+      events.gone(id);
+    };
+    if (network.refusesDials(host, target)) return host.time.defer(refused);
+    network.post(host, target, () => {
+      if (target.transport === undefined) network.post(target, host, refused, { life });
+    });
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || this.#peers.has(id) || id === this.#id) return;
     this.#remotes.delete(id);
     const host = this.#hostAt(urls);
-    const peer: Peer = { host, activeSinceMs: undefined, heardMs: 0, greetedMs: 0 };
+    const peer: Peer = {
+      host,
+      activeSinceMs: undefined,
+      heardMs: 0,
+      greetedMs: 0,
+      streams: 'none',
+      supportsFailover: false,
+    };
     this.#peers.set(id, peer);
     this.#greet(peer);
   }
@@ -111,6 +171,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
   stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer.cancel();
+    this.closeStreams();
     this.removeAllPeers();
     this.#remotes.clear();
     const { host } = this.#ports;
@@ -163,11 +224,22 @@ export class SimPeerTransport implements PeerTransport<Message> {
     return incoming;
   }
 
-  #received(from: MemberId, host: Host, frames: readonly Uint8Array[]): void {
+  #received(
+    from: MemberId,
+    host: Host,
+    frames: readonly Uint8Array[],
+    wasAnnounced: boolean,
+  ): void {
     if (this.#isStopped || this.#refuses(from, host)) return;
     this.#knows(from, host);
     const messages = frames.map((bytes) => Message.decode(bytes));
-    const own = messages.filter(({ to }) => to === this.#id);
+    const own = messages.flatMap((message) => {
+      if (message.to !== this.#id) return [];
+      if (!this.isLegacy || !isBoundProposal(message)) return [message];
+      this.#ports.network.figures.add('proposals bound for a legacy member', 1);
+      // One that was meant for an earlier process is lost (PEER-I11). Only a bug sends any other.
+      return wasAnnounced ? [] : [{ ...message, term: 0 }];
+    });
     if (own.length > 0) this.#ports.events.received(own);
   }
 
@@ -182,10 +254,12 @@ export class SimPeerTransport implements PeerTransport<Message> {
 
   #look(): void {
     const nowMs = this.#ports.host.time.monotonicMs();
-    for (const peer of this.#peers.values()) {
+    for (const [id, peer] of this.#peers) {
       if (peer.activeSinceMs !== undefined && nowMs - peer.heardMs >= SILENCE_MS) {
         peer.activeSinceMs = undefined;
+        if (peer.streams === 'open') peer.streams = 'closed';
       }
+      if (peer.streams === 'closed') this.#redial(id, peer);
       const isDue = peer.activeSinceMs === undefined || nowMs - peer.greetedMs >= GREETING_MS;
       if (isDue) this.#greet(peer);
     }
@@ -206,6 +280,11 @@ export class SimPeerTransport implements PeerTransport<Message> {
     }
     const nowMs = this.#ports.host.time.monotonicMs();
     peer.heardMs = nowMs;
+    if (host.transport !== undefined) {
+      if (!this.#ports.network.refusesDials(this.#ports.host, host)) peer.streams = 'open';
+      peer.supportsFailover = !this.isLegacy && !host.transport.isLegacy;
+      if (peer.supportsFailover) this.#announcers.add(id);
+    }
     if (peer.activeSinceMs === undefined) {
       peer.activeSinceMs = nowMs;
       this.#ports.events.becameActive(id);
@@ -236,7 +315,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
     const refused = (): void => this.#unreachable(to);
     const deliver = (): void => {
       if (target.transport?.clusterId === this.clusterId)
-        target.transport.#received(this.#id, host, frames);
+        target.transport.#received(this.#id, host, frames, this.#announcers.has(to));
       else network.post(target, host, refused, { once: true, life });
     };
     // A proposal that came twice would be applied twice: connections do not do that.
