@@ -21,7 +21,7 @@ export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number)
 /** Whether the request met an outage, or is a write whose loss its member cannot prove. */
 export function mayFail(
   { kind, member, sentMs, outcome }: TimedRequest,
-  { outage, electionsMs, disruptionsMs, transfersMs, installs }: Observations,
+  { outage, electionsMs, disruptionsMs, transfersMs, installs, muted }: Observations,
   { announceMs, electionMs, graceMs }: Bounds,
 ): boolean {
   const endMs = outcome?.atMs ?? Infinity;
@@ -29,6 +29,8 @@ export function mayFail(
   if (kind === 'renewal' || kind === 'range') return false;
   if (installs.some((at) => at.member === member && sentMs < at.atMs && at.atMs < endMs))
     return true;
+  // The network has dropped its proposal in a term that does not end.
+  if (muted?.member === member && sentMs < muted.untilMs && endMs >= muted.fromMs) return true;
   // A request that ended before the first fault has no excuse.
   if (disruptionsMs.every((ms) => endMs < ms)) return false;
   // A legacy leader may drop forwarded proposals until it aborts a transfer, after one election timeout.

@@ -45,7 +45,7 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   const options = {
     ...drawOptions(random, name === 'sick minority' && !hasBurst),
     // Without PreVote, a member that cannot receive disrupts every leader, as in etcd.
-    preVote: name !== 'one firewall' || random.chance(500),
+    preVote: name !== 'one firewall' || given.seed % 40 >= 20,
   };
   const drawn = random.pick(name === 'stalled majority' ? [1, 3, 3, 5] : [3, 3, 5]);
   const context = await startCluster(

@@ -23,6 +23,8 @@ export class Observations {
   readonly transfersMs: number[] = [];
   /** When snapshots replaced the states of members. */
   readonly installs: { readonly member: string; readonly atMs: number }[] = [];
+  /** A deposed leader that still could not send, from its successor's election on. */
+  muted: { readonly member: string; readonly fromMs: number; readonly untilMs: number } | undefined;
   /** A period without a healthy majority. */
   outage: { readonly fromMs: number; readonly untilMs: number } | undefined;
 }

@@ -154,8 +154,12 @@ async function startTransfer(
 async function startElection(context: ScenarioContext): Promise<void> {
   const { cluster, seen, electionMs } = context;
   seen.disruptionsMs.push(cluster.time.nowMs);
-  sicken(defined(cluster.leaders[0], 'a healthy cluster has a leader'), 'cannot send', context);
+  const leader = defined(cluster.leaders[0], 'a healthy cluster has a leader');
+  sicken(leader, 'cannot send', context);
   await awaitCampaign(context, 4 * electionMs);
+  const [fromMs] = seen.electionsMs;
+  if (fromMs !== undefined)
+    seen.muted = { member: leader.name, fromMs, untilMs: cluster.time.nowMs };
   cluster.trace.note('fault: the links recover');
   cluster.network.healAll();
 }

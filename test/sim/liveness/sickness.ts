@@ -1,6 +1,7 @@
 /** The ways in which one member becomes sick for good. Its clients can still reach its machine. */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
+import type { CutKind } from '../network/sim-network.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 
 const SLOW_SYNC_MS_MIN = 30;
@@ -69,12 +70,19 @@ export function sicken(
       return raiseFirewalls(machine, cluster, random.chance(750));
     case 'cannot send':
     case 'cannot receive':
-    case 'cut off': {
-      const kind = random.pick(['silent', 'refused'] as const);
-      for (const peer of cluster.hosts.filter((other) => other !== host)) {
-        if (sickness !== 'cannot receive') cluster.network.cut(host, peer, kind);
-        if (sickness !== 'cannot send') cluster.network.cut(peer, host, kind);
-      }
-    }
+    case 'cut off':
+      return cutLinks(machine, sickness, cluster, random.pick(['silent', 'refused'] as const));
+  }
+}
+
+function cutLinks(
+  { host }: SimMachine,
+  sickness: Sickness,
+  cluster: SimCluster,
+  kind: CutKind,
+): void {
+  for (const peer of cluster.hosts.filter((other) => other !== host)) {
+    if (sickness !== 'cannot receive') cluster.network.cut(host, peer, kind);
+    if (sickness !== 'cannot send') cluster.network.cut(peer, host, kind);
   }
 }
