@@ -54,10 +54,11 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
 }
 
 function seedsOf(
-  { isAboutAuth, isAboutLiveness, needsOperator }: Mutant,
+  { isAboutAuth, isAboutFailover, isAboutLiveness, needsOperator }: Mutant,
   first: number,
   end: number,
 ): Seeds {
+  if (isAboutFailover === true) return { from: first, to: end, kind: 'failover' };
   if (isAboutLiveness === true) return { from: first, to: end, kind: 'liveness' };
   const kind = isAboutAuth === true ? 'auth' : 'plain';
   return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };

@@ -21,6 +21,8 @@ export interface Mutant extends Edit {
   readonly needsOperator?: boolean;
   /** It shows in runs that check liveness during a fault. */
   readonly isAboutLiveness?: boolean;
+  /** It shows in runs in which leaders fail with writes in flight. */
+  readonly isAboutFailover?: boolean;
 }
 
 /** Thrown when the source has changed, so that a mutant does not fit any more. */

@@ -1,5 +1,6 @@
 import { BACKUP_MUTANTS } from './backup-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
+import { FAILOVER_MUTANTS } from './failover-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
@@ -16,4 +17,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...UNDO_MUTANTS,
   ...BACKUP_MUTANTS,
   ...LIVENESS_MUTANTS,
+  ...FAILOVER_MUTANTS,
 ];

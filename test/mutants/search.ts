@@ -15,7 +15,7 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness';
+  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover';
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */

@@ -5,6 +5,7 @@
 import { simulateAuth } from '../sim/cluster/auth-simulation.ts';
 import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
 import { simulate } from '../sim/cluster/simulation.ts';
+import { simulateFailover } from '../sim/failover/failover-simulation.ts';
 import { simulateLiveness } from '../sim/liveness/liveness-simulation.ts';
 
 /** What the parent is told. */
@@ -17,6 +18,7 @@ const RUNS = new Map([
   ['auth', simulateAuth],
   ['operator', simulateOperator],
   ['liveness', simulateLiveness],
+  ['failover', simulateFailover],
 ]);
 const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
 
