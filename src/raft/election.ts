@@ -282,6 +282,10 @@ export function handleVoteRequest(state: RaftState, request: Message): void {
     state.vote = to;
     state.electionElapsedTicks = 0;
   }
+  // Two pre-candidates whose requests cross would grant each other's, and then split the vote.
+  if (isGranted && state.role.name === 'pre-candidate' && isPreVote && to < state.id) {
+    becomeFollower(state, state.term, NO_MEMBER);
+  }
   const type = isPreVote ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp;
   state.send({ type, to, term: isGranted ? term : state.term, reject: !isGranted });
 }

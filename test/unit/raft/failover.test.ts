@@ -48,6 +48,17 @@ describe('failover', () => {
     assert.deepEqual(campaign(), ['leader', 2]);
   });
 
+  it('two pre-votes cross -> the lower ID wins the next term, without a split vote', () => {
+    const { network, two, three } = clusterOf();
+    network.isolated.add(1n);
+    for (const { raft } of [two, three]) raft.campaign();
+    for (let hops = 0; hops < 4; hops++) {
+      const inFlight = [...two.sent(), ...three.sent()].filter(({ to }) => to !== 1n);
+      for (const message of inFlight) network.member(message.to).receive(message);
+    }
+    assert.deepEqual([two.raft.role, two.raft.term], ['leader', 2]);
+  });
+
   it('without PreVote, or on the leader -> nothing is forgotten', () => {
     for (const { raft } of [clusterOf(false).two, clusterOf().one]) {
       assert.deepEqual([raft.forgetLeader(), raft.leader], [false, 1n]);
