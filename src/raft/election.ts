@@ -113,6 +113,7 @@ export function campaign(state: RaftState): boolean {
 export function forgetLeader(state: RaftState): boolean {
   if (state.role.name !== 'follower' || !state.isVoter || !state.options.preVote) return false;
   state.role.leader = NO_MEMBER;
+  state.hasWithdrawn = false;
   return true;
 }
 
@@ -282,10 +283,13 @@ export function handleVoteRequest(state: RaftState, request: Message): void {
     state.vote = to;
     state.electionElapsedTicks = 0;
   }
-  // Two pre-candidates whose requests cross would grant each other's, and then split the vote.
-  if (isGranted && state.role.name === 'pre-candidate' && isPreVote && to < state.id) {
-    becomeFollower(state, state.term, NO_MEMBER);
-  }
+  if (isGranted && isPreVote && to < state.id) withdraw(state);
   const type = isPreVote ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp;
   state.send({ type, to, term: isGranted ? term : state.term, reject: !isGranted });
+}
+
+/** Two pre-candidates whose requests cross would grant each other's, and then split the vote. */
+function withdraw(state: RaftState): void {
+  state.hasWithdrawn = true;
+  if (state.role.name === 'pre-candidate') becomeFollower(state, state.term, NO_MEMBER);
 }

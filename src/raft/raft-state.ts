@@ -37,6 +37,7 @@ export class RaftState {
    */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
+  hasWithdrawn = false;
   electionTimeoutTicks: number;
   messages: Message[] = [];
   messagesAfterPersist: Message[] = [];

@@ -115,6 +115,11 @@ export class Raft {
     return forgetLeader(this.#state);
   }
 
+  /** Whether this member has granted a pre-vote to a lower ID since {@link forgetLeader}. */
+  get hasWithdrawn(): boolean {
+    return this.#state.hasWithdrawn;
+  }
+
   /**
    * Processes a message from a peer, and takes ownership of it and its bytes. Invalid messages are
    * ignored. Throws RAFT_DIVERGED or RAFT_LOG_LOST, after which the member must stop.

@@ -56,6 +56,7 @@ describe('failover', () => {
       const inFlight = [...two.sent(), ...three.sent()].filter(({ to }) => to !== 1n);
       for (const message of inFlight) network.member(message.to).receive(message);
     }
+    assert.deepEqual([two.raft.hasWithdrawn, three.raft.hasWithdrawn], [false, true]);
     assert.deepEqual([two.raft.role, two.raft.term], ['leader', 2]);
   });
 

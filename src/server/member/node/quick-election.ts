@@ -41,6 +41,8 @@ export class QuickElection {
     const campaign = (): void => {
       if (raft.term !== term || raft.leader !== NO_MEMBER || clock.monotonicMs() >= this.untilMs)
         return;
+      // A grant of its earlier pre-vote may still be in flight, and would count for a new one.
+      if (raft.hasWithdrawn) return;
       if (raft.campaign()) wake();
       this.#timer = scheduler.after(voters.length * STAGGER * heartbeatIntervalMs, campaign);
     };
