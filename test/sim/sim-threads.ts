@@ -11,7 +11,10 @@ import { type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
 import { PutRequest } from '../../src/pb/index.ts';
 import { Callers } from '../../src/server/api/callers.ts';
 import { ClientRequests } from '../../src/server/api/client-requests.ts';
-import { withMainThreadMethods } from '../../src/server/api/relayed/main-thread-methods.ts';
+import {
+  MainThreadMethod,
+  withMainThreadMethods,
+} from '../../src/server/api/relayed/main-thread-methods.ts';
 import { ThreadReads } from '../../src/server/api/relayed/thread-reads.ts';
 import { threadTable } from '../../src/server/api/relayed/thread-table.ts';
 import type { ServiceOptions } from '../../src/server/api/service-table.ts';
@@ -31,7 +34,7 @@ const RING_BYTES = 4096;
 export class SimThreads {
   readonly table: ServiceTable;
   readonly #threads: { reads: ThreadReads; table: ServiceTable }[];
-  /** The values of the puts that a thread forwarded alone, although their calls were over. */
+  /** The values of the puts that a thread repeated, although their calls were over. */
   readonly latePuts: Set<string> = new Set();
   readonly requests = new ClientRequests();
 
@@ -65,7 +68,7 @@ export class SimThreads {
   }
 
   #observePuts(table: ServiceTable): void {
-    const method = table.get('/etcdserverpb.KV/Put');
+    const method = table.get(MainThreadMethod.REPEATED_PUT);
     assert(method?.kind === 'unary', 'Put is a unary method');
     const forward = method.handler;
     const handler: typeof forward = (call, bytes) => {

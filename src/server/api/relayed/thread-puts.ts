@@ -52,6 +52,7 @@ export class ThreadPuts {
   readonly #status: SharedStatus;
   readonly #admission: Admission;
   readonly #forwardPut: UnaryHandler;
+  readonly #repeatPut: UnaryHandler;
   readonly #forwardBundle: UnaryHandler;
   /** The bundle that is still accepting puts. */
   #openBundle: Bundle | undefined;
@@ -63,6 +64,7 @@ export class ThreadPuts {
     this.#ports = ports;
     this.#status = new SharedStatus(ports.member.status);
     this.#admission = new Admission(PUT_PATH, options);
+    this.#repeatPut = unaryHandler(ports.main.table, MainThreadMethod.REPEATED_PUT);
     this.#forwardPut = unaryHandler(ports.main.table, PUT_PATH);
     this.#forwardBundle = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
   }
@@ -143,7 +145,7 @@ export class ThreadPuts {
       call.user = first.user;
       if (typeof result !== 'number') {
         if (result.message !== LOST || isCallOver(call)) return call.fail(result);
-        return this.#forwardPut(call, requests[at] as Uint8Array);
+        return this.#repeatPut(call, requests[at] as Uint8Array);
       }
       const header = { clusterId, memberId, revision: result, raftTerm };
       call.reply(PutResponse.encode({ header, prevKv: undefined }));

@@ -17,6 +17,8 @@ export interface WriteCall {
   readonly timeoutMs?: number | undefined;
   /** For a step of a lock or election call: whether that call is over. */
   readonly isAbandoned?: boolean;
+  /** Whether a connection thread repeats it, since its first proposal was lost. */
+  readonly isRepeat?: boolean;
 }
 
 export function isCallOver({ cancelled, timeoutMs, isAbandoned }: WriteCall): boolean {

@@ -7,15 +7,20 @@ import { encodedEntry } from '../../apply/entry-data.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { isCallOver, type LocalProposals, LocalRequest } from './local-proposals.ts';
-import { type EntryTaker, PendingProposals } from './pending-proposals.ts';
+import { type EntryTaker, PendingProposals, type WaitingRequest } from './pending-proposals.ts';
 import type { Waiters } from './waiters.ts';
 
 export class LostProposals {
   readonly #waiters: Waiters<Outcome>;
-  readonly #queue = new PendingProposals<LocalRequest>();
+  readonly #queue = new PendingProposals();
 
   constructor(waiters: Waiters<Outcome>) {
     this.#waiters = waiters;
+  }
+
+  /** Queues a write that is known to be lost. */
+  add(entry: Uint8Array, request: WaitingRequest): void {
+    this.#queue.add(entry, request);
   }
 
   /** To be called when the first entry of `term` is applied. Queues the writes of earlier terms. */
@@ -26,7 +31,7 @@ export class LostProposals {
       write.boundTerm = 0;
       const { id: ID, identity, kind, request } = write.logged;
       const header = { ID, username: identity.username, authRevision: identity.revision };
-      this.#queue.add(new Uint8Array(encodedEntry(header, kind, request)), write as LocalRequest);
+      this.add(new Uint8Array(encodedEntry(header, kind, request)), write);
     }
   }
 
@@ -50,6 +55,6 @@ export class LostProposals {
   }
 }
 
-function isWanted({ isWaiting, call }: LocalRequest): boolean {
+function isWanted({ isWaiting = true, call }: WaitingRequest): boolean {
   return isWaiting && call !== undefined && !isCallOver(call);
 }

@@ -166,7 +166,7 @@ export class MemberNode {
    */
   propose(data: Uint8Array, request: WaitingRequest): void {
     if (this.#isStopped) return;
-    this.#pending.add(data, request);
+    (request.call?.isRepeat === true ? this.#ports.lost : this.#pending).add(data, request);
     this.wake();
   }
 

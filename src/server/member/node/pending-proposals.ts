@@ -24,14 +24,15 @@ export interface WaitingRequest {
   /** Monotonic time of its arrival. */
   readonly startMs: number;
   readonly call?: WriteCall | undefined;
+  readonly isWaiting?: boolean;
   boundTerm?: Term;
 }
 
 /** A FIFO queue without a bound of its own: `Proposals` enforces `QUEUED_BYTES_MAX`. */
-export class PendingProposals<Request extends WaitingRequest = WaitingRequest> {
+export class PendingProposals {
   #entries: Uint8Array[] = [];
   /** Parallel to `#entries`. */
-  #requests: Request[] = [];
+  #requests: WaitingRequest[] = [];
   #bytes = 0;
 
   /** Total size of the queued entries. */
@@ -39,7 +40,7 @@ export class PendingProposals<Request extends WaitingRequest = WaitingRequest> {
     return this.#bytes;
   }
 
-  add(entry: Uint8Array, request: Request): void {
+  add(entry: Uint8Array, request: WaitingRequest): void {
     this.#entries.push(entry);
     this.#requests.push(request);
     this.#bytes += entry.length;
@@ -56,7 +57,7 @@ export class PendingProposals<Request extends WaitingRequest = WaitingRequest> {
       const outcome = raft.propose(batch, canBind && this.#hasCall(0));
       if (outcome.kind === 'dropped') return;
       for (let at = 0; at < batch.length; at++)
-        (this.#requests[at] as Request).boundTerm = outcome.term;
+        (this.#requests[at] as WaitingRequest).boundTerm = outcome.term;
       if (outcome.kind === 'appended') {
         for (const [at, request] of this.#requests.entries()) {
           if (request instanceof LocalRequest)
@@ -79,9 +80,9 @@ export class PendingProposals<Request extends WaitingRequest = WaitingRequest> {
   }
 
   /** Removes the entries whose requests are no longer wanted, and returns those requests. */
-  dropUnless(isWanted: (request: Request) => boolean): Request[] {
+  dropUnless(isWanted: (request: WaitingRequest) => boolean): WaitingRequest[] {
     const entries = this.#entries.splice(0);
-    const dropped: Request[] = [];
+    const dropped: WaitingRequest[] = [];
     this.#bytes = 0;
     for (const [at, request] of this.#requests.splice(0).entries()) {
       if (isWanted(request)) this.add(entries[at] as Uint8Array, request);

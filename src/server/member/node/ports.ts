@@ -59,7 +59,7 @@ export interface MemberNodePorts {
   readonly ids: RequestIds;
   /** The queue of membership changes; offered to raft in every turn. */
   readonly confChanges: { offerTo(raft: Raft): void };
-  readonly lost: Pick<LostProposals, 'offerTo'>;
+  readonly lost: Pick<LostProposals, 'add' | 'offerTo'>;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;

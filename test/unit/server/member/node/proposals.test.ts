@@ -159,7 +159,7 @@ describe('member node: proposals that raft does not take', () => {
         coalesce: (apply) => apply(),
         states: undefined,
         transport: { send: () => undefined, supportsFailover: () => false },
-        lost: { offerTo: () => undefined },
+        lost: { add: () => undefined, offerTo: () => undefined },
         ids: new RequestIds(1n, 0),
         confChanges: { offerTo: () => undefined },
         scheduler,
