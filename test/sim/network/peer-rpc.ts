@@ -16,7 +16,7 @@ import type { LeaderRequests } from '../../../src/server/member/peers/leader-req
 import type { CallPeer } from '../../../src/server/member/tasks/task-ports.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { FoundCluster, RemoteCluster } from '../../../src/server/storage/remote-cluster.ts';
-import type { Host, SimNetwork } from './sim-network.ts';
+import type { Fate, Host, SimNetwork } from './sim-network.ts';
 
 type Answer<T> = (services: PeerServices, host: Host) => T | Promise<T>;
 
@@ -141,7 +141,10 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
           timer.cancel();
           act();
         };
-        network.post(to, from, heard, { once: true, life });
+        // A firewall's rejection does not end an established connection.
+        const post = (): Fate =>
+          network.post(to, from, heard, { once: true, life }) === 'sent' ? 'sent' : 'lost';
+        transmit(to, post, timeoutMs);
       };
       const asked = (): void => {
         if (to.services === undefined && to.rejoin === undefined) return back(refuse);
@@ -155,12 +158,22 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
         );
       };
       const send = (): void => {
-        if (network.post(from, to, asked, { once: true }) === 'refused') from.time.defer(refuse);
+        const post = (): Fate => network.post(from, to, asked, { once: true });
+        if (transmit(from, post, timeoutMs) === 'refused') from.time.defer(refuse);
       };
       if (network.connectMs === 0) send();
       else if (network.connectMs < timeoutMs) from.time.after(network.connectMs, send);
     });
   }
+}
+
+/** Posts again after a silent loss, for up to `leftMs`, with the timeout and backoff of TCP. */
+function transmit(sender: Host, post: () => Fate, leftMs: number, waitMs = 200): Fate {
+  const fate = post();
+  if (fate === 'lost' && waitMs < leftMs) {
+    sender.time.after(waitMs, () => transmit(sender, post, leftMs - waitMs, 2 * waitMs));
+  }
+  return fate;
 }
 
 function unusable(): ServerError {
