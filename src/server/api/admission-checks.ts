@@ -96,9 +96,9 @@ const requireLeader: Check = {
   appliesTo: () => true,
   passes: (status, call) => status.hasLeader || !requiresLeader(call),
   enforce: ({ call, method, resume }, ports) => {
-    ports.leaderWait.add((hasLeader) => {
+    ports.leaderWait.add(() => {
       if (call.cancelled) return;
-      if (!hasLeader) return call.fail(failureOf('SERVER_NO_LEADER'));
+      if (!ports.status.hasLeader) return call.fail(failureOf('SERVER_NO_LEADER'));
       requireLeader.record?.(ports, call, method);
       resume();
     });

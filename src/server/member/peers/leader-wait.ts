@@ -1,18 +1,16 @@
 /** Lets calls that require a leader wait for an election that has just begun, instead of failing. */
-import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import { NO_MEMBER } from '../../../raft/index.ts';
 
 export interface LeaderWaitPorts {
-  readonly raft: { readonly leader: MemberId; readonly leaderExpectedUntilMs: number };
+  readonly raft: { readonly leaderExpectedUntilMs: number };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
 
 export class LeaderWait {
   readonly #ports: LeaderWaitPorts;
-  readonly #waiting: ((hasLeader: boolean) => void)[] = [];
+  readonly #waiting: (() => void)[] = [];
   #timer: Timer | undefined;
 
   constructor(ports: LeaderWaitPorts) {
@@ -20,8 +18,8 @@ export class LeaderWait {
   }
 
   /** Calls `done` once, when there is a leader or the election has taken too long. */
-  add(done: (hasLeader: boolean) => void): void {
-    if (this.remainingMs === 0) return done(false);
+  add(done: () => void): void {
+    if (this.remainingMs === 0) return done();
     this.#waiting.push(done);
     this.#timer ??= this.#ports.scheduler.after(this.remainingMs, () => this.release());
   }
@@ -40,6 +38,6 @@ export class LeaderWait {
   release(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    for (const done of this.#waiting.splice(0)) done(this.#ports.raft.leader !== NO_MEMBER);
+    for (const done of this.#waiting.splice(0)) done();
   }
 }

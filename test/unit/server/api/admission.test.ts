@@ -65,7 +65,7 @@ function served() {
     hasRateLimits: false,
     hasSpaceFor: () => true,
   };
-  const waiting: ((hasLeader: boolean) => void)[] = [];
+  const waiting: (() => void)[] = [];
   const unused = () => assert.fail('this check passes by the status alone');
   const ports = {
     status,
@@ -73,8 +73,7 @@ function served() {
     quota: { hasRoomFor: unused, raiseAlarm: unused },
     limits: { enforce: unused },
     leaderWait: {
-      add: (done: (hasLeader: boolean) => void) =>
-        state.isElecting ? waiting.push(done) : done(false),
+      add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
@@ -113,7 +112,8 @@ describe('admission', () => {
         stream(PATHS.watch, { hasleader: 'true' }),
       ];
       assert.equal(seen.length, 0);
-      for (const done of waiting) done(hasLeader);
+      if (hasLeader) state.leader = 7n;
+      for (const done of waiting) done();
       assert.equal(seen.length, hasLeader ? 2 : 0);
       for (const call of calls)
         assert.equal(call.failure?.message, hasLeader ? undefined : 'etcdserver: no leader');
