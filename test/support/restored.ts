@@ -4,7 +4,7 @@ import { latin1 } from '../../src/base/bytes.ts';
 import { MvccError } from '../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
 import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/catalog.ts';
-import { historyOf } from '../../src/server/backup/history.ts';
+import { historiesOf } from '../../src/server/backup/history.ts';
 import { decodeManifest, loadCatalog } from '../../src/server/backup/manifest.ts';
 import type { Member } from '../../src/server/member/member.ts';
 import type { MemberState } from '../../src/server/member/state/member-state.ts';
@@ -80,7 +80,8 @@ export function restorableSpans(files: ReadonlyMap<string, Uint8Array>) {
     origin: series.name,
     ancestor: decodeManifest(files.get(`${series.name}/${MANIFEST}`) ?? new Uint8Array())?.ancestor,
   }));
-  const histories = all.map((series) => historyOf(series, all));
+  // A series with only a manifest is no history; its ancestor has the same revisions.
+  const histories = all.flatMap((series) => historiesOf(all, [series]));
   return histories.flatMap(({ tip: { name }, snapshots, segments }) =>
     snapshots.map(({ index, revision }) => {
       const ends = new Set<number>();
