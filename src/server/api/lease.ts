@@ -254,7 +254,6 @@ class KeepAliveStream {
       isReady: () => fastLeaseKeepAlive && !this.#member.unappliedLeases.has(ID),
       there: (leader, peerURLs) => leader.renew(peerURLs, ID),
     };
-    this.#member.lessor.extend(ID, clock.monotonicMs());
     atLeader.ask(question, ({ value, error }) => {
       if (error !== undefined && !isNotFound(error)) {
         this.#call.fail(unexpectedFailure(error, this.#member));
@@ -263,6 +262,7 @@ class KeepAliveStream {
       keepAlive.ttlS = value ?? 0;
       this.#answerInOrder();
     });
+    if (keepAlive.ttlS === undefined) this.#member.lessor.extend(ID, clock.monotonicMs());
   }
 
   #answerInOrder(): void {

@@ -85,9 +85,8 @@ export class Leadership {
     const { raft, clock } = this.#ports;
     this.#followTerm();
     if (raft.role !== 'leader' || this.#isStopped) return read.fail(notLeader());
-    const isConfirmed =
-      clock.monotonicMs() < this.#confirmedUntilMs && raft.transferee === NO_MEMBER;
-    if (isConfirmed || raft.isSoleVoter) read.run();
+    if (raft.isSoleVoter) return read.run();
+    if (clock.monotonicMs() < this.#confirmedUntilMs && raft.transferee === NO_MEMBER) read.run();
     else this.#nextRound.push(read);
   }
 
