@@ -51,7 +51,7 @@ describe('failover', () => {
   it('two pre-votes cross -> the lower ID wins the next term, without a split vote', () => {
     const { network, two, three } = clusterOf();
     network.isolated.add(1n);
-    for (const { raft } of [two, three]) raft.campaign();
+    for (const { raft } of [two, three]) assert.ok(raft.forgetLeader() && raft.campaign());
     for (let hops = 0; hops < 4; hops++) {
       const inFlight = [...two.sent(), ...three.sent()].filter(({ to }) => to !== 1n);
       for (const message of inFlight) network.member(message.to).receive(message);
