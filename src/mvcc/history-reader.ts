@@ -103,14 +103,18 @@ export class HistoryReader {
   /** See `History.valuesAt`. */
   valuesAt(
     lookups: readonly ValueLookup[],
+    bytesMax: number,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
     const found: (Uint8Array | undefined)[] = [];
     const misses: RevisionPair[] = [];
     const missIndexes: number[] = [];
+    let bytes = 0;
     for (const lookup of lookups) {
+      if (bytes >= bytesMax) break;
       const value = this.#valueInMemory(lookup);
       if (value === undefined || value instanceof Uint8Array) {
         found.push(value);
+        bytes += value?.length ?? 0;
         continue;
       }
       missIndexes.push(found.length);

@@ -94,10 +94,12 @@ export interface History {
   ): HistoryRow[] | Promise<HistoryRow[]>;
   /**
    * The encoded KeyValue of each key at its given revision; undefined if the key did not exist or
-   * the revision is compacted. Returns synchronously if all values are in memory.
+   * the revision is compacted. May return only the first values, once those reach `bytesMax`.
+   * Returns synchronously if all values are in memory.
    */
   valuesAt(
     lookups: readonly { key: Uint8Array; revision: Revision }[],
+    bytesMax?: number,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]>;
   /** Resolves in a later turn. */
   yieldTurn(): Promise<void>;

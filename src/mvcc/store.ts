@@ -457,10 +457,8 @@ export class Store implements History {
     return this.#history.changes({ main: from, sub: fromSub }, to, bytesMax);
   }
 
-  valuesAt(
-    lookups: readonly ValueLookup[],
-  ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
-    return this.#history.valuesAt(lookups);
+  valuesAt(lookups: readonly ValueLookup[], bytesMax = Infinity): ReturnType<History['valuesAt']> {
+    return this.#history.valuesAt(lookups, bytesMax);
   }
 
   yieldTurn(): Promise<void> {

@@ -68,15 +68,16 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'watch-skips-first',
     file: 'src/mvcc/watch/catch-up.ts',
-    text: 'this.#start = Math.min(this.#start, watcher.next);',
-    replacement: 'this.#start = Math.min(this.#start, watcher.next + 1);',
+    text: '{ main: this.#plan.from, sub: 0 }',
+    replacement: '{ main: this.#plan.from + 1, sub: 0 }',
     breaks: 'a watcher that resumes misses the event that it asks for',
   },
   {
     name: 'watch-reads-compacted',
     file: 'src/mvcc/watch/catch-up.ts',
-    text: 'if (watcher.next >= compactRevision) return true;',
-    replacement: 'if (watcher.next >= 0) return true;',
+    text: 'if (reader.next >= compactRevision) return true;',
+    replacement:
+      'if (reader.next >= 0) return (reader.next = Math.max(reader.next, compactRevision)) >= 0;',
     breaks: 'a watcher that asks for compacted revisions is given what is left, without a word',
   },
   {

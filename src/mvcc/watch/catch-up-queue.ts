@@ -1,91 +1,102 @@
-import { assert, defined } from '../../base/assert.ts';
+import { assert } from '../../base/assert.ts';
+import type { Revision } from '../../base/ids.ts';
 import type { StreamPort, Watcher } from './watcher.ts';
-
-/** Maximum number of watchers in one pass. The others wait for the next pass. */
-export const PASS_WATCHERS_MAX = 4096;
-/** Maximum number of revisions in one pass, which processes those in memory in a single turn. */
-export const PASS_REVISIONS_MAX = 4096;
-/** Maximum number of watchers examined to fill a pass. At the limit, it runs with those found. */
-export const PASS_CANDIDATES_MAX: number = 4 * PASS_WATCHERS_MAX;
+import { WatcherIndex } from './watcher-index.ts';
 
 /**
- * Unsynced watchers that wait for a catch-up pass. Streams are served round robin, and so are the
- * watchers of each, so that neither a stream with many watchers nor a watcher far behind starves
- * the others.
+ * Revisions that one pass may cover, or one for each queued watcher if that is more: choosing the
+ * readers examines every watcher, which must not cost more than reading the revisions.
  */
-export class CatchUpQueue {
-  /** Waiting watchers by stream, in round-robin order. Invariant: no stream without watchers. */
-  readonly #streams = new Map<StreamPort, Set<Watcher>>();
-  #size = 0;
+export const PASS_REVISIONS = 4096;
 
-  get size(): number {
-    return this.#size;
+/**
+ * Where consecutive passes start.
+ *
+ *   furthest  at the lowest revision. These passes collect every other watcher on their way, so
+ *             that the history is read once.
+ *   nearest   at the watchers that have almost caught up, which should not wait for all that.
+ *   oldest    at the watcher that has been queued longest. Otherwise a steady arrival of watchers
+ *             with low revisions would starve it.
+ */
+const LEADS = [
+  'furthest',
+  'nearest',
+  'furthest',
+  'furthest',
+  'furthest',
+  'oldest',
+  'furthest',
+  'furthest',
+] as const;
+
+/** The work of one pass: the revisions [from, to], and the watchers that need one of them next. */
+export interface PassPlan {
+  readonly from: Revision;
+  readonly to: Revision;
+  readonly readers: readonly Watcher[];
+}
+
+/** All unsynced watchers. Decides which of them the next catch-up pass serves. */
+export class CatchUpQueue {
+  /** Kept from pass to pass, and while a stream applies backpressure. */
+  readonly index: WatcherIndex = new WatcherIndex();
+  /** Streams with unsynced watchers. A full stream is left out, so that it costs a pass nothing. */
+  readonly #ready = new Set<StreamPort>();
+  #tickets = 0;
+  #passes = 0;
+
+  get hasWork(): boolean {
+    return this.#ready.size > 0;
   }
 
   add(watcher: Watcher): void {
-    const waiting = this.#streams.get(watcher.stream);
-    if (waiting === undefined) this.#streams.set(watcher.stream, new Set([watcher]));
-    else waiting.add(watcher);
-    this.#size++;
+    if (this.index.size === 0) this.#passes = 0;
+    watcher.ticket = this.#tickets++;
+    this.index.add(watcher);
+    watcher.stream.unsynced.add(watcher);
+    this.update(watcher.stream);
   }
 
   remove(watcher: Watcher): void {
-    const waiting = this.#streams.get(watcher.stream);
-    assert(waiting?.delete(watcher) === true, 'catch-up queue: removed watcher is not there');
-    if (waiting.size === 0) this.#streams.delete(watcher.stream);
-    this.#size--;
+    assert(watcher.stream.unsynced.delete(watcher), 'catch-up queue: removed watcher is not there');
+    this.index.remove(watcher);
+    this.update(watcher.stream);
   }
 
-  /**
-   * Dequeues the watchers of the next pass: the lead, which is next in round-robin order, and
-   * watchers of any stream whose `next` is in [lead.next, lead.next + PASS_REVISIONS_MAX).
-   */
-  take(): Watcher[] {
-    const lead = this.#takeLead();
-    if (lead === undefined) return [];
-    const taken = [lead];
-    let candidates = 0;
-    for (let before = 0; taken.length > before; ) {
-      before = taken.length;
-      for (const waiting of this.#streams.values()) {
-        if (taken.length === PASS_WATCHERS_MAX || ++candidates > PASS_CANDIDATES_MAX) return taken;
-        const watcher = firstOf(waiting);
-        const ahead = watcher.next - lead.next;
-        if (ahead < 0 || ahead >= PASS_REVISIONS_MAX) continue;
-        this.remove(watcher);
-        taken.push(watcher);
-      }
-    }
-    return taken;
+  /** To be called when a stream has become full, or has drained. */
+  update(stream: StreamPort): void {
+    if (stream.isFull || stream.unsynced.size === 0) this.#ready.delete(stream);
+    else this.#ready.add(stream);
   }
 
-  #takeLead(): Watcher | undefined {
-    for (const [stream, waiting] of this.#streams) {
-      // Move the stream to the back of the queue.
-      this.#streams.delete(stream);
-      this.#streams.set(stream, waiting);
-      const lead = firstOf(waiting);
-      this.remove(lead);
-      return lead;
-    }
-    return undefined;
+  /** Plans the next pass. Watchers below `compactRevision` are always among its readers. */
+  plan(compactRevision: Revision): PassPlan {
+    const watchers: Watcher[] = [];
+    for (const { unsynced } of this.#ready) for (const watcher of unsynced) watchers.push(watcher);
+    const lead = LEADS[this.#passes++ % LEADS.length];
+    let lowest = compactRevision;
+    if (lead === 'oldest') lowest = watchers.reduce((a, b) => (a.ticket < b.ticket ? a : b)).next;
+    else if (lead === 'nearest')
+      lowest = watchers.reduce((a, b) => (a.next > b.next ? a : b)).next - PASS_REVISIONS + 1;
+    const from = firstNeeded(watchers, Math.max(lowest, compactRevision));
+    const to = from + Math.max(PASS_REVISIONS, watchers.length) - 1;
+    const isReader = ({ next }: Watcher): boolean =>
+      next < compactRevision || (next >= from && next <= to);
+    return { from, to, readers: watchers.filter(isReader) };
   }
 
-  checkInvariants(): void {
-    let size = 0;
-    for (const [stream, waiting] of this.#streams) {
-      assert(waiting.size > 0, 'catch-up queue: stream without watchers');
-      for (const watcher of waiting) {
-        assert(watcher.stream === stream, 'catch-up queue: watcher under another stream');
-        assert(watcher.state === 'queued', 'catch-up queue: watcher is not queued');
-      }
-      size += waiting.size;
+  checkInvariants(streams: Iterable<StreamPort>): void {
+    this.index.checkInvariants();
+    for (const stream of streams) {
+      const isReady = !stream.isFull && stream.unsynced.size > 0;
+      assert(this.#ready.has(stream) === isReady, 'catch-up queue: ready streams are off');
     }
-    assert(size === this.#size, 'catch-up queue: size is off');
   }
 }
 
-function firstOf(waiting: Set<Watcher>): Watcher {
-  const [watcher] = waiting;
-  return defined(watcher, 'catch-up queue: stream without watchers');
+/** The first revision from `lowest` on that a watcher needs next; Infinity if there is none. */
+function firstNeeded(watchers: readonly Watcher[], lowest: Revision): Revision {
+  let first = Number.POSITIVE_INFINITY;
+  for (const { next } of watchers) if (next >= lowest && next < first) first = next;
+  return first;
 }

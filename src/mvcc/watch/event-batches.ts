@@ -17,14 +17,14 @@ interface Variant {
 
 /** Groups events by watcher set. The cost does not depend on the number of watchers in a set. */
 export class EventBatches {
-  readonly #index: WatcherIndex;
+  readonly #index: Pick<WatcherIndex, 'visit'>;
   readonly #batches = new Map<WatcherSet, EventBatch>();
   /** The largest number of distinct revisions in any batch. */
   revisionsMax = 0;
   #variants: Map<WatcherSet, Variant[]> | undefined;
   #encoded: Map<Watcher, EncodedEvents> | undefined;
 
-  constructor(index: WatcherIndex) {
+  constructor(index: Pick<WatcherIndex, 'visit'>) {
     this.#index = index;
   }
 

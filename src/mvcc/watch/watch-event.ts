@@ -1,3 +1,4 @@
+import { briefBytes } from '../../base/byte-arena.ts';
 import type { Revision } from '../../base/ids.ts';
 import { Event, EventType, KeyValue, type Writer } from '../../pb/index.ts';
 import type { Change, HistoryRow } from '../ports.ts';
@@ -8,7 +9,7 @@ export class WatchEvent {
   readonly isDelete: boolean;
   /** Encoded KeyValue; of a delete: key and mod_revision. */
   readonly kv: Uint8Array;
-  #prevKv: Uint8Array | undefined;
+  readonly #prevKv: Uint8Array | undefined;
 
   constructor(revision: Revision, change: Omit<Change, 'key'>) {
     this.revision = revision;
@@ -17,26 +18,18 @@ export class WatchEvent {
     this.#prevKv = change.prevKv;
   }
 
-  /**
-   * The event for a stored row. Its `prev_kv` is looked up later, and only if a watcher wants it.
-   */
-  static fromHistory(row: HistoryRow, key: Uint8Array): WatchEvent {
+  /** The event for a stored row. It copies the row, which would keep a whole read in memory. */
+  static fromHistory(row: HistoryRow, key: Uint8Array, prevKv: Uint8Array | undefined): WatchEvent {
     // A stored tombstone has only the key, but a delete event also carries mod_revision.
     const kv = row.tombstone
       ? KeyValue.encode(KeyValue.create({ key, modRevision: row.main }))
-      : row.kv;
-    const type = row.tombstone ? 'delete' : 'put';
-    return new WatchEvent(row.main, { type, kv, prevKv: undefined });
+      : briefBytes.copy(row.kv);
+    return new WatchEvent(row.main, { type: row.tombstone ? 'delete' : 'put', kv, prevKv });
   }
 
   /** Bytes of its keys and values. */
   get bytes(): number {
     return this.kv.length + (this.#prevKv?.length ?? 0);
-  }
-
-  /** Sets `prev_kv`. Must be called before the event is encoded. */
-  supplyPrevKv(prevKv: Uint8Array | undefined): void {
-    this.#prevKv = prevKv;
   }
 
   /** Writes the Event; `withPrevKv` makes no difference when there is no previous value. */

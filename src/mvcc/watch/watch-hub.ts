@@ -168,7 +168,7 @@ export class WatchHub implements ChangeSink {
     let slowWatchers = 0;
     for (const { state } of this.#watchers()) {
       watchers++;
-      if (state === 'queued' || state === 'reading' || state === 'lagging') slowWatchers++;
+      if (state === 'queued' || state === 'reading') slowWatchers++;
     }
     let pendingEvents = 0;
     for (const stream of this.#streams) pendingEvents += stream.pendingEvents;
@@ -177,7 +177,7 @@ export class WatchHub implements ChangeSink {
 
   /** Whether unsynced watchers are queued and no pass is in flight. */
   get needsCatchUp(): boolean {
-    return !this.#isReading && this.#groups.queue.size > 0;
+    return !this.#isReading && this.#groups.queue.hasWork;
   }
 
   /**
@@ -215,6 +215,7 @@ export class WatchHub implements ChangeSink {
   }
 
   checkInvariants(): void {
+    this.#groups.queue.checkInvariants(this.#streams);
     this.#groups.checkInvariants(this.#watchers());
   }
 }

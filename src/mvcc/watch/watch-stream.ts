@@ -46,7 +46,7 @@ const CancelReason = {
  * read costs only its watchers and what its sink buffers.
  */
 export class WatchStream implements StreamPort {
-  readonly lagging: Set<Watcher> = new Set();
+  readonly unsynced: Set<Watcher> = new Set();
   readonly #sink: ResponseSink;
   readonly #encoder: ResponseEncoder;
   readonly #groups: WatcherGroups;
@@ -118,7 +118,7 @@ export class WatchStream implements StreamPort {
   drained(): void {
     this.#isFull = false;
     this.#pendingEvents = 0;
-    this.#groups.resume(this);
+    this.#groups.queue.update(this);
   }
 
   /**
@@ -150,7 +150,7 @@ export class WatchStream implements StreamPort {
 
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
     assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
-    if (!this.#sink.sendMany(coalesced.responses(watcher, this.#encoder))) this.#isFull = true;
+    if (!this.#sink.sendMany(coalesced.responses(watcher, this.#encoder))) this.#markFull();
     this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
 
@@ -208,7 +208,7 @@ export class WatchStream implements StreamPort {
 
   /** Sends one progress response for the whole stream, but only if every watcher is up to date. */
   #reportProgress(): void {
-    if (this.#watchers.size === 0) return;
+    if (this.#watchers.size === 0 || this.unsynced.size > 0) return;
     for (const watcher of this.#watchers.values()) if (!this.#isUpToDate(watcher)) return;
     this.#sendProgress(INVALID_WATCH_ID);
   }
@@ -227,7 +227,12 @@ export class WatchStream implements StreamPort {
   }
 
   #send(response: SpoolableMessage): void {
-    if (!this.#sink.send(response)) this.#isFull = true;
+    if (!this.#sink.send(response)) this.#markFull();
+  }
+
+  #markFull(): void {
+    this.#isFull = true;
+    this.#groups.queue.update(this);
   }
 }
 

@@ -1,7 +1,7 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
-import { CatchUpQueue } from './catch-up-queue.ts';
-import type { StreamPort, Watcher } from './watcher.ts';
+import { CatchUpQueue, type PassPlan } from './catch-up-queue.ts';
+import type { Watcher } from './watcher.ts';
 import { WatcherIndex } from './watcher-index.ts';
 
 /** Observes each delivery of events: that of a commit, a coalesced batch or a catch-up pass. */
@@ -15,7 +15,7 @@ export interface DeliveryObserver {
 export class WatcherGroups {
   /** Watchers in state `synced`. */
   readonly synced: WatcherIndex = new WatcherIndex();
-  /** Watchers in state `queued`. */
+  /** Watchers in state `queued` or `reading`. */
   readonly queue: CatchUpQueue = new CatchUpQueue();
   /** The latest revision that has been dispatched to the synced watchers. */
   revision: Revision = 0;
@@ -39,15 +39,12 @@ export class WatcherGroups {
     this.#observer?.ended(this.responsesSent - responsesSent, this.eventsSent - eventsSent);
   }
 
-  /** Adds an ungrouped watcher to the group that fits its `next` and its stream's backpressure. */
+  /** Adds an ungrouped watcher to the group that fits its `next`. */
   regroup(watcher: Watcher): void {
     if (watcher.next > this.revision) {
       watcher.state = 'synced';
       this.synced.add(watcher);
       this.#joined?.add(watcher);
-    } else if (watcher.stream.isFull) {
-      watcher.state = 'lagging';
-      watcher.stream.lagging.add(watcher);
     } else {
       watcher.state = 'queued';
       this.queue.add(watcher);
@@ -78,18 +75,20 @@ export class WatcherGroups {
     }
   }
 
-  /** Dequeues the watchers of the next pass, in state `reading`. The pass must regroup them. */
-  takeForReading(): Watcher[] {
-    const taken = this.queue.take();
-    for (const watcher of taken) watcher.state = 'reading';
-    return taken;
+  /** Plans the next pass, which must call {@link stopReading} for each reader that it does not retire. */
+  startReading(compactRevision: Revision): PassPlan {
+    const plan = this.queue.plan(compactRevision);
+    for (const reader of plan.readers) reader.state = 'reading';
+    return plan;
   }
 
-  /** Regroups the lagging watchers of a stream that has drained. */
-  resume(stream: StreamPort): void {
-    const lagging = [...stream.lagging];
-    stream.lagging.clear();
-    for (const watcher of lagging) this.regroup(watcher);
+  /** Takes a reader back from its pass, which has sent it all events before revision `end`. */
+  stopReading(reader: Watcher, end: Revision = reader.next): void {
+    reader.next = Math.max(reader.next, end);
+    reader.state = 'queued';
+    if (reader.next <= this.revision) return;
+    this.queue.remove(reader);
+    this.regroup(reader);
   }
 
   /** Advances to the `revision` of a new store. Synced watchers must catch up on the gap. */
@@ -111,12 +110,9 @@ export class WatcherGroups {
         this.synced.remove(watcher);
         break;
       case 'queued':
+      case 'reading':
         this.queue.remove(watcher);
         break;
-      case 'lagging':
-        watcher.stream.lagging.delete(watcher);
-        break;
-      case 'reading':
       case 'compacted':
       case 'closed':
         break;
@@ -129,18 +125,16 @@ export class WatcherGroups {
   /** `watchers` are those of all open streams. */
   checkInvariants(watchers: Iterable<Watcher>): void {
     this.synced.checkInvariants();
-    this.queue.checkInvariants();
-    const counts = { synced: 0, queued: 0, reading: 0, lagging: 0, compacted: 0, closed: 0 };
+    const counts = { synced: 0, queued: 0, reading: 0, compacted: 0, closed: 0 };
     for (const watcher of watchers) {
       const { state, stream } = watcher;
       counts[state]++;
-      assert(stream.lagging.has(watcher) === (state === 'lagging'), 'watch: lagging set is off');
-      assert(state !== 'lagging' || stream.isFull, 'watch: lagging behind a stream with room');
-      const behind = state === 'queued' || state === 'lagging';
+      const behind = state === 'queued' || state === 'reading';
+      assert(stream.unsynced.has(watcher) === behind, 'watch: unsynced set is off');
       assert(!behind || watcher.next <= this.revision, 'watch: behind, yet nothing to read');
     }
     assert(counts.synced === this.synced.size, 'watch: synced index is off');
-    assert(counts.queued === this.queue.size, 'watch: queue is off');
+    assert(counts.queued + counts.reading === this.queue.index.size, 'watch: queue is off');
     assert(counts.closed === 0, 'watch: a stream keeps a closed watcher');
   }
 }

@@ -42,8 +42,7 @@ export class WatcherIndex {
     return this.#size;
   }
 
-  /** Returns the set that the watcher now belongs to. */
-  add(watcher: Watcher): WatcherSet {
+  add(watcher: Watcher): void {
     const { key, range } = watcher.options;
     let watcherSet: WatcherSet | undefined;
     if (range === 'single') {
@@ -56,7 +55,6 @@ export class WatcherIndex {
     }
     watcherSet.add(watcher);
     this.#size++;
-    return watcherSet;
   }
 
   remove(watcher: Watcher): void {

@@ -11,17 +11,15 @@ export type WatchId = bigint;
  * Where a watcher gets its events from.
  *
  *   synced     from commits, starting at `next` (which may be a future revision)
- *   queued     from history, in a later catch-up pass
+ *   queued     from history, in a later catch-up pass, once its stream is not full
  *   reading    from history, by the catch-up pass in flight
- *   lagging    none while its stream applies backpressure; only `next` is kept
  *   compacted  none: cancelled by compaction; keeps its ID until the client cancels it
  *   closed     none: the client cancelled it, or its stream is closed
  *
- *   new     -> synced | queued | lagging       synced  -> lagging | queued (store replaced)
- *   queued  -> reading                         lagging -> queued (stream drained)
- *   reading -> synced | queued | lagging | compacted          any -> closed
+ *   new     -> synced | queued                 synced -> queued (stream full, store replaced)
+ *   reading -> synced | queued | compacted     queued -> reading              any -> closed
  */
-export type WatcherState = 'synced' | 'queued' | 'reading' | 'lagging' | 'compacted' | 'closed';
+export type WatcherState = 'synced' | 'queued' | 'reading' | 'compacted' | 'closed';
 
 /** The options of a validated create request. Keys are latin1 strings. */
 export interface WatcherOptions {
@@ -41,8 +39,8 @@ export interface WatcherOptions {
 export interface StreamPort {
   /** True when nothing more should be delivered until the stream is drained. */
   readonly isFull: boolean;
-  /** Its watchers in state `lagging`. */
-  readonly lagging: Set<Watcher>;
+  /** Its watchers in state `queued` or `reading`. */
+  readonly unsynced: Set<Watcher>;
   /** Sends one or more events, in a response with `revision` in its header. */
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void;
   readonly canCoalesce: boolean;
@@ -62,6 +60,8 @@ export class Watcher {
   state: WatcherState = 'closed';
   /** The lowest revision that the watcher still needs. */
   next: Revision;
+  /** Orders unsynced watchers by when they became unsynced. */
+  ticket = 0;
   /** True when no event went out since the last tick of the progress interval. */
   isIdle = true;
 

@@ -298,7 +298,7 @@ class Run {
       for (const one of this.#clients) one.drained();
       await this.#bench.catchUp();
       this.#clients.forEach((_, c) => this.#receive(c));
-      busy = this.#clients.some(({ stream }) => stream.lagging.size > 0);
+      busy = this.#clients.some(({ stream }) => stream.unsynced.size > 0);
     }
   }
 

@@ -32,6 +32,8 @@ export class FakeStore implements History {
   memoryFrom: Revision = 0;
   /** Thrown by the next reads, when set. */
   failure: Error | undefined;
+  /** Rows that `changes` has returned. */
+  rowsRead = 0;
   #rows: Row[] = [];
   readonly #waiting: (() => void)[] = [];
 
@@ -106,19 +108,27 @@ export class FakeStore implements History {
         if (bytes >= bytesMax) last = main;
         return true;
       };
-      return this.#rows.filter(isWanted);
+      const rows = this.#rows.filter(isWanted);
+      this.rowsRead += rows.length;
+      return rows;
     });
   }
 
   valuesAt(
     lookups: readonly { key: Uint8Array; revision: Revision }[],
+    bytesMax = Infinity,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
     const lowest = Math.min(...lookups.map(({ revision }) => revision));
-    return this.#answer(lowest, () =>
-      lookups.map(({ key, revision }) =>
-        revision < this.compactRevision ? undefined : this.valueAt(latin1(key), revision),
-      ),
-    );
+    return this.#answer(lowest, () => {
+      let bytes = 0;
+      return lookups.flatMap(({ key, revision }) => {
+        if (bytes >= bytesMax) return [];
+        const value =
+          revision < this.compactRevision ? undefined : this.valueAt(latin1(key), revision);
+        bytes += value?.length ?? 0;
+        return [value];
+      });
+    });
   }
 
   yieldTurn(): Promise<void> {

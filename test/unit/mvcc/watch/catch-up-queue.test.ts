@@ -1,99 +1,93 @@
+/** Which watchers the catch-up passes serve, and how much history they read for that. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { InvariantError } from '../../../../src/base/assert.ts';
-import {
-  CatchUpQueue,
-  PASS_CANDIDATES_MAX,
-  PASS_REVISIONS_MAX,
-  PASS_WATCHERS_MAX,
-} from '../../../../src/mvcc/watch/catch-up-queue.ts';
-import { type StreamPort, Watcher } from '../../../../src/mvcc/watch/watcher.ts';
+import { PASS_REVISIONS } from '../../../../src/mvcc/watch/catch-up-queue.ts';
+import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
-function newOutlet(): StreamPort {
-  return {
-    isFull: false,
-    lagging: new Set(),
-    deliver: () => {},
-    canCoalesce: false,
-    readsEvents: false,
-    deliverCoalesced: () => {},
-    deliverCompacted: () => {},
-  };
+const REVISIONS = 10 * PASS_REVISIONS;
+const WATCHERS = 400;
+
+const scattered = (watcher: number): number => 2 + ((watcher * 7919) % REVISIONS);
+
+/** A history whose last change is the only one to the key `w`. */
+function longHistory(): WatchBench {
+  const bench = new WatchBench(undefined, REVISIONS);
+  bench.put('w', 'v');
+  return bench;
 }
 
-function newWatcher(next: number, stream: StreamPort = newOutlet()): Watcher {
-  const options = {
-    key: 'k',
-    range: 'single',
-    startRevision: 0,
-    dropsPuts: false,
-    dropsDeletes: false,
-    withPrevKv: false,
-    isFragmented: false,
-    notifiesProgress: false,
-  } as const;
-  const watcher = new Watcher(0n, options, stream, next);
-  watcher.state = 'queued';
-  return watcher;
-}
+describe('watch catch-up: planning', () => {
+  for (const streams of [1, 200]) {
+    for (const rangeEnd of ['', 'x']) {
+      const kind = rangeEnd === '' ? 'key' : 'range';
+      it(`WATCH-I7 scattered ${kind} watchers on ${streams} streams share their reads`, async () => {
+        const bench = longHistory();
+        const clients = Array.from({ length: streams }, () => bench.client());
+        for (let at = 0; at < WATCHERS; at++)
+          clients[at % streams]?.create({ key: 'w', rangeEnd, startRevision: scattered(at) });
+        await bench.catchUp();
+        const events = clients.flatMap((client) => client.take().flatMap((r) => r.events ?? []));
+        assert.deepEqual(events, Array(WATCHERS).fill(`put w=v @${REVISIONS + 1}`));
+        assert.ok(bench.store.rowsRead < 1.4 * REVISIONS, `${bench.store.rowsRead} rows`);
+      });
+    }
+  }
 
-function queueOf(watchers: readonly Watcher[]): CatchUpQueue {
-  const queue = new CatchUpQueue();
-  for (const watcher of watchers) queue.add(watcher);
-  queue.checkInvariants();
-  return queue;
-}
-
-describe('catch-up queue', () => {
-  it('take: an empty queue -> no watchers', () => {
-    assert.deepEqual(new CatchUpQueue().take(), []);
+  it('WATCH-I7 a stream that fills after every pass does not make history be read again', async () => {
+    const bench = longHistory();
+    const client = bench.client();
+    client.create({ key: 'old', startRevision: 2 });
+    for (let at = 0; at < WATCHERS; at++) client.create({ key: 'w', startRevision: scattered(at) });
+    client.sink.capacity = 1;
+    let events = 0;
+    while (client.stream.unsynced.size > 0) {
+      await bench.catchUp();
+      for (const response of client.drain()) events += response.events?.length ?? 0;
+    }
+    assert.equal(events, REVISIONS - 1 + WATCHERS);
+    assert.ok(bench.store.rowsRead < 2 * REVISIONS, `${bench.store.rowsRead} rows`);
   });
 
-  it('take: round robin between streams', () => {
-    const [a, b] = [newOutlet(), newOutlet()];
-    const [a1, a2, b1, b2] = [
-      newWatcher(5, a),
-      newWatcher(5, a),
-      newWatcher(5, b),
-      newWatcher(5, b),
-    ];
-    const queue = queueOf([a1, a2, b1, b2]);
-    assert.deepEqual(queue.take(), [a1, b1, a2, b2]);
-    assert.equal(queue.size, 0);
+  it('WATCH-I7 nothing is read for a stalled stream', async () => {
+    const bench = longHistory();
+    const [stalled, other] = [bench.client(1), bench.client()];
+    stalled.create({ key: 'w', startRevision: 2 });
+    other.create({ key: 'w', startRevision: REVISIONS + 1 });
+    assert.equal(await bench.catchUp(), 1);
+    assert.deepEqual([stalled.take().length, other.take().length, bench.store.rowsRead], [1, 2, 1]);
   });
 
-  it('take: only watchers within the revision range of the lead', () => {
-    const lead = newWatcher(5);
-    const below = newWatcher(4);
-    const last = newWatcher(5 + PASS_REVISIONS_MAX - 1);
-    const beyond = newWatcher(5 + PASS_REVISIONS_MAX);
-    const queue = queueOf([lead, below, last, beyond]);
-    assert.deepEqual(queue.take(), [lead, last]);
-    queue.checkInvariants();
-    assert.deepEqual(queue.take(), [below]);
-    assert.deepEqual(queue.take(), [beyond]);
-  });
-
-  it('take: PASS_WATCHERS_MAX at most', () => {
-    const queue = queueOf(Array.from({ length: PASS_WATCHERS_MAX + 1 }, () => newWatcher(5)));
-    assert.equal(queue.take().length, PASS_WATCHERS_MAX);
-    assert.equal(queue.take().length, 1);
-  });
-
-  it('take: PASS_CANDIDATES_MAX watchers are out of range -> returns those found so far', () => {
-    const lead = newWatcher(5);
-    const far = Array.from({ length: PASS_CANDIDATES_MAX }, () =>
-      newWatcher(5 + PASS_REVISIONS_MAX),
+  it('WATCH-I7 a watcher far behind does not delay those that have nearly caught up', async () => {
+    const bench = longHistory();
+    const client = bench.client();
+    for (const startRevision of [2, REVISIONS - 100, REVISIONS])
+      client.create({ key: 'w', startRevision });
+    client.take();
+    await bench.hub.catchUp();
+    await bench.hub.catchUp();
+    assert.deepEqual(
+      client.take().map(({ id }) => id),
+      [1, 2],
     );
-    const queue = queueOf([lead, ...far, newWatcher(5)]);
-    assert.deepEqual(queue.take(), [lead]);
   });
 
-  it('remove: a watcher that is not queued -> assertion', () => {
-    const waiting = newWatcher(5);
-    const queue = queueOf([waiting]);
-    queue.remove(waiting);
-    queue.checkInvariants();
-    assert.throws(() => queue.remove(waiting), InvariantError);
+  it('WATCH-I7 watchers that keep arriving at both ends do not starve one in between', async () => {
+    const bench = longHistory();
+    const [patient, busy] = [bench.client(), bench.client()];
+    patient.create({ key: 'w', startRevision: REVISIONS - 2 * PASS_REVISIONS });
+    for (let passes = 0; passes < 24; passes++) {
+      for (const startRevision of [2, REVISIONS]) busy.create({ key: 'w', startRevision });
+      await bench.hub.catchUp();
+    }
+    assert.equal(patient.take().length, 2);
+  });
+
+  it('watchers at scattered compacted revisions are cancelled in one pass', async () => {
+    const bench = longHistory();
+    bench.compact(REVISIONS + 1);
+    const client = bench.client();
+    for (let at = 0; at < WATCHERS; at++) client.create({ key: 'w', startRevision: scattered(at) });
+    assert.equal(await bench.catchUp(), 1);
+    assert.equal(client.take().filter(({ canceled }) => canceled).length, WATCHERS);
   });
 });

@@ -2,13 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   PASS_BYTES_MAX,
-  RESPONSE_REVISIONS_MAX,
   SMALL_PASS_BYTES_MAX,
+  TURN_WATCHERS_MAX,
 } from '../../../../src/mvcc/watch/catch-up.ts';
-import {
-  PASS_REVISIONS_MAX,
-  PASS_WATCHERS_MAX,
-} from '../../../../src/mvcc/watch/catch-up-queue.ts';
+import { RESPONSE_REVISIONS_MAX } from '../../../../src/mvcc/watch/pass-events.ts';
 import { FilterType } from '../../../../src/pb/index.ts';
 import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
@@ -164,40 +161,23 @@ describe('watch catch-up: bounds', () => {
     });
   }
 
-  it('PASS_WATCHERS_MAX watchers in a pass, the others in the next', async () => {
-    const bench = new WatchBench(undefined, 3);
+  it('TURN_WATCHERS_MAX responses in a turn; a write or a cancellation may come before the rest', async () => {
+    const bench = new WatchBench(undefined, 2);
     const client = bench.client();
-    for (let i = 0; i <= PASS_WATCHERS_MAX; i++) client.create({ key: 'old', startRevision: 2 });
+    for (let i = 0; i < TURN_WATCHERS_MAX + 2; i++) client.create({ key: 'old', startRevision: 2 });
     client.take();
-    await bench.hub.catchUp();
-    assert.equal(client.take().length, PASS_WATCHERS_MAX);
-    await bench.hub.catchUp();
-    assert.equal(client.take().length, 1);
-    assert.equal(bench.hub.needsCatchUp, false);
-  });
-
-  it('WATCH-I7 streams are served round robin: many watchers on one do not delay another', async () => {
-    const bench = new WatchBench(undefined, 3);
-    const crowd = bench.client();
-    for (let i = 0; i < 4 * PASS_WATCHERS_MAX; i++) crowd.create({ ...ALL, startRevision: 2 });
-    const single = bench.client();
-    single.create({ ...ALL, startRevision: 2 });
-    single.take();
-    await bench.hub.catchUp();
-    assert.equal(single.take().length, 1);
-  });
-
-  it('WATCH-I7 a watcher far behind does not delay one that has nearly caught up', async () => {
-    const bench = new WatchBench(undefined, 5 * PASS_REVISIONS_MAX);
-    const far = bench.client();
-    far.create({ ...ALL, startRevision: 2 });
-    const near = bench.client();
-    near.create({ ...ALL, startRevision: 5 * PASS_REVISIONS_MAX });
-    near.take();
-    await bench.hub.catchUp();
-    await bench.hub.catchUp();
-    assert.deepEqual(near.take().length, 1);
-    assert.equal(bench.hub.needsCatchUp, true);
+    const pass = bench.hub.catchUp();
+    assert.equal(client.take().length, TURN_WATCHERS_MAX);
+    client.cancel(BigInt(TURN_WATCHERS_MAX + 1));
+    bench.put('old', 'y');
+    client.take();
+    await bench.resolveReads();
+    await pass;
+    await bench.catchUp();
+    assert.deepEqual(client.take(), [
+      { id: TURN_WATCHERS_MAX, revision: 3, events: ['put old=x @2'] },
+      { id: TURN_WATCHERS_MAX, revision: 3, events: ['put old=y @3'] },
+    ]);
   });
 });
 
@@ -272,7 +252,7 @@ describe('watch catch-up: concurrent operations', () => {
     client.create({ key: 'old', startRevision: 3 });
     await bench.catchUp();
     bench.put('old', 'y');
-    assert.equal(client.stream.lagging.size, 2);
+    assert.equal(client.stream.unsynced.size, 2);
     assert.deepEqual(client.drain().slice(2), [
       { id: 0, revision: 3, events: ['put old=x @2', 'put old=x @3'] },
       { id: 1, revision: 3, events: ['put old=x @3'] },
@@ -294,7 +274,7 @@ describe('watch catch-up: concurrent operations', () => {
     const client = bench.client(9);
     for (let i = 0; i < 8; i++) client.create({ ...ALL, startRevision: 2 });
     await bench.hub.catchUp();
-    assert.equal(client.stream.lagging.size, 7);
+    assert.equal(client.stream.unsynced.size, 7);
     assert.equal(client.drain().length, 9);
     client.sink.capacity = Number.POSITIVE_INFINITY;
     await bench.catchUp();
@@ -452,6 +432,7 @@ describe('watch catch-up: compaction', () => {
     bench.compact(60);
     while (bench.store.readsWaiting > 0) await bench.store.resolveReads();
     await pass;
+    await bench.catchUp();
     const [canceled, response] = client.take();
     assert.equal(canceled?.compactRevision, 60);
     assert.deepEqual(

@@ -29,7 +29,7 @@ function batchOf(...revisions: number[]): EventBatch {
 function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = {}): Watcher {
   const stream = {
     isFull: false,
-    lagging: new Set<Watcher>(),
+    unsynced: new Set<Watcher>(),
     deliver() {},
     canCoalesce: false,
     readsEvents: false,

@@ -361,7 +361,7 @@ describe('watch stream: backpressure', () => {
     client.create({ key: 'k' });
     for (let i = 2; i <= 500; i++) bench.put('k', String(i));
     assert.equal(client.sink.responses.length, 2);
-    assert.equal(client.stream.lagging.size, 1);
+    assert.equal(client.stream.unsynced.size, 1);
     assert.equal(bench.hub.interest(new Uint8Array([0x6b])), 'none');
     assert.equal(await bench.catchUp(), 0);
     client.drain();

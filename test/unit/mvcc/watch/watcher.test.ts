@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import type { Watcher, WatcherState } from '../../../../src/mvcc/watch/watcher.ts';
 import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
 
-/** A synced watcher has two cases, depending on whether its start revision is in the future. */
-type Situation = Exclude<WatcherState, 'synced'> | 'live' | 'future';
+/** A synced watcher has two cases, depending on whether its start revision is in the future. A lagging watcher is queued on a full stream. */
+type Situation = Exclude<WatcherState, 'synced'> | 'live' | 'future' | 'lagging';
 type StimulusName =
   | 'commit'
   | 'commit into a full sink'
@@ -33,6 +33,7 @@ class Scene {
 
   get situation(): Situation {
     const { state, next } = this.#watcher;
+    if (state === 'queued' && this.client.stream.isFull) return 'lagging';
     if (state !== 'synced') return state;
     return next > this.bench.store.currentRevision + 1 ? 'future' : 'live';
   }
@@ -122,7 +123,7 @@ const table: Record<Situation, Record<StimulusName, Situation>> = {
   },
   queued: {
     commit: 'queued',
-    'commit into a full sink': 'queued',
+    'commit into a full sink': 'lagging',
     pass: 'live',
     drain: 'queued',
     'compaction and pass': 'compacted',
