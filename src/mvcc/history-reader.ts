@@ -4,7 +4,7 @@ import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
-import { NO_SLOT, type RevisionPair } from './key-index.ts';
+import { type KeySpan, NO_SLOT, type RevisionPair, type Slot } from './key-index.ts';
 import { type HistoryRow, LONG_REVISION_ROWS } from './ports.ts';
 
 import type { RevisionState } from './revision-state.ts';
@@ -13,6 +13,8 @@ import type { StoredValues } from './stored-values.ts';
 
 /** Rows per backend read. */
 const SCAN_ROWS = 256;
+/** Keys, and revisions, that {@link HistoryReader.unchangedUntil} examines before it gives up. */
+export const SKIP_STEPS_MAX = 128;
 
 export interface ValueLookup {
   readonly key: Uint8Array;
@@ -98,6 +100,24 @@ export class HistoryReader {
     } finally {
       await cursor.close();
     }
+  }
+
+  /** See `History.unchangedUntil`. */
+  unchangedUntil(keys: Uint8Array | KeySpan, from: Revision): Revision {
+    if (from < this.#revisions.compact) return from;
+    const { index } = this.#ports;
+    let first = this.#revisions.current + 1;
+    let steps = 0;
+    const visit = (slot: Slot): void => {
+      let main = slot === NO_SLOT ? undefined : index.modMain(slot);
+      while (main !== undefined && main >= from && ++steps <= SKIP_STEPS_MAX) {
+        first = Math.min(first, main);
+        main = index.changeAt(slot, main - 1);
+      }
+    };
+    if (keys instanceof Uint8Array) visit(index.find(keys));
+    else if (index.walk(keys, SKIP_STEPS_MAX, visit) !== undefined) return from;
+    return steps > SKIP_STEPS_MAX ? from : first;
   }
 
   /** See `History.valuesAt`. */

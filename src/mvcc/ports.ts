@@ -1,6 +1,7 @@
 /** The interfaces between the store, the lessor and the watch hub. The server connects them. */
 import type { LeaseId, Revision } from '../base/ids.ts';
 import type { Spool } from '../base/spool.ts';
+import type { KeySpan } from './key-index.ts';
 
 /** The lessor, as the store sees it. A key has at most one lease. */
 export interface LeaseAttacher {
@@ -101,6 +102,11 @@ export interface History {
     lookups: readonly { key: Uint8Array; revision: Revision }[],
     bytesMax?: number,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]>;
+  /**
+   * A revision r in [from, currentRevision + 1] such that no key of `keys` changed in [from, r).
+   * It reads no rows, and returns `from` if that is compacted or a better result would be costly.
+   */
+  unchangedUntil(keys: Uint8Array | KeySpan, from: Revision): Revision;
   /** Resolves in a later turn. */
   yieldTurn(): Promise<void>;
 }

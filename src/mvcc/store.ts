@@ -33,10 +33,10 @@ import { MvccError, type OrMvccError } from './errors.ts';
 import { Hashes, type LocalHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
-import { NO_SLOT } from './key-index.ts';
+import { type KeySpan, NO_SLOT } from './key-index.ts';
 import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
 import { Pauses } from './pauses.ts';
-import type { Caller, History, HistoryRow } from './ports.ts';
+import type { Caller, History } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
 import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
 import {
@@ -448,13 +448,12 @@ export class Store implements History {
     return this.#restoredBytes + this.#ports.buffer.rowBytesWritten - this.#compactor.removedBytes;
   }
 
-  changes(
-    from: Revision,
-    to: Revision,
-    bytesMax: number,
-    fromSub = 0,
-  ): HistoryRow[] | Promise<HistoryRow[]> {
-    return this.#history.changes({ main: from, sub: fromSub }, to, bytesMax);
+  unchangedUntil(keys: Uint8Array | KeySpan, from: Revision): Revision {
+    return this.#history.unchangedUntil(keys, from);
+  }
+
+  changes(from: Revision, to: Revision, bytesMax: number, sub = 0): ReturnType<History['changes']> {
+    return this.#history.changes({ main: from, sub }, to, bytesMax);
   }
 
   valuesAt(lookups: readonly ValueLookup[], bytesMax = Infinity): ReturnType<History['valuesAt']> {

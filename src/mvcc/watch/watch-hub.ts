@@ -73,7 +73,12 @@ export class WatchHub implements ChangeSink {
   /** Opens a stream that sends its responses to `sink` until it is closed. */
   openStream(sink: ResponseSink): WatchStream {
     assert(this.#history !== undefined, 'watch hub: stream opened before the store');
-    const shared = { encoder: this.#encoder, groups: this.#groups, commits: this.#commits };
+    const shared = {
+      encoder: this.#encoder,
+      groups: this.#groups,
+      commits: this.#commits,
+      history: () => this.#store(),
+    };
     const stream = new WatchStream(sink, shared, (closed) => this.#streams.delete(closed));
     this.#streams.add(stream);
     return stream;

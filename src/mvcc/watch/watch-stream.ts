@@ -1,8 +1,9 @@
 import { assert } from '../../base/assert.ts';
-import { latin1 } from '../../base/bytes.ts';
+import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { SpoolableMessage } from '../../base/spool.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
+import type { History } from '../ports.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
@@ -51,6 +52,7 @@ export class WatchStream implements StreamPort {
   readonly #encoder: ResponseEncoder;
   readonly #groups: WatcherGroups;
   readonly #commits: CommitDelivery;
+  readonly #history: () => History;
   readonly #onClose: (stream: WatchStream) => void;
   readonly #watchers = new Map<WatchId, Watcher>();
   #isFull = false;
@@ -61,13 +63,19 @@ export class WatchStream implements StreamPort {
 
   constructor(
     sink: ResponseSink,
-    shared: { encoder: ResponseEncoder; groups: WatcherGroups; commits: CommitDelivery },
+    shared: {
+      encoder: ResponseEncoder;
+      groups: WatcherGroups;
+      commits: CommitDelivery;
+      history: () => History;
+    },
     onClose: (stream: WatchStream) => void,
   ) {
     this.#sink = sink;
     this.#encoder = shared.encoder;
     this.#groups = shared.groups;
     this.#commits = shared.commits;
+    this.#history = shared.history;
     this.#onClose = onClose;
   }
 
@@ -181,12 +189,26 @@ export class WatchStream implements StreamPort {
   }
 
   #add(id: WatchId, options: WatcherOptions): void {
-    const { revision } = this.#groups;
-    const next = options.startRevision === 0 ? revision + 1 : options.startRevision;
-    const watcher = new Watcher(id, options, this, next);
+    const watcher = new Watcher(id, options, this, this.#firstNeeded(options));
     this.#watchers.set(id, watcher);
     this.#sendControl({ watchId: id, created: true });
     this.#groups.regroup(watcher);
+  }
+
+  /**
+   * Clients resume a watch after its last event, which for a quiet key is long ago. The key index
+   * can often show that most of that history need not be read.
+   */
+  #firstNeeded({ key, range, startRevision }: WatcherOptions): Revision {
+    const { revision } = this.#groups;
+    if (startRevision === 0) return revision + 1;
+    if (startRevision > revision) return startRevision;
+    const start = fromLatin1(key);
+    const end = typeof range === 'object' ? fromLatin1(range.end) : undefined;
+    return this.#history().unchangedUntil(
+      range === 'single' ? start : { start, end },
+      startRevision,
+    );
   }
 
   #freeId(): WatchId {

@@ -276,6 +276,7 @@ class Run {
   async #changes(back: number, bytesMax: number): Promise<void> {
     const { current, compactRev, changes } = this.#model;
     const from = Math.max(2, compactRev + 1, current - back);
+    this.#checkUnchanged(Math.max(1, current - back));
     const result = this.#harness.store.changes(from, current, bytesMax);
     if (result instanceof Promise) this.seen.add('changes from disk');
     const rows = (await result).map((row) => ({ ...row, kv: KeyValue.decode(row.kv) }));
@@ -289,6 +290,22 @@ class Run {
       expected.push({ main, sub, tombstone: value === undefined, kv });
     }
     assert.deepEqual(normal(rows), normal(expected));
+  }
+
+  #checkUnchanged(from: number): void {
+    const { current, compactRev, changes } = this.#model;
+    const start = fromLatin1('b');
+    for (const [keys, has] of [
+      [start, (key: string) => key === 'b'],
+      [{ start, end: fromLatin1('d') }, (key: string) => key >= 'b' && key < 'd'],
+      [{ start, end: undefined }, (key: string) => key >= 'b'],
+    ] as const) {
+      const first = changes.find(({ main, key }) => main >= from && has(key))?.main ?? current + 1;
+      assert.equal(
+        this.#harness.store.unchangedUntil(keys, from),
+        from < compactRev ? from : first,
+      );
+    }
   }
 
   async #values(backs: readonly number[]): Promise<void> {

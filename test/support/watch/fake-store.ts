@@ -131,6 +131,10 @@ export class FakeStore implements History {
     });
   }
 
+  unchangedUntil(_keys: unknown, from: Revision): Revision {
+    return from;
+  }
+
   yieldTurn(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }

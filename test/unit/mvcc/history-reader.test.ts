@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { SKIP_STEPS_MAX } from '../../../src/mvcc/history-reader.ts';
 import type { HistoryRow } from '../../../src/mvcc/ports.ts';
 import { b, deleteOp, ok, putOp, texts, txnOf } from '../../support/mvcc/requests.ts';
 import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
@@ -18,6 +19,21 @@ function summaries(rows: readonly HistoryRow[]): string[] {
       `${main}/${sub}${tombstone ? ' -' : ' '}${texts([kv]).join()}`,
   );
 }
+
+describe('history: unchangedUntil', () => {
+  for (const what of ['keys', 'revisions']) {
+    it(`more than SKIP_STEPS_MAX ${what} -> nothing is skipped`, async () => {
+      const harness = await forgetful();
+      const span = { start: b('k'), end: b('l') };
+      harness.put('other', 'v');
+      for (let at = 0; at < SKIP_STEPS_MAX; at++) harness.put(what === 'keys' ? `k${at}` : 'k', '');
+      assert.equal(harness.store.unchangedUntil(span, 2), 3);
+      harness.put('k', '');
+      assert.equal(harness.store.unchangedUntil(span, 2), 2);
+      await harness.close();
+    });
+  }
+});
 
 describe('history: changes', () => {
   it('in memory -> synchronous, and cut only between revisions', async () => {
