@@ -346,8 +346,8 @@ export class Store implements History {
    * etcd's HashKV: the hash of bucket `key` as of `revision` (0: the current one), in the
    * background. Returns MVCC_COMPACTED and MVCC_FUTURE_REVISION as a range does.
    */
-  hashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    return this.#hashes.atRevision(revision);
+  hashKv(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
+    return this.#hashes.atRevision(revision, caller);
   }
 
   /** Like {@link hashKv}, but never uses a stored compaction hash, which a restart would lose. */
@@ -361,8 +361,8 @@ export class Store implements History {
   }
 
   /** The hash of all replicated state, in the background. Applied writes are flushed before. */
-  hashState(): Promise<OrMvccError<number>> {
-    return this.#hashes.ofState();
+  hashState(caller?: Caller): Promise<OrMvccError<number>> {
+    return this.#hashes.ofState(caller);
   }
 
   /**

@@ -4,7 +4,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
-import { MvccError, type OrMvccError } from '../errors.ts';
+import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
+import type { Caller } from '../ports.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
 import { KeptRows } from './kept-rows.ts';
@@ -45,7 +46,8 @@ export class Hashes {
   readonly #compactionHashes: LocalHash[] = [];
   /** Scans in progress. */
   readonly #open = new Set<HashSpan>();
-  #requests = 0;
+  /** For each queued or running request: whether it should continue. */
+  readonly #requests = new Set<() => boolean>();
   /** Resolves when the last queued request has completed. */
   #queueTail: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -59,24 +61,27 @@ export class Hashes {
    * The hash at `revision` (0: the current revision). Uses the stored hash of a compaction at
    * exactly that revision, even if it has since been compacted; otherwise scans in the background.
    */
-  async atRevision(revision: Revision): Promise<OrMvccError<StoreHash>> {
+  async atRevision(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
     const stored = this.#compactionHashes.find((hash) => hash.revision === revision);
-    if (stored === undefined) return this.byScan(revision);
+    if (stored === undefined) return this.byScan(revision, caller);
     return { ...stored, currentRevision: this.#revisions.current };
   }
 
   /** Hashes the rows as they are now, even if a compaction hash is stored for `revision`. */
-  async byScan(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    return this.#checkRevision(revision) ?? this.#enqueue(() => this.#hashAt(revision));
+  async byScan(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
+    return (
+      this.#checkRevision(revision) ??
+      this.#enqueue(caller, (shouldContinue) => this.#hashAt(revision, shouldContinue))
+    );
   }
 
   /** The hash of all buckets, including everything applied so far. */
-  async ofState(): Promise<OrMvccError<number>> {
-    return this.#enqueue(async () => {
+  async ofState(caller?: Caller): Promise<OrMvccError<number>> {
+    return this.#enqueue(caller, async (shouldContinue) => {
       await this.#ports.buffer.flush();
       const view = this.#ports.backend.view();
       try {
-        return (await hashState(this.#ports, view, this.#shouldContinue)) ?? closing();
+        return await hashState(this.#ports, view, shouldContinue);
       } finally {
         await view.close();
       }
@@ -105,7 +110,10 @@ export class Hashes {
     await this.#queueTail;
   }
 
-  async #hashAt(revision: Revision): Promise<OrMvccError<StoreHash>> {
+  async #hashAt(
+    revision: Revision,
+    shouldContinue: () => boolean,
+  ): Promise<OrMvccError<StoreHash> | undefined> {
     // After the flush, rows that a compaction has deleted are gone from the backend too.
     await this.#ports.buffer.flush();
     // A compaction may have been applied while the request was queued.
@@ -115,20 +123,26 @@ export class Hashes {
     const span = { compactRevision: compact, revision: revision === 0 ? current : revision };
     const kept = new KeptRows(this.#ports.index, span.revision);
     const hash = new KvHash(span);
-    const isComplete = await this.#scan(span, (row) => hash.add(row, () => kept.isLive(row)));
-    if (!isComplete) return closing();
+    const isComplete = await this.#scan(span, shouldContinue, (row) =>
+      hash.add(row, () => kept.isLive(row)),
+    );
+    if (!isComplete) return undefined;
     const { value, isComparable } = hash;
     return { ...span, hash: value, currentRevision: current, isComparable };
   }
 
   /**
-   * Visits the rows of the span as they are in this turn. False when the store closed meanwhile.
+   * Visits the rows of the span as they are in this turn. False if it was stopped.
    */
-  async #scan(span: HashSpan, visit: (row: KeyRow) => void): Promise<boolean> {
+  async #scan(
+    span: HashSpan,
+    shouldContinue: () => boolean,
+    visit: (row: KeyRow) => void,
+  ): Promise<boolean> {
     const pinned = this.#ports.buffer.pin();
     this.#open.add(span);
     try {
-      const options = { to: span.revision, shouldContinue: this.#shouldContinue, visit };
+      const options = { to: span.revision, shouldContinue, visit };
       return await scanRows(this.#ports, pinned, options);
     } finally {
       this.#open.delete(span);
@@ -142,24 +156,27 @@ export class Hashes {
     return revision > 0 ? checkReadable(revision, this.#revisions) : undefined;
   }
 
-  /** Runs requests one at a time, to limit their disk load. */
-  async #enqueue<T>(work: () => Promise<OrMvccError<T>>): Promise<OrMvccError<T>> {
-    if (this.#requests >= HASH_REQUESTS_MAX) {
+  /** Runs requests one at a time, to limit their disk load. `work` yields undefined if it stops early. */
+  async #enqueue<T>(
+    caller: Caller | undefined,
+    work: (shouldContinue: () => boolean) => Promise<OrMvccError<T> | undefined>,
+  ): Promise<OrMvccError<T>> {
+    for (const request of this.#requests) if (!request()) this.#requests.delete(request);
+    if (this.#requests.size >= HASH_REQUESTS_MAX) {
       return new MvccError('MVCC_TOO_MANY_READS', 'too many requests for a hash');
     }
-    this.#requests++;
-    const result = this.#queueTail.then(() => (this.#isClosed ? closing() : work()));
-    this.#queueTail = result.then(
-      () => this.#requests--,
-      () => this.#requests--,
+    const shouldContinue = (): boolean => !this.#isClosed && caller?.cancelled !== true;
+    const forget = (): boolean => this.#requests.delete(shouldContinue);
+    this.#requests.add(shouldContinue);
+    const result = this.#queueTail.then(() =>
+      shouldContinue() ? work(shouldContinue) : undefined,
     );
-    return result;
+    this.#queueTail = result.then(forget, forget);
+    return (await result) ?? (this.#isClosed ? closing() : cancelled());
   }
 
-  readonly #shouldContinue = (): boolean => !this.#isClosed;
-
   checkInvariants(): void {
-    assert(this.#requests <= HASH_REQUESTS_MAX, 'requests for a hash are bounded');
+    assert(this.#requests.size <= HASH_REQUESTS_MAX, 'requests for a hash are bounded');
     assert(this.#compactionHashes.length <= COMPACTION_HASHES_MAX, 'remembered hashes are bounded');
     let last = -Infinity;
     for (const { revision } of this.#compactionHashes) {

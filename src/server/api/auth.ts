@@ -202,7 +202,7 @@ class AuthService {
       return call.fail(new RpcError('Unknown', text));
     }
     this.#ports.passwords
-      .hash(request.password)
+      .hash(request.password, call)
       .then((hashedPassword) => goOn({ ...request, password: '', hashedPassword }))
       .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
   }

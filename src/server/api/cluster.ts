@@ -33,14 +33,15 @@ export function clusterService(member: MemberView): ServiceEntry[] {
       memberAdd(call, request, member),
     ),
     unary('/etcdserverpb.Cluster/MemberRemove', MemberRemoveRequest, (call, { ID }) =>
-      reconfiguration.remove(ID, answer(call, member, MemberRemoveResponse)),
+      reconfiguration.remove(ID, answer(call, member, MemberRemoveResponse), call),
     ),
     unary('/etcdserverpb.Cluster/MemberUpdate', MemberUpdateRequest, (call, request) => {
       const done = answer(call, member, MemberUpdateResponse);
       const urls = readUrls(call, request.peerURLs);
       // The URLs must be valid, but are passed on as given. etcd does not check them, and its other
       // members then crash at a bad one.
-      if (urls !== undefined) reconfiguration.updatePeerURLs(request.ID, request.peerURLs, done);
+      if (urls !== undefined)
+        reconfiguration.updatePeerURLs(request.ID, request.peerURLs, done, call);
     }),
     unary('/etcdserverpb.Cluster/MemberPromote', MemberPromoteRequest, (call, { ID }) =>
       reconfiguration.promote(ID, answer(call, member, MemberPromoteResponse), tokenOf(call)),
@@ -67,7 +68,7 @@ function memberAdd(call: UnaryCall, request: MemberAddRequest, member: MemberVie
   const added = reconfiguration.newMember(urls, request.isLearner);
   const encode = (response: Answer): Uint8Array =>
     MemberAddResponse.encode({ ...response, member: message(added) });
-  reconfiguration.add(added, answer(call, member, { encode }));
+  reconfiguration.add(added, answer(call, member, { encode }), call);
 }
 
 /**

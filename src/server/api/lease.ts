@@ -140,6 +140,7 @@ function askTimeToLive(
 ): void {
   const { clock, atLeader } = member;
   const question: LeaderRequest<LeaseInfo | undefined> = {
+    caller: call,
     here: () => member.lessor.timeToLive(ID, clock.monotonicMs(), keys),
     isReady: () => !keys && !member.unappliedLeases.has(ID),
     there: (leader, peerURLs) => leader.timeToLive(peerURLs, ID, keys),
@@ -149,7 +150,7 @@ function askTimeToLive(
       call.fail(unexpectedFailure(answer.error, member));
       return;
     }
-    if (!mayShow()) return;
+    if (call.cancelled || !mayShow()) return;
     const lease = answer.value ?? NO_LEASE;
     // The leader may know keys of the lease that this member has not applied yet.
     const access = member.auth.keyAccess(identity);
@@ -249,6 +250,7 @@ class KeepAliveStream {
     const { clock, atLeader } = this.#member;
     const { fastLeaseKeepAlive } = this.#service.options;
     const question: LeaderRequest<number> = {
+      caller: this.#call,
       before: (done) => this.#member.leaseCheckpoints.reset(ID, done),
       here: () => this.#member.lessor.renew(ID, clock.monotonicMs()),
       isReady: () => fastLeaseKeepAlive && !this.#member.unappliedLeases.has(ID),

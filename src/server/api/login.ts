@@ -45,7 +45,7 @@ export class Login {
     const { revision } = auth;
     try {
       const hash = auth.passwordHash(request.name);
-      const isRight = await this.#ports.passwords.matches(request.password, hash);
+      const isRight = await this.#ports.passwords.check({ ...request, hash }, call);
       if (!isRight) throw new AuthError('AUTH_FAILED', 'authentication failed');
     } catch (error) {
       call.fail(unexpectedFailure(error, this.#member));

@@ -47,7 +47,7 @@ export function maintenanceService(member: MemberView, callers: Callers): Servic
     unary('/etcdserverpb.Maintenance/Hash', HashRequest, (call) =>
       settle(
         { call, member },
-        meters.stateHashes.measured(() => onNewestStore(member, (store) => store.hashState())),
+        meters.stateHashes.measured(() => onNewestStore(member, (store) => store.hashState(call))),
         (hash) => HashResponse.encode(HashResponse.create({ header: fullHeader(member), hash })),
       ),
     ),
@@ -55,7 +55,7 @@ export function maintenanceService(member: MemberView, callers: Callers): Servic
       settle(
         { call, member },
         meters.revisionHashes.measured(() =>
-          onNewestStore(member, (store) => store.hashKv(revision)),
+          onNewestStore(member, (store) => store.hashKv(revision, call)),
         ),
         (hashed) =>
           HashKVResponse.encode({

@@ -62,6 +62,7 @@ const TABLE: Record<MappedCode, Row> = {
   LEASE_EXISTS: ['FailedPrecondition', 'etcdserver: lease already exists'],
   LEASE_TTL_TOO_LARGE: ['OutOfRange', 'etcdserver: too large lease TTL'],
   LEASE_NOT_PRIMARY: ['Unknown', 'not a primary lessor'],
+  SERVER_CANCELLED: ['Canceled', 'context canceled'],
   SERVER_STOPPED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_TIMEOUT: ['Unavailable', 'etcdserver: request timed out'],
   // The words of Go's contexts: etcd waits for raft to take the request, and passes on how that

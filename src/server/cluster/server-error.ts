@@ -3,6 +3,7 @@ import { CodedError } from '../../base/coded-error.ts';
 
 export type ServerErrorCode =
   | 'SERVER_STOPPED'
+  | 'SERVER_CANCELLED'
   | 'SERVER_TIMEOUT'
   | 'SERVER_NEVER_TAKEN'
   | 'SERVER_TIMEOUT_LEADER_FAILED'
@@ -30,4 +31,9 @@ export class ServerError extends CodedError<ServerErrorCode> {
   constructor(code: ServerErrorCode, message: string, cause?: unknown) {
     super(code, message, { cause });
   }
+}
+
+/** For queued work that is dropped because its client no longer waits. */
+export function callCancelled(): ServerError {
+  return new ServerError('SERVER_CANCELLED', 'the call was cancelled');
 }

@@ -6,15 +6,13 @@
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { Passwords } from '../authn/passwords.ts';
-import { ServerError } from '../cluster/server-error.ts';
+import type { Caller } from '../../mvcc/index.ts';
+import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../authn/passwords.ts';
+import { callCancelled, ServerError } from '../cluster/server-error.ts';
 import { type PasswordAnswer, type PasswordTask, runPasswordTask } from './password-tasks.ts';
 import { WorkerScript } from './worker-script.ts';
 
 const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
-
-/** Passwords that may wait to be hashed or checked; one more ends as SERVER_TOO_MANY_REQUESTS. */
-export const PASSWORDS_WAITING_MAX = 10_000;
 
 /** Threads at most; on small machines fewer, so that one processor is left to everything else. */
 const THREADS_MAX = 4;
@@ -33,6 +31,7 @@ export interface PasswordOptions {
 
 interface Job {
   readonly task: PasswordTask;
+  readonly caller: Caller | undefined;
   readonly resolve: (answer: PasswordAnswer) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -42,11 +41,11 @@ interface Thread {
   job: Job | undefined;
 }
 
-export class PasswordThreads implements Passwords {
+export class PasswordThreads implements Bcrypt {
+  readonly concurrency: number = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1));
   readonly #cost: number;
   readonly #waiting: Job[] = [];
   readonly #threads = new Set<Thread>();
-  readonly #threadsMax = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1));
   readonly #logger: Logger;
   #hasThreadFailed = false;
   /** The job that the main thread is working on. */
@@ -58,8 +57,8 @@ export class PasswordThreads implements Passwords {
     this.#cost = isCost(cost) ? cost : COST_DEFAULT;
   }
 
-  async hash(password: string): Promise<string> {
-    const hash = await this.#run({ kind: 'hash', password, cost: this.#cost });
+  async hash(password: string, caller?: Caller): Promise<string> {
+    const hash = await this.#run({ kind: 'hash', password, cost: this.#cost }, caller);
     return Buffer.from(String(hash)).toString('base64');
   }
 
@@ -71,20 +70,28 @@ export class PasswordThreads implements Passwords {
   }
 
   /** Has a thread do the task. A thread is started when all that there are have work. */
-  #run(task: PasswordTask): Promise<PasswordAnswer> {
+  #run(task: PasswordTask, caller?: Caller): Promise<PasswordAnswer> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) {
         reject(new ServerError('SERVER_STOPPED', 'server stopped'));
       } else if (this.#waiting.length >= PASSWORDS_WAITING_MAX) {
         reject(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
       } else {
-        this.#waiting.push({ task, resolve, reject });
+        // Only `concurrency` checks come at a time, so checks and hashes alternate.
+        this.#waiting[task.kind === 'check' ? 'unshift' : 'push']({
+          task,
+          caller,
+          resolve,
+          reject,
+        });
         this.#next();
       }
     });
   }
 
   #next(): void {
+    while (this.#waiting[0]?.caller?.cancelled === true)
+      this.#waiting.shift()?.reject(callCancelled());
     const [job] = this.#waiting;
     if (job === undefined) return;
     const idle = [...this.#threads].find((thread) => thread.job === undefined) ?? this.#newThread();
@@ -103,7 +110,7 @@ export class PasswordThreads implements Passwords {
   }
 
   #newThread(): Thread | undefined {
-    if (this.#hasThreadFailed || this.#threads.size >= this.#threadsMax) return undefined;
+    if (this.#hasThreadFailed || this.#threads.size >= this.concurrency) return undefined;
     let worker: Worker;
     try {
       worker = SCRIPT.start({ name: 'passwords' });

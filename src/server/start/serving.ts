@@ -11,7 +11,7 @@ import { withMainThreadMethods } from '../api/relayed/main-thread-methods.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { ServiceOptions } from '../api/service-table.ts';
 import { serviceTable } from '../api/service-table.ts';
-import { KnownPasswords } from '../authn/passwords.ts';
+import { PasswordChecks } from '../authn/password-checks.ts';
 import { enableAuth } from '../authn/root-password.ts';
 import { NO_LOGINS, type SignedTokens } from '../authn/signed-tokens.ts';
 import { Backups } from '../backup/backups.ts';
@@ -81,11 +81,11 @@ export class Serving implements Reloadable {
   readonly #counters: CallCounters;
   readonly #limits: RateLimiter;
   readonly #records: RequestLog;
-  readonly #passwords: PasswordThreads;
+  readonly #bcrypt: PasswordThreads;
   readonly #table: ServiceTable;
   readonly #threads: ConnectionThreads;
   readonly #leaderWatch: LeaderWatch;
-  readonly #known: KnownPasswords;
+  readonly #passwords: PasswordChecks;
   readonly #callers: Callers;
   #audit: AuditFile | undefined;
   #v2: OpenedV2 | undefined;
@@ -106,8 +106,8 @@ export class Serving implements Reloadable {
     this.#parts = parts;
     this.#counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.#records = openRequestLog(config, { logger, meters, writeAudit });
-    this.#passwords = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
-    this.#known = new KnownPasswords(this.#passwords);
+    this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
+    this.#passwords = new PasswordChecks(this.#bcrypt);
     const options = serviceOptions(config, this.#signedTokens());
     this.#callers = new Callers(options, member);
     this.#limits = new RateLimiter({
@@ -119,7 +119,7 @@ export class Serving implements Reloadable {
     this.#table = serviceTable(options, {
       member,
       limits: this.#limits,
-      passwords: this.#known,
+      passwords: this.#passwords,
       scheduler: realScheduler,
       random: realRandom,
       calls: this.#calls,
@@ -277,7 +277,7 @@ export class Serving implements Reloadable {
       this.backups?.close(),
       this.#records.close(),
       this.#audit?.close(),
-      this.#passwords.close(),
+      this.#bcrypt.close(),
     ]);
   }
 
@@ -356,7 +356,7 @@ export class Serving implements Reloadable {
     }
     return openV2({
       member,
-      passwords: this.#known,
+      passwords: this.#passwords,
       pendingV2Rows,
       logger,
       peers: transport.meters,

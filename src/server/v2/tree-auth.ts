@@ -3,6 +3,7 @@
  * one, and are stored in the tree beside the keys.
  */
 import { CodedError } from '../../base/coded-error.ts';
+import type { Caller } from '../../mvcc/index.ts';
 import { TreeError, type WriteRequest } from '../../v2/index.ts';
 import type { Passwords } from '../authn/passwords.ts';
 import { AuthFault } from './auth-fault.ts';
@@ -118,10 +119,10 @@ export class TreeAuth {
   }
 
   /** The user, if the password is right. */
-  async login(name: string, password: string): Promise<User | undefined> {
+  async login(name: string, password: string, caller: Caller): Promise<User | undefined> {
     const user = this.user(name);
     const hash = user === undefined ? undefined : Uint8Array.from(user.password, codeOf);
-    return (await this.#ports.passwords.matches(password, hash)) ? user : undefined;
+    return (await this.#ports.passwords.check({ name, password, hash }, caller)) ? user : undefined;
   }
 
   #value(path: string): string | undefined {

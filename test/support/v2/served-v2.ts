@@ -18,7 +18,7 @@ const RAFT = { term: 2, leader: LOCAL, isLeader: true, committedIndex: 9, applie
 /** Keeps passwords as they are. */
 const PLAIN: Passwords = {
   hash: (password) => Promise.resolve(btoa(password)),
-  matches: (password, stored) =>
+  check: ({ password, hash: stored }) =>
     Promise.resolve(stored !== undefined && Buffer.from(stored).toString() === password),
 };
 

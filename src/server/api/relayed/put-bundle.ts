@@ -33,7 +33,7 @@ export interface PutBundlePorts {
  * Only the thread knows which calls are cancelled. So a lost put fails with SERVER_LEADER_CHANGED,
  * and the thread forwards it again.
  */
-const NO_RETRY = { cancelled: true };
+const NO_RETRY = { cancelled: false, isAbandoned: true };
 
 type PutResult = Revision | RpcFailure;
 

@@ -47,8 +47,14 @@ export class V2Callers {
       const login = Buffer.from(encoded, 'base64').toString();
       const cut = login.indexOf(':');
       if (cut < 0) return undefined;
+      const caller = {
+        get cancelled() {
+          return request.socket.destroyed;
+        },
+      };
       return (
-        (await this.#auth.login(login.slice(0, cut), login.slice(cut + 1)))?.roles ?? undefined
+        (await this.#auth.login(login.slice(0, cut), login.slice(cut + 1), caller))?.roles ??
+        undefined
       );
     }
     const name = this.#trustsCommonNames ? originOf(request.socket).clientCommonName : undefined;

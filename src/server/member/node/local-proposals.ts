@@ -15,7 +15,7 @@ export interface WriteCall {
   readonly cancelled: boolean;
   /** The time until its deadline, which can pass before `cancelled` is set. */
   readonly timeoutMs?: number | undefined;
-  /** For a step of a lock or election call: whether that call is over. */
+  /** Forbids a second proposal, but not the first: for example after a lock call is over. */
   readonly isAbandoned?: boolean;
   /** Whether a connection thread repeats it, since its first proposal was lost. */
   readonly isRepeat?: boolean;

@@ -69,14 +69,14 @@ export class PendingProposals {
   }
 
   /**
-   * Removes the entries whose requests arrived at or before `ms`, and returns their request IDs.
+   * Removes the entries whose requests arrived at or before `ms`, or whose calls are cancelled, and
+   * returns their request IDs.
    */
   dropOverdue(ms: number): readonly bigint[] {
-    const inTime = this.#requests.findIndex(({ startMs }) => startMs > ms);
-    const count = inTime === -1 ? this.#entries.length : inTime;
-    const ids = this.#requests.slice(0, count).map(({ id }) => id);
-    this.#dropFirst(count);
-    return ids;
+    const dropped = this.dropUnless(
+      ({ startMs, call }) => startMs > ms && call?.cancelled !== true,
+    );
+    return dropped.map(({ id }) => id);
   }
 
   /** Removes the entries whose requests are no longer wanted, and returns those requests. */

@@ -8,10 +8,11 @@ import type { LeaseId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
+import type { Caller } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import { ServerError } from '../../cluster/server-error.ts';
+import { callCancelled, ServerError } from '../../cluster/server-error.ts';
 import type { WaitingRead } from '../node/reads.ts';
 import type { Leadership } from './leadership.ts';
 
@@ -54,6 +55,8 @@ export type LeaderAnswer<T> =
   | { readonly value?: undefined; readonly error: Error };
 
 export interface LeaderRequest<T> {
+  /** Once it has cancelled, the request is not retried. */
+  readonly caller?: Caller;
   /**
    * Answers as the leader. Throws LEASE_NOT_PRIMARY when this member has begun to lead, but has not
    * applied all entries of former terms: the question is then asked again.
@@ -132,7 +135,10 @@ export class LeaderRequestHandler {
     const { raft, clock, scheduler, leadership, whenApplied } = this.#ports;
     const again = (isAsked = false): void => {
       const progress = { deadlineMs, wasAsked: isAsked };
-      scheduler.after(RETRY_MS, () => this.#try(question, done, progress));
+      scheduler.after(RETRY_MS, () => {
+        if (question.caller?.cancelled === true) done({ error: callCancelled() });
+        else this.#try(question, done, progress);
+      });
     };
     const { here, before, isReady } = question;
     if (this.#isStopped) {

@@ -7,6 +7,7 @@ import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
+import type { Caller } from '../../../mvcc/index.ts';
 import { ConfChangeType } from '../../../pb/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { memberId } from '../../cluster/ids.ts';
@@ -20,7 +21,7 @@ import {
 import { MembershipError } from '../../cluster/membership-error.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import { checkMayAdd, checkMayPromote, checkMayRemove } from '../../cluster/quorum-rules.ts';
-import { ServerError } from '../../cluster/server-error.ts';
+import { callCancelled, ServerError } from '../../cluster/server-error.ts';
 import type { PromotionCounters } from '../../meters/member-meters.ts';
 import type { ConfChangeDone, ProposedChange } from '../node/conf-change-proposals.ts';
 import type { WaitingRead } from '../node/reads.ts';
@@ -84,8 +85,9 @@ export class Reconfiguration {
     return { id, peerURLs, isLearner, name: '', clientURLs: [] };
   }
 
-  add(member: ClusterMember, done: ReconfigurationDone): void {
+  add(member: ClusterMember, done: ReconfigurationDone, caller?: Caller): void {
     const refusal = (): Error | undefined =>
+      cancellationOf(caller) ??
       this.#refusal('add', member.id, (view) => checkMayAdd(member, view));
     const type = member.isLearner
       ? ConfChangeType.ConfChangeAddLearnerNode
@@ -94,20 +96,25 @@ export class Reconfiguration {
     this.#propose({ change: { type, nodeId: member.id, context }, refusal }, done);
   }
 
-  remove(id: MemberId, done: ReconfigurationDone): void {
+  remove(id: MemberId, done: ReconfigurationDone, caller?: Caller): void {
     const refusal = (): Error | undefined =>
-      this.#refusal('remove', id, (view) => checkMayRemove(id, view));
+      cancellationOf(caller) ?? this.#refusal('remove', id, (view) => checkMayRemove(id, view));
     const type = ConfChangeType.ConfChangeRemoveNode;
     this.#propose({ change: { type, nodeId: id, context: undefined }, refusal }, done);
   }
 
-  updatePeerURLs(id: MemberId, peerURLs: readonly string[], done: ReconfigurationDone): void {
+  updatePeerURLs(
+    id: MemberId,
+    peerURLs: readonly string[],
+    done: ReconfigurationDone,
+    caller?: Caller,
+  ): void {
     const { member, linearizable } = this.#ports;
     const isLearner = (): boolean => member.cluster.member(id)?.isLearner === true;
     const run = (): void => {
       const context = utf8Bytes(updateJson(id, peerURLs, isLearner()));
       const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
-      this.#propose({ change, refusal: () => undefined }, done);
+      this.#propose({ change, refusal: () => cancellationOf(caller) }, done);
     };
     // The learner's promotion may have been acknowledged by another member already.
     if (isLearner()) linearizable({ run, fail: (error) => done({ error }) });
@@ -212,4 +219,8 @@ export class Reconfiguration {
       done({ members: member.cluster.members });
     });
   }
+}
+
+function cancellationOf(caller: Caller | undefined): Error | undefined {
+  return caller?.cancelled === true ? callCancelled() : undefined;
 }

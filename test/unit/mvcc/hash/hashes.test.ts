@@ -197,6 +197,17 @@ describe('HashKV: concurrent operations', () => {
     await harness.close();
   });
 
+  it('API-I22: cancelled requests are dropped, and make room at once', async () => {
+    const harness = await StoreHarness.open();
+    writeGolden(harness);
+    const caller = { cancelled: false };
+    const gone = Array.from({ length: HASH_REQUESTS_MAX }, () => harness.store.hashKv(0, caller));
+    caller.cancelled = true;
+    assert.equal(shown(await harness.store.hashKv(0)), '2440957881/-1/9');
+    for (const result of await Promise.all(gone)) assert.equal(shown(result), 'MVCC_CANCELLED');
+    await harness.close();
+  });
+
   it('close -> MVCC_CLOSED, also for queued requests', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);

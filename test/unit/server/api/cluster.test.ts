@@ -68,6 +68,14 @@ describe('cluster service', () => {
 });
 
 describe('member changes', () => {
+  it('API-I22: a change whose call is cancelled in the queue is not proposed', async () => {
+    const sim = await started();
+    const id = await learnerOf(sim);
+    for (const call of [remove(sim, id), add(sim, true, 'http://c:1')]) call.cancel();
+    const { members } = await answered(sim, update(sim, id, 'http://d:1'), MemberUpdateResponse);
+    assert.equal(members.length, 2);
+  });
+
   it('add a learner -> sorted URLs, an id of these and the time, all members, no revision', async () => {
     const sim = await started();
     const call = add(sim, true, ' http://b:2 ', 'http://b:1');

@@ -35,6 +35,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
   LEASE_EXISTS: ['FailedPrecondition', 'etcdserver: lease already exists'],
   LEASE_TTL_TOO_LARGE: ['OutOfRange', 'etcdserver: too large lease TTL'],
   LEASE_NOT_PRIMARY: ['Unknown', 'not a primary lessor'],
+  SERVER_CANCELLED: ['Canceled', 'context canceled'],
   SERVER_STOPPED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_NEVER_TAKEN: ['DeadlineExceeded', 'context deadline exceeded'],
   SERVER_TIMEOUT_LEADER_FAILED: [

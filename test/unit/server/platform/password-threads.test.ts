@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
+import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import {
-  isCost,
-  PASSWORDS_WAITING_MAX,
-  PasswordThreads,
-} from '../../../../src/server/platform/password-threads.ts';
+import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
 
 /** Made by golang.org/x/crypto/bcrypt in a real etcd, at cost 4, of the password `secret`. */
 const GO_HASH = '$2a$04$Qpt.09.T36CO3NDD2o/4beaqqWxYFNhflmyG6a74doGypp8RVI6OK';
@@ -46,6 +43,14 @@ describe('password threads', () => {
     const hash = Buffer.from(await others.hash('a'), 'base64').toString();
     assert.match(hash, /^\$2a\$10\$/);
     await others.close();
+  });
+
+  it('API-I22: hashes whose caller has cancelled are dropped, unless they have started', async () => {
+    const caller = { cancelled: false };
+    const hashes = Array.from({ length: 20 }, () => threads.hash('a', caller));
+    caller.cancelled = true;
+    const done = (await Promise.allSettled(hashes)).filter(({ status }) => status === 'fulfilled');
+    assert.equal(done.length, threads.concurrency);
   });
 
   it('passwordsWaitingMax wait -> one more is turned away; closed -> what waits ends', async () => {

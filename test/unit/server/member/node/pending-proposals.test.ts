@@ -52,3 +52,19 @@ describe('waiting entries', () => {
     assert.deepEqual([raft.batches, waiting.bytes], [[[1, 2]], 3]);
   });
 });
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { PendingProposals } from '../../../../../src/server/member/node/pending-proposals.ts';
+
+it('API-I22: a sweep drops overdue and cancelled proposals, but not the cleanup of a lock call', () => {
+  const pending = new PendingProposals();
+  const requests = [
+    { id: 1n, startMs: 5 },
+    { id: 2n, startMs: 6 },
+    { id: 3n, startMs: 6, call: { cancelled: true } },
+    { id: 4n, startMs: 6, call: { cancelled: false, isAbandoned: true } },
+  ];
+  for (const request of requests) pending.add(new Uint8Array(10), request);
+  assert.deepEqual([pending.dropOverdue(5), pending.bytes], [[1n, 3n], 20]);
+});

@@ -79,6 +79,13 @@ describe('what only a leader can answer', () => {
     assert.deepEqual(answers, ['http://2:2380', 'LEASE_NOT_FOUND']);
   });
 
+  it('API-I22: no response, and the caller has cancelled -> not retried', async () => {
+    const { answers, ask, pass } = follower();
+    ask({ caller: { cancelled: true }, there: () => Promise.reject(new TypeError('refused')) });
+    await pass(100);
+    assert.deepEqual(answers, ['SERVER_CANCELLED']);
+  });
+
   it('no response -> retried every 50 ms until the request timeout', async () => {
     const { answers, ask, pass } = follower();
     let asked = 0;
