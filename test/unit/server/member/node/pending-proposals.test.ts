@@ -53,10 +53,6 @@ describe('waiting entries', () => {
   });
 });
 
-import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { PendingProposals } from '../../../../../src/server/member/node/pending-proposals.ts';
-
 it('API-I22: a sweep drops overdue and cancelled proposals, but not the cleanup of a lock call', () => {
   const pending = new PendingProposals();
   const requests = [
