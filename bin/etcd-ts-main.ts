@@ -2,7 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { endProcess, processHost } from '../src/server/cli/command-host.ts';
-import { runEtcd } from '../src/server/cli/run-etcd.ts';
+import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
+import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
+import { dryRun } from '../src/server/dry-run/dry-run.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
 import {
@@ -21,7 +23,7 @@ const PROXY_FLAGS_DELAY_MS = 1000;
 nameProcess('etcd');
 const proxyFlagsTimer = setTimeout(letHeapGrow, PROXY_FLAGS_DELAY_MS).unref();
 
-void runEtcd(processHost(), async (config, logger) => {
+const startMember: StartServer = async (config, logger) => {
   if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
   clearTimeout(proxyFlagsTimer);
   // Once a V8 flag has changed, Node compiles its own modules from source, in every new thread. A
@@ -35,7 +37,13 @@ void runEtcd(processHost(), async (config, logger) => {
   releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
-}).then(endProcess);
+};
+
+const host = processHost();
+const [command, ...argv] = host.argv;
+void (command === DRY_RUN.name ? dryRun({ ...host, argv }) : runEtcd(host, startMember)).then(
+  endProcess,
+);
 
 function firstThreadOnline(): Promise<void> {
   return new Promise((resolve) =>

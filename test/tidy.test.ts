@@ -73,6 +73,7 @@ const SERVER_PACKAGES: readonly string[] = [
   'proxy',
   'cli',
   'start',
+  'dry-run',
 ].map((name) => `src/server/${name}`);
 
 /** These packages reach the machine through injected interfaces, so that simulations can run them. */

@@ -229,6 +229,8 @@ export interface FlagOptions {
   readonly compactionSleepInterval?: string | undefined;
   /** `--watch-progress-notify-interval`: Interval between progress notifications for idle watches that request them. 0 means 10m; the minimum is 100ms. */
   readonly watchProgressNotifyInterval?: string | undefined;
+  /** `--max-cluster-version`: Keep the cluster and storage version from rising above this one, 3.5 or 3.6, so that members can go back to that etcd. Also applies beside --config-file. */
+  readonly maxClusterVersion?: '3.5' | '3.6' | '3.7' | undefined;
   /** `--downgrade-check-time`: Interval between checks whether a cluster downgrade has finished. 0 disables. */
   readonly downgradeCheckTime?: string | undefined;
   /** `--corrupt-check-time`: Interval at which the leader compares the members' KV hashes, and raises the CORRUPT alarm if they differ. 0 disables. */

@@ -47,6 +47,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   initialElectionTickAdvance: true,
   strictReconfigCheck: true,
   maxLearners: 1,
+  maxClusterVersion: undefined,
   downgradeCheckTimeMs: 5000,
   corruptCheckTimeMs: 0,
   compactHashCheckTimeMs: 0,

@@ -41,7 +41,7 @@ export async function startMemberOrProxy(
 }
 
 /** A file here is most likely a snapshot, on which a member cannot start directly. */
-function checkDataDir(dataDir: string, files: NodeFileSystem): void {
+export function checkDataDir(dataDir: string, files: NodeFileSystem): void {
   if (files.stat(dataDir)?.isDirectory !== false) return;
   throw new ConfigError('CONFIG_INVALID', `--data-dir ${dataDir}: not a directory`).withHint(
     'if this file is a snapshot, restore it and start on the new directory: ' +

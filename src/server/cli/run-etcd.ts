@@ -19,7 +19,19 @@ import { type MemberAccess, wantsWelcome, welcomeText } from './welcome.ts';
 
 /** Commands beside the member, called by the first argument: `etcd-ts gateway start`. */
 const SERVERS: readonly Subcommand[] = [gatewayCommand, grpcProxyCommand];
-const SUBCOMMANDS: readonly Subcommand[] = [...SERVERS, completionSubcommand(SERVERS)];
+/** It takes the member's flags, and needs the code of a start, so `bin/` runs it. */
+export const DRY_RUN: Subcommand = {
+  name: 'dry-run',
+  takes: ' [flags]',
+  about: 'Check whether a member would start with these flags, also while etcd is running',
+  flags: [],
+  commands: [],
+};
+const SUBCOMMANDS: readonly Subcommand[] = [
+  ...SERVERS,
+  DRY_RUN,
+  completionSubcommand([...SERVERS, DRY_RUN]),
+];
 
 /** Exit code for a command line that cannot be read. */
 const USAGE_CODE = 2;

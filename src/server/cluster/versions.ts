@@ -1,4 +1,5 @@
 /** Compares versions of servers and clusters, which decide who may work together. */
+import { ETCD_VERSION } from './release.ts';
 
 export interface Version {
   readonly major: number;
@@ -81,6 +82,16 @@ export function nextClusterVersion(facts: VersionFacts): string | undefined {
   }
   const isHigher = current.major === lowest.major && compareVersions(current, lowest) < 0;
   return isHigher ? versionText(lowest) : undefined;
+}
+
+/**
+ * The server version that this member reports to the leader. With `--max-cluster-version` it poses
+ * as an older server, so that every leader respects the limit, also one of etcd. It never reports
+ * less than the cluster version, which would block a downgrade.
+ */
+export function peerServerVersion(limit: string | undefined, cluster: string | undefined): string {
+  const held = isLower(limit, cluster) ? cluster : limit;
+  return held !== undefined && isLower(held, ETCD_VERSION) ? held : ETCD_VERSION;
 }
 
 function lowestOf(servers: readonly (string | undefined)[]): Version | undefined {

@@ -68,7 +68,7 @@ function checkOwnKeys(text: string): void {
   const seen = new Map<string, { number: number; line: string }>();
   for (const [at, line] of text.split('\n').entries()) {
     const key = /^([\w-]+):/.exec(line)?.[1]?.toLowerCase() ?? '';
-    if (!Object.hasOwn(SELF_HEALING_FLAGS, key)) continue;
+    if (!Object.hasOwn(SELF_HEALING_FLAGS, key) && key !== 'max-cluster-version') continue;
     const number = at + 1;
     if (number > firstLines)
       throw invalidKey(key, `line ${number} is in a second YAML document, which is not read`);

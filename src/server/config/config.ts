@@ -87,6 +87,8 @@ export interface Config {
   readonly bootstrapDefragThresholdBytes: number;
   /** Time between two checks whether a downgrade is complete; with 0 it is ended by hand only. */
   readonly downgradeCheckTimeMs: number;
+  /** Such as `3.5.0`. */
+  readonly maxClusterVersion: string | undefined;
   /** Time between two comparisons of the members' states; there are none unless it is positive. */
   readonly corruptCheckTimeMs: number;
   /** Time between two comparisons of the hashes that members compute at compactions; 0 for none. */
@@ -298,6 +300,8 @@ function timing(values: FlagValues) {
     strictReconfigCheck: values['strict-reconfig-check'],
     maxLearners: values['max-learners'],
     bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 1024 * 1024,
+    maxClusterVersion:
+      values['max-cluster-version'] === '' ? undefined : `${values['max-cluster-version']}.0`,
     downgradeCheckTimeMs: values['downgrade-check-time'],
     ...corruptionChecks(values),
     warningApplyDurationMs: values['warning-apply-duration'],

@@ -188,6 +188,16 @@ export function choice<const Value extends string>(valid: readonly Value[]): Kin
   };
 }
 
+/** One of the minor versions `valid`, or empty. `v3.5.30` means `3.5`; YAML reads that as a number. */
+export function minorVersion(valid: readonly string[]): Kind<string> {
+  const kind = choice(valid);
+  const parse = (given: string): string =>
+    given === '' ? '' : kind.parse(given.trim().replace(/^v?(\d+\.\d+)(?:\.\d+)?$/, '$1'));
+  const fromYaml = (value: unknown): string =>
+    parse(typeof value === 'number' ? String(value) : yamlString(value));
+  return { ...kind, parse, fromYaml };
+}
+
 /** URLs, comma-separated. Empty text leaves the default in place, as etcd has it. */
 export function urls(fallback: string): Kind<readonly MemberUrl[]> {
   const parse = (given: string): readonly MemberUrl[] => {

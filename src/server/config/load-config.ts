@@ -83,6 +83,8 @@ interface SourcedFlags {
 }
 
 const FILE_FLAG = 'config-file';
+/** A file does not overrule it: ignoring it would raise the cluster version, which is hard to undo. */
+const TRIAL_FLAG = 'max-cluster-version';
 
 function filePath({ environment }: ConfigSources, given: Arguments): string {
   const fromFlag = lastValue(given, FILE_FLAG);
@@ -95,8 +97,12 @@ async function readSources(sources: ConfigSources, given: Arguments): Promise<So
   const path = filePath(sources, given);
   if (path !== '') {
     const { assignments, notices } = await readConfigFile(contentOf(sources, path));
+    const variable = environmentName(TRIAL_FLAG);
+    const flags = given.assignments.filter(({ flag }) => flag.name === TRIAL_FLAG);
+    const variables = Object.entries(sources.environment).filter(([name]) => name === variable);
+    const trial = readEnvironment(Object.fromEntries(variables), flags).assignments;
     return {
-      assignments,
+      assignments: [...assignments, ...trial, ...flags],
       notices: [fileNotice(sources, given, path), ...notices],
       origin: 'file',
     };
@@ -137,6 +143,8 @@ function fileNotice(sources: ConfigSources, given: Arguments, path: string): Not
   const ignored = [
     ...given.assignments.map(({ flag }) => `--${flag.name}`),
     ...etcdVariables(sources.environment),
-  ].filter((name) => name !== `--${FILE_FLAG}` && name !== environmentName(FILE_FLAG));
+  ].filter((name) =>
+    [FILE_FLAG, TRIAL_FLAG].every((flag) => name !== `--${flag}` && name !== environmentName(flag)),
+  );
   return ignored.length === 0 ? info(message, { path }) : warning(message, { path, ignored });
 }

@@ -34,8 +34,10 @@ export function allowMethod(
   return false;
 }
 
-/** The versions that `/version` shows besides that of the server. */
+/** The versions that `/version` shows. */
 export interface VersionView {
+  /** Replaces the release of this server. */
+  readonly serverVersion?: string;
   /** The version of the cluster, for example `3.7.0`; undefined until it is decided. */
   readonly clusterVersion: string | undefined;
   /** The version of the data on disk; undefined when it does not name one. */
@@ -45,7 +47,7 @@ export interface VersionView {
 /** Answers `GET /version`, which the client port and the peer port both serve. */
 export function answerVersion(response: ServerResponse, view: VersionView): void {
   const versions = {
-    etcdserver: ETCD_VERSION,
+    etcdserver: view.serverVersion ?? ETCD_VERSION,
     etcdcluster: view.clusterVersion ?? 'not_decided',
     storage: view.storageVersion ?? 'unknown',
   };

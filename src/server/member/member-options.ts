@@ -47,6 +47,7 @@ type ConfiguredOptions = Pick<
   | 'strictReconfigCheck'
   | 'maxLearners'
   | 'downgradeCheckTimeMs'
+  | 'maxClusterVersion'
   | 'corruptCheckTimeMs'
   | 'compactHashCheckTimeMs'
   | 'maxRequestBytes'

@@ -119,7 +119,7 @@ export class MemberListeners {
         callers: 'peer',
       });
       const consolePoints = listenPoints([], config.console.urls);
-      const clientTls = await openClientTls(config, [...points, ...consolePoints], logger);
+      const clientTls = await openClientTls(config, logger);
       return new MemberListeners(config, logger, {
         all,
         peer,
@@ -279,13 +279,14 @@ function withBoundPorts(
 }
 
 /** A certificate of our own is made even where no port will show it, as etcd does. */
-async function openClientTls(
-  { clientTls }: Config,
-  points: readonly ListenPoint[],
+export async function openClientTls(
+  config: Config,
   logger: NamedLogger,
 ): Promise<ServerTls | undefined> {
+  const { clientTls } = config;
   if (clientTls === undefined) return undefined;
-  const isUsed = points.some(({ secure }) => secure);
+  const isUsed =
+    clientPoints(config).some(({ secure }) => secure) || config.console.urls.some(isSecure);
   if (!isUsed && clientTls.certificate.from === 'files') return undefined;
   const tls = await ServerTls.open(clientTls, logger);
   logger.info('starting with client TLS', {
@@ -296,7 +297,7 @@ async function openClientTls(
 }
 
 /** TLS of the client ports, but for one check that etcd makes on the metrics ports alone. */
-async function openMetricsTls(
+export async function openMetricsTls(
   { clientTls, listenMetricsUrls }: Config,
   logger: NamedLogger,
 ): Promise<ServerTls | undefined> {

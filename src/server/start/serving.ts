@@ -17,6 +17,7 @@ import { NO_LOGINS, type SignedTokens } from '../authn/signed-tokens.ts';
 import { Backups } from '../backup/backups.ts';
 import { openStore } from '../backup-stores/open-store.ts';
 import { readRestoredFrom } from '../backup-stores/restored-from.ts';
+import { peerServerVersion } from '../cluster/versions.ts';
 import { type Config, electionTimeoutMs } from '../config/config.ts';
 import { MemberStatusHandler } from '../console/member-status-handler.ts';
 import type { WebConsole } from '../console/web-console.ts';
@@ -331,7 +332,7 @@ export class Serving implements Reloadable {
         transport,
         answerOwn: (name, body) => this.#answerOwn(name, body),
         snapshots: member.snapshots,
-        services: memberServices(member, version),
+        services: memberServices(member, versionView(member, config.maxClusterVersion)),
         clock: realClock,
         scheduler: realScheduler,
         logger: logger.named('peers'),
@@ -393,8 +394,11 @@ function serviceOptions(config: Config, signedTokens: SignedTokens | undefined):
   };
 }
 
-function versionView(member: Member): VersionView {
+function versionView(member: Member, maxClusterVersion?: string): VersionView {
   return {
+    get serverVersion() {
+      return peerServerVersion(maxClusterVersion, member.cluster.version);
+    },
     get clusterVersion() {
       return member.cluster.version;
     },

@@ -75,7 +75,7 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
   };
 }
 
-function walDirectory({ dataDir, walDir }: Config): string {
+export function walDirectory({ dataDir, walDir }: Config): string {
   return resolve(walDir || `${dataDir}/member/wal`);
 }
 

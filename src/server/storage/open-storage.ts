@@ -312,20 +312,24 @@ function checkNoDataWithoutWal(
   etcdDb: EtcdDbFiles | undefined,
   walDirectory: string,
 ): void {
-  const hasBackendData = state.meta.consistentIndex > 0;
-  if (!hasBackendData && (etcdDb === undefined || etcdDb.fingerprint.index === 0)) return;
-  const holder = hasBackendData ? state.folder : etcdDb?.database;
+  if (state.meta.consistentIndex > 0) throw missingWal(state.folder, walDirectory);
+  if (etcdDb !== undefined && etcdDb.fingerprint.index > 0)
+    throw missingWal(etcdDb.database, walDirectory);
+}
+
+export function missingWal(holder: string, walDirectory: string): ServerError {
   const advice = 'if the WAL is stored elsewhere, set --wal-dir';
-  throw startupError(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
+  return startupError(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
 }
 
 function metadataOf({ member, cluster }: StorageIdentity): Uint8Array {
   return WalMetadata.encode({ nodeID: member, clusterID: cluster });
 }
 
-function newestSnapshot(
+/** The snapshot that the WAL is read from. Renames corrupt .snap files. */
+export function newestSnapshot(
   where: { readonly walDirectory: string; readonly snapshotDirectory: string },
-  { files, logger }: StoragePorts,
+  { files, logger }: Pick<StoragePorts, 'files' | 'logger'>,
   consistentIndex: LogIndex = 0,
 ): Snapshot | undefined {
   const snapshotFiles = new SnapshotFiles({ files, logger, directory: where.snapshotDirectory });

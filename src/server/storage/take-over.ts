@@ -94,6 +94,26 @@ export async function takeOver(
 }
 
 /**
+ * Runs the checks of {@link takeOver} without importing. Returns the file that it would import and
+ * the membership there, or undefined if there is none.
+ */
+export function checkTakeOver(
+  { etcdDb, ...options }: Omit<TakeOverOptions, 'etcdDb'> & { etcdDb: EtcdDbFiles | undefined },
+  ports: Pick<TakeOverPorts, 'files' | 'logger'>,
+): { readonly path: string; readonly membership: Membership } | undefined {
+  const begins = options.snapshot?.metadata.index ?? 0;
+  if (etcdDb === undefined) checkWalCoversBackend(0, { begins, last: begins });
+  const found = etcdDb && newestSnapshot(etcdDb, begins, ports.files);
+  if (found === undefined) return undefined;
+  const { path, state } = found;
+  try {
+    return { path, membership: replayWalTo(state.facts.index, state, options, ports).membership };
+  } finally {
+    state.close();
+  }
+}
+
+/**
  * Opens the database or, as etcd does at startup, a newer snapshot that etcd had received but not
  * yet installed. Undefined if there is no data yet.
  */
@@ -138,8 +158,8 @@ interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
 function replayWalTo(
   index: LogIndex,
   state: OpenedSnapshot,
-  { walDirectory, snapshot, maxLearners, ...wanted }: TakeOverOptions,
-  { files, logger }: TakeOverPorts,
+  { walDirectory, snapshot, maxLearners, ...wanted }: Omit<TakeOverOptions, 'etcdDb'>,
+  { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
 ): Replayed {
   checkStorageVersion(state.facts.storageVersion);
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };

@@ -54,6 +54,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   compactionSleepIntervalMs: 10,
   warningApplyDurationMs: 100,
   authTokenTtlMs: 300_000,
+  maxClusterVersion: undefined,
   downgradeCheckTimeMs: 5000,
   corruptCheckTimeMs: 0,
   compactHashCheckTimeMs: 0,

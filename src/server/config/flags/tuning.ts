@@ -8,6 +8,7 @@ import {
   durationWithUnit,
   int,
   inUnit,
+  minorVersion,
   text,
 } from '../kinds.ts';
 import { MEMORY_BUDGET_MIN } from '../memory-plan.ts';
@@ -42,6 +43,11 @@ export const TUNING_FLAGS = {
     duration,
     0,
     'Interval between progress notifications for idle watches that request them. 0 means 10m; the minimum is 100ms.',
+  ),
+  'max-cluster-version': flag(
+    minorVersion(['3.5', '3.6', '3.7']),
+    '',
+    'Keep the cluster and storage version from rising above this one, 3.5 or 3.6, so that members can go back to that etcd. Also applies beside --config-file.',
   ),
   'downgrade-check-time': flag(
     duration,

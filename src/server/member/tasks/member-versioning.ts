@@ -33,22 +33,28 @@ export interface MemberVersioningPorts {
 export class MemberVersioning {
   readonly #owner: Pick<MemberView, 'cluster' | 'raft' | 'propose'>;
   readonly #ports: MemberVersioningPorts;
+  readonly #maxClusterVersion: string | undefined;
   readonly #monitor: VersionMonitor;
   readonly #downgrades: DowngradeMonitor;
 
   constructor(
-    options: { readonly downgradeCheckTimeMs: number },
+    options: {
+      readonly downgradeCheckTimeMs: number;
+      readonly maxClusterVersion: string | undefined;
+    },
     owner: Pick<MemberView, 'cluster' | 'raft' | 'propose'>,
     ports: MemberVersioningPorts,
   ) {
     this.#owner = owner;
     this.#ports = ports;
     const monitored = { askVersions: NO_VERSIONS, ...ports, member: owner };
-    this.#monitor = new VersionMonitor(monitored);
+    this.#monitor = new VersionMonitor(monitored, options.maxClusterVersion);
+    this.#maxClusterVersion = options.maxClusterVersion;
     this.#downgrades = new DowngradeMonitor(options.downgradeCheckTimeMs, monitored);
   }
 
   start(): void {
+    this.#checkLimit();
     this.#monitor.start();
     this.#downgrades.start();
   }
@@ -65,6 +71,7 @@ export class MemberVersioning {
   versionSet(former: string | undefined): void {
     const { version, isAlone } = this.#owner.cluster;
     this.#logVersion(former);
+    this.#checkLimit();
     checkServerVersion(version, isAlone);
     this.#ports.onSettled();
     // Below a version there may be entries of newer servers. Above it there may be those of 3.5 that
@@ -77,6 +84,15 @@ export class MemberVersioning {
       'new-cluster-version': version,
     });
     this.#ports.forceSnapshot();
+  }
+
+  #checkLimit(): void {
+    const { version } = this.#owner.cluster;
+    if (!isLower(this.#maxClusterVersion, version)) return;
+    this.#ports.logger.warn(
+      'the cluster version is above --max-cluster-version; lower it with etcdctl downgrade',
+      { 'cluster-version': version, 'max-cluster-version': this.#maxClusterVersion },
+    );
   }
 
   #logVersion(former: string | undefined): void {

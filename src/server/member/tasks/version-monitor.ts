@@ -6,8 +6,7 @@
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import { ETCD_VERSION } from '../../cluster/release.ts';
-import { minorText, nextClusterVersion } from '../../cluster/versions.ts';
+import { minorText, nextClusterVersion, peerServerVersion } from '../../cluster/versions.ts';
 import { firstResponse, type RemoteCluster } from '../../storage/remote-cluster.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
@@ -53,9 +52,11 @@ export interface VersionMonitorPorts {
 
 export class VersionMonitor {
   readonly #ports: VersionMonitorPorts;
+  readonly #maxClusterVersion: string | undefined;
   #isChecking = false;
 
-  constructor(ports: VersionMonitorPorts) {
+  constructor(ports: VersionMonitorPorts, maxClusterVersion?: string) {
+    this.#maxClusterVersion = maxClusterVersion;
     this.#ports = ports;
   }
 
@@ -78,7 +79,8 @@ export class VersionMonitor {
     const { members, localId } = member.cluster;
     const others = members.filter(({ id }) => id !== localId);
     this.#isChecking = true;
-    askVersions(others, (servers) => this.#decide([ETCD_VERSION, ...servers]));
+    const own = peerServerVersion(this.#maxClusterVersion, member.cluster.version);
+    askVersions(others, (servers) => this.#decide([own, ...servers]));
   }
 
   #decide(servers: readonly (string | undefined)[]): void {

@@ -2,7 +2,7 @@
 import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { messageOf } from '../../../base/error-text.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { CertificateFiles } from '../../config/tls-config.ts';
@@ -27,9 +27,8 @@ export async function selfSigned(
   options: SelfSignedOptions,
   logger: Logger,
 ): Promise<CertificateFiles> {
-  const certFile = resolve(join(options.folder, 'cert.pem'));
-  const keyFile = resolve(join(options.folder, 'key.pem'));
-  if (existsSync(certFile) && existsSync(keyFile)) return { certFile, keyFile };
+  const { certFile, keyFile } = pathsOf(options);
+  if (existingSelfSigned(options) !== undefined) return { certFile, keyFile };
   const startMs = Date.now();
   const endMs = startMs + options.years * YEAR_MS;
   logger.warn('automatically generate certificates', {
@@ -46,6 +45,16 @@ export async function selfSigned(
     throw new TlsError('TLS_SELF_SIGNED', `cannot generate cert: ${messageOf(error)}`, error);
   }
   return { certFile, keyFile };
+}
+
+/** The pair that an earlier start has generated. */
+export function existingSelfSigned(options: SelfSignedOptions): CertificateFiles | undefined {
+  const files = pathsOf(options);
+  return existsSync(files.certFile) && existsSync(files.keyFile) ? files : undefined;
+}
+
+function pathsOf({ folder }: SelfSignedOptions): CertificateFiles {
+  return { certFile: resolve(folder, 'cert.pem'), keyFile: resolve(folder, 'key.pem') };
 }
 
 /** Makes certificate and key, both as PEM of the kinds that etcd writes. */

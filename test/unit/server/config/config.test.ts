@@ -50,6 +50,7 @@ describe('config', () => {
       strictReconfigCheck: true,
       maxLearners: 1,
       bootstrapDefragThresholdBytes: 0,
+      maxClusterVersion: undefined,
       downgradeCheckTimeMs: 5000,
       corruptCheckTimeMs: 0,
       compactHashCheckTimeMs: 0,

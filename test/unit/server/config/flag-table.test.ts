@@ -88,6 +88,7 @@ const ETCD_FLAGS: Readonly<Record<string, string>> = {
   logger: 'zap',
   'max-concurrent-streams': '4294967295',
   'max-learners': '1',
+  'max-cluster-version': '',
   'max-request-bytes': '1572864',
   'max-snapshots': '5',
   'max-txn-ops': '128',

@@ -1,0 +1,67 @@
+import { statfsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { walExists } from '../../wal/index.ts';
+import type { Membership } from '../cluster/stored-membership.ts';
+import type { Config } from '../config/config.ts';
+import { initialClusterOf } from '../config/initial-cluster.ts';
+import { dnsResolver } from '../platform/dns-resolver.ts';
+import { linuxFileLocks } from '../platform/linux-file-locks.ts';
+import { walDirectory as walDirectoryOf } from '../start/storage.ts';
+import { EtcdDbFiles } from '../storage/etcd-db-files.ts';
+import { missingWal, newestSnapshot } from '../storage/open-storage.ts';
+import { checkTakeOver } from '../storage/take-over.ts';
+import { checkDiskSpace, checkMemory } from './check-resources.ts';
+import { measureDatabase, readBucket } from './database-size.ts';
+import { ReadOnlyFiles, readConsistently } from './live-files.ts';
+import type { Report } from './report.ts';
+
+export interface EtcdData {
+  readonly membership: Membership;
+  readonly isAuthEnabled: boolean;
+}
+
+/** Checks the data directory. Undefined if a start would not import a database of etcd. */
+export async function checkData(config: Config, report: Report): Promise<EtcdData | undefined> {
+  const files = new ReadOnlyFiles();
+  const ports = { files, logger: report.logger };
+  const memberDirectory = resolve(config.dataDir, 'member');
+  const paths = {
+    walDirectory: walDirectoryOf(config),
+    snapshotDirectory: `${memberDirectory}/snap`,
+  };
+  const etcdDb = EtcdDbFiles.find(paths.snapshotDirectory, files, report.logger);
+  const isEtcdRunning =
+    etcdDb !== undefined && linuxFileLocks.lockedByOthers([etcdDb.database]).length > 0;
+  if (files.stat(`${memberDirectory}/kv`) !== undefined && !isEtcdRunning) {
+    report.warn(
+      `data: not checked, since etcd-ts has run on ${memberDirectory}; use etcdutl-ts check`,
+    );
+    return undefined;
+  }
+  const hasWal = walExists(files, paths.walDirectory);
+  const found = await readConsistently(() => {
+    if (!hasWal && etcdDb !== undefined && etcdDb.fingerprint.index > 0)
+      throw missingWal(etcdDb.database, paths.walDirectory);
+    if (!hasWal) return undefined;
+    return checkTakeOver(
+      { ...config, ...paths, etcdDb, snapshot: newestSnapshot(paths, ports) },
+      ports,
+    );
+  });
+  if (found === undefined) {
+    const result = hasWal ? 'replay its whole WAL' : 'start as a new member';
+    report.warn(`data: ${memberDirectory} has no database, so etcd-ts would ${result}`);
+    if (!hasWal) await initialClusterOf(config, dnsResolver);
+    return undefined;
+  }
+  const { path, membership } = found;
+  const size = await measureDatabase(path);
+  const counts = `keys: ${size.keys - size.deletions}, revisions: ${size.revisions}, leases: ${size.leases}`;
+  report.ok(`data: ${path} matches the WAL (${counts})`);
+  const { bavail, bsize } = statfsSync(memberDirectory);
+  checkDiskSpace(size, bavail * bsize, report);
+  checkMemory(size, config.memory, report);
+  const authEnabled = await readBucket(path, 'auth', (auth) => auth.get(utf8Bytes('authEnabled')));
+  return { membership, isAuthEnabled: authEnabled?.[0] === 1 };
+}

@@ -1,0 +1,77 @@
+/** Checks the files that the flags name, other than the member's data. */
+import { X509Certificate } from 'node:crypto';
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { Config } from '../config/config.ts';
+import { JOURNAL } from '../config/log-options.ts';
+import type { TlsConfig } from '../config/tls-config.ts';
+import { openClientTls, openMetricsTls } from '../net/member-listeners.ts';
+import { existingSelfSigned } from '../net/tls/self-signed.ts';
+import type { ServerTls } from '../net/tls/server-tls.ts';
+import { dnsResolver } from '../platform/dns-resolver.ts';
+import { type Prepared, prepare } from '../start/prepare.ts';
+import { walDirectory } from '../start/storage.ts';
+import type { Report } from './report.ts';
+
+const EXPIRY_WARNING_MS = 30 * 24 * 3600 * 1000;
+
+/** Reads certificates, token keys and rate limits as a start does. */
+export async function checkFiles(given: Config, report: Report): Promise<Prepared | undefined> {
+  const config = {
+    ...given,
+    clientTls: unlessGenerated(given.clientTls),
+    peerTls: { ...given.peerTls, accepting: unlessGenerated(given.peerTls.accepting) },
+  };
+  await report.check('client certificate', async () => {
+    const tls = await openClientTls(config, report.logger);
+    checkCertificate(tls ?? (await openMetricsTls(config, report.logger)), 'client', report);
+  });
+  return report.check('peer certificate, token keys or rate limits', async () => {
+    const prepared = await prepare(config, report.logger, dnsResolver);
+    checkCertificate(prepared.peerTls.accepting, 'peer', report);
+    return prepared;
+  });
+}
+
+/** Leaves out a self-signed certificate that a start would have to write. */
+function unlessGenerated(tls: TlsConfig | undefined): TlsConfig | undefined {
+  if (tls?.certificate.from !== 'self-signed') return tls;
+  return existingSelfSigned(tls.certificate) && tls;
+}
+
+/** A member starts with an expired certificate or an unreadable CRL, but nobody can connect to it. */
+function checkCertificate(tls: ServerTls | undefined, port: string, report: Report): void {
+  if (tls === undefined) return;
+  tls.revoked();
+  const { validFrom, validTo } = new X509Certificate(tls.credentials().cert);
+  const text = `${port} certificate: ${tls.files.certFile} is valid from ${validFrom} to ${validTo}`;
+  const remainingMs = Date.parse(validTo) - Date.now();
+  const isValid = remainingMs > 0 && Date.parse(validFrom) <= Date.now();
+  // Nobody verifies a self-signed certificate.
+  if (!isValid && tls.config.certificate.from === 'files') report.error(text);
+  else if (remainingMs < EXPIRY_WARNING_MS) report.warn(text);
+  else report.ok(text);
+}
+
+/** Throws unless this user may write, or create, everything that a start writes. */
+export function checkPermissions(config: Config): void {
+  const wal = walDirectory(config);
+  const segments = existsSync(wal) ? readdirSync(wal).filter((name) => name.endsWith('.wal')) : [];
+  const directories = ['member', 'member/snap'].map((name) => resolve(config.dataDir, name));
+  for (let path of [
+    ...directories,
+    wal,
+    ...segments
+      .sort()
+      .slice(-1)
+      .map((name) => resolve(wal, name)),
+  ]) {
+    while (!existsSync(path)) path = dirname(path);
+    accessSync(path, constants.W_OK);
+  }
+  const logs = [...config.logOutputs, config.auditLog?.path ?? 'stderr'];
+  for (const path of logs.filter(
+    (output) => !['default', 'stderr', 'stdout', JOURNAL].includes(output),
+  ))
+    accessSync(existsSync(path) ? path : dirname(path), constants.W_OK);
+}

@@ -1,0 +1,47 @@
+/** Compares disk space and memory with what the data will need. The terms are those of docs/sizing.md. */
+import { humanBytes } from '../../base/human-bytes.ts';
+import type { MemoryPlan } from '../config/memory-plan.ts';
+import type { DatabaseSize } from './database-size.ts';
+import type { Report } from './report.ts';
+
+const MIB = 1024 * 1024;
+const KEY_BYTES = 75;
+const OLDER_REVISION_BYTES = 25;
+const LEASE_BYTES = 300;
+const INDEX_FACTOR = 2.5;
+const RUNTIME_BYTES = 350 * MIB;
+/** Per row, its header in a row file and its entry in a key file, besides the key. */
+const ROW_OVERHEAD_BYTES = 50;
+/** The next WAL segment, and the backend's reserve. */
+const START_DISK_BYTES = 70 * MIB;
+
+export function checkDiskSpace(size: DatabaseSize, freeBytes: number, report: Report): void {
+  const rowOverhead = ROW_OVERHEAD_BYTES + size.keyBytes / Math.max(1, size.keys);
+  const neededBytes = size.rowBytes + size.revisions * rowOverhead + START_DISK_BYTES;
+  const text = `disk: the import needs about ${humanBytes(neededBytes)}; ${humanBytes(freeBytes)} are free`;
+  if (freeBytes < neededBytes) report.error(text);
+  else report.ok(text);
+}
+
+export function checkMemory(
+  size: DatabaseSize,
+  {
+    indexBytesMax,
+    budgetBytes,
+    source,
+  }: Pick<MemoryPlan, 'indexBytesMax' | 'budgetBytes' | 'source'>,
+  report: Report,
+): void {
+  const bytesPerKey = KEY_BYTES + size.keyBytes / Math.max(1, size.keys);
+  const indexFor = (keys: number): number =>
+    keys * bytesPerKey + (size.revisions - keys) * OLDER_REVISION_BYTES;
+  const indexBytes = indexFor(size.keys);
+  const advisedBytes = INDEX_FACTOR * indexBytes + size.leases * LEASE_BYTES + RUNTIME_BYTES;
+  const text =
+    `memory: the key index needs about ${humanBytes(indexBytes)}, and the member should have ` +
+    `${humanBytes(advisedBytes)}; the budget is ${humanBytes(budgetBytes)} (${source})`;
+  // Deleted keys may have been created again, so only the live ones are certain to be distinct.
+  if (indexFor(size.keys - size.deletions) > indexBytesMax) report.error(text);
+  else if (advisedBytes > budgetBytes) report.warn(text);
+  else report.ok(text);
+}

@@ -1,0 +1,94 @@
+/** Measures etcd's database in constant memory, since etcd may share a memory limit with this process. */
+import { compareBytes, keySuccessor } from '../../base/bytes.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import type { BboltBucket, BboltRow } from '../../bbolt/index.ts';
+import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
+import { KeyValue } from '../../pb/index.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { readConsistently } from './live-files.ts';
+
+/** Rows that are read from one version of the file: few enough to finish before etcd reuses its pages. */
+const BATCH_ROWS = 2048;
+const BATCH_BYTES = 4 * 1024 * 1024;
+
+export interface DatabaseSize {
+  rowBytes: number;
+  revisions: number;
+  /** A key counts once each time that it was created since the compaction. */
+  keys: number;
+  keyBytes: number;
+  deletions: number;
+  leases: number;
+}
+
+export async function measureDatabase(path: string): Promise<DatabaseSize> {
+  const size = { rowBytes: 0, revisions: 0, keys: 0, keyBytes: 0, deletions: 0, leases: 0 };
+  const compaction = await readBucket(path, 'meta', (meta) => meta.get(MetaKey.finishedCompactRev));
+  const compactRevision = compaction === undefined ? 0 : readRevisionKey(compaction).main;
+  const decode = ({ key, value }: BboltRow) => ({
+    revision: readRevisionKey(key),
+    kv: KeyValue.decode(value),
+    bytes: key.length + value.length,
+  });
+  for await (const rows of scan(path, 'key', decode)) {
+    for (const { revision, kv, bytes } of rows) {
+      size.rowBytes += bytes;
+      size.revisions++;
+      if (revision.tombstone) size.deletions++;
+      if (kv.version !== 1 && revision.main > compactRevision) continue;
+      size.keys++;
+      size.keyBytes += kv.key.length;
+    }
+  }
+  for await (const rows of scan(path, 'lease', () => undefined)) size.leases += rows.length;
+  return size;
+}
+
+/** Reads from the newest version of the file. Undefined if it has no such bucket. */
+export function readBucket<T>(
+  path: string,
+  name: string,
+  read: (bucket: BboltBucket) => T,
+): Promise<T | undefined> {
+  return readConsistently(() => {
+    const database = openSnapshot(new NodeFileSystem(), path);
+    try {
+      const bucket = database.file.bucket(utf8Bytes(name));
+      return bucket && read(bucket);
+    } finally {
+      database.close();
+    }
+  });
+}
+
+/** The rows of a bucket, in batches, until it has passed the row that was last at the start. */
+async function* scan<T>(
+  path: string,
+  name: string,
+  decode: (row: BboltRow) => T,
+): AsyncIterable<T[]> {
+  const last = await readBucket(path, name, (bucket) => bucket.last()?.key);
+  let from: Uint8Array = new Uint8Array();
+  while (last !== undefined && compareBytes(from, last) <= 0) {
+    const batch = await readBucket(path, name, (bucket) => {
+      const rows = readBatch(bucket, from);
+      return { end: rows.at(-1)?.key, decoded: rows.map(decode) };
+    });
+    if (batch?.end === undefined) return;
+    yield batch.decoded;
+    from = keySuccessor(batch.end);
+  }
+}
+
+function readBatch(bucket: BboltBucket, from: Uint8Array): BboltRow[] {
+  const cursor = bucket.rows(from);
+  const rows: BboltRow[] = [];
+  for (let bytes = 0; rows.length < BATCH_ROWS && bytes < BATCH_BYTES; ) {
+    const [row] = cursor.next(1);
+    if (row === undefined) break;
+    rows.push(row);
+    bytes += row.value.length;
+  }
+  return rows;
+}

@@ -1,0 +1,47 @@
+/** Reads the files of an etcd that may be running, without a lock and without changing them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '../../base/assert.ts';
+import type { FileHandle, OpenMode } from '../../base/ports/file-system.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+
+const ATTEMPTS = 5;
+/** Longer than etcd's batch interval. */
+const RETRY_MS = 150;
+
+export class ReadOnlyFiles extends NodeFileSystem {
+  override open(path: string, mode: OpenMode): FileHandle {
+    assert(mode === 'read', 'a dry run writes nothing');
+    const file = super.open(path, mode);
+    return path.endsWith('db') ? withRepeatableReads(file) : file;
+  }
+
+  /** A start moves a corrupt .snap file aside here, and uses the one before. */
+  override rename(): void {}
+  override remove(): void {}
+}
+
+/** etcd reuses the root page within two commits, long before the WAL has been read. */
+function withRepeatableReads(file: FileHandle): FileHandle {
+  const read = file.read.bind(file);
+  const earlier = new Map<string, Uint8Array>();
+  file.read = (target, position) => {
+    const key = `${position}+${target.length}`;
+    const bytes = earlier.get(key) ?? new Uint8Array(target.subarray(0, read(target, position)));
+    earlier.set(key, bytes);
+    target.set(bytes);
+    return bytes.length;
+  };
+  return file;
+}
+
+/** A read that races with etcd's writes sees corrupt data. Only a failure that persists is real. */
+export async function readConsistently<T>(read: () => T): Promise<T> {
+  for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
+    try {
+      return read();
+    } catch {
+      await sleep(RETRY_MS);
+    }
+  }
+  return read();
+}
