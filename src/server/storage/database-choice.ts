@@ -2,7 +2,7 @@
 import type { LogIndex } from '../../base/ids.ts';
 import { BboltError } from '../../bbolt/index.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
-import { isBackendCurrent } from './db-fingerprint.ts';
+import { isBackendCurrent, isKnownIndex } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
 import type { OpenState } from './recover-state.ts';
 
@@ -45,6 +45,8 @@ export function chooseDatabase(own: OpenState, etcdDb: EtcdDbFiles, wal: WalRang
   if (!isOwnUsable) return { kind: 'take-over' };
   if (index > last && etcdDb.isUntouchedCopy) return { kind: 'newer', index };
   const isTooOld = index < wal.begins && etcdDb.snapshotAt(wal.begins) === undefined;
+  // etcd writes to an old export before it finds that it cannot start on it, but applies no entry.
+  if (isTooOld && isKnownIndex(own.backend, index)) return { kind: 'known', index };
   return index > last || isTooOld ? { kind: 'unfit', index, isTooOld } : { kind: 'take-over' };
 }
 

@@ -19,6 +19,7 @@ export interface DbFingerprint {
   readonly digest: string;
 }
 
+/** Its value has, for each database, the digest and `@` with the index. 0.4.0 stored no index. */
 const KNOWN_KEY = utf8Bytes('known-databases');
 
 /**
@@ -42,9 +43,14 @@ export function knownFingerprints(backend: Pick<Backend, 'getSync'>): readonly s
   return row === undefined ? [] : (utf8Text(row) ?? '').split(' ');
 }
 
+/** Whether the backend was imported from, or exported to, a database that ended with this entry. */
+export function isKnownIndex(backend: Pick<Backend, 'getSync'>, index: LogIndex): boolean {
+  return knownFingerprints(backend).includes(`@${index}`);
+}
+
 /** Replaces the stored digests. They are durable once `writer` is flushed. */
 export function storeFingerprints(writer: BucketWriter, databases: readonly DbFingerprint[]): void {
-  const digests = databases.map(({ digest }) => digest);
+  const digests = databases.map(({ digest, index }) => `${digest} @${index}`);
   writer.put(Bucket.own, KNOWN_KEY, utf8Bytes(digests.join(' ')));
 }
 

@@ -1,6 +1,7 @@
 import { defined } from '../../../base/assert.ts';
 import { CLUSTER_VERSION } from '../../cluster/release.ts';
 import { compareVersions, parseVersion, type Version } from '../../cluster/versions.ts';
+import { checkMigration } from '../../offline/export/check-migration.ts';
 import { migrateEtcd } from '../../offline/export/migrate-etcd.ts';
 import {
   type MigrateOptions,
@@ -37,9 +38,10 @@ export const migrateCommand: Command = {
 };
 
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
-  const target = versionOf(flags.text('target-version'));
+  const target = parseTargetVersion(flags.text('target-version'));
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
+  checkMigration(options, { ...ports, logger });
   const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : convertOwn;
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {
@@ -63,7 +65,7 @@ async function convertOwn(options: MigrateOptions, ports: MigratePorts): Promise
  * Reads a version such as `3.6`. Throws CommandError, in etcdutl's words, for one that is wrong or
  * below 3.5.
  */
-function versionOf(text: string): Version {
+export function parseTargetVersion(text: string): Version {
   const parts = text.split('.');
   if (parts.length !== 2) {
     throw badVersion(`wrong target version format, expected "X.Y", got ${JSON.stringify(text)}`);

@@ -17,7 +17,8 @@ import { foundingEdits, placeRows } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
-import { writeDataDir } from '../write-data-dir.ts';
+import { checkFree, writeDataDir } from '../write-data-dir.ts';
+import { checkHasWal } from './check-migration.ts';
 import type { MigratePorts } from './migrate-own.ts';
 
 export interface BackupOptions {
@@ -37,6 +38,8 @@ export interface BackupOptions {
 /** Rejects with OFFLINE_REFUSED, and as reading the source or writing the copy does. */
 export async function backup(options: BackupOptions, ports: MigratePorts): Promise<void> {
   const { paths, withV3, backupDir: dataDir, backupWalDir: walDir, segmentBytes } = options;
+  checkFree({ dataDir, walDir }, ports.files);
+  checkHasWal(paths, ports.files);
   const state = await openStoppedState(paths, ports);
   try {
     const log = readStoppedLog(paths, ports.files);

@@ -66,10 +66,10 @@ async function changeRows(
   const state = await openStoppedState(paths, ports);
   try {
     if (state.layout !== 'etcd') return 'done';
-    removeLeftOvers(paths, files);
     const current = await schemaOf(state);
     const cluster = await clusterAbove(state, target);
     if (cluster === undefined && compareVersions(current, target) === 0) {
+      removeLeftOvers(paths, files);
       logger.info('storage version up-to-date', { 'storage-version': shortText(current) });
       return 'done';
     }
@@ -84,6 +84,7 @@ async function changeRows(
     } else if (change === 'all') return 'not enough';
     const schema = schemaEdits(target);
     const edits = change === 'rows' ? new Map([...schema, ...clusterEdits(target)]) : schema;
+    removeLeftOvers(paths, files);
     await rewrite(state, edits, files);
     if (refusal === undefined) {
       for (const step of minorsTo(current, target))

@@ -68,15 +68,15 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
   const { backend } = storage;
   let previousVersion: string | undefined;
   try {
-    removeLeftOvers(paths, files);
-    setV2BackupGuard(paths.snapshots, false, ports);
-    // A database beside our state is never newer: an earlier run wrote it, or we took it over.
-    removeIfThere(paths.database, paths.snapshots, files);
     const caughtUp = await catchUp(storage, ports);
     const found = await storedMembership(backend);
     previousVersion = found.version;
     const { membership, edits } = adapted(found, caughtUp, target);
     if (!force) checkEntries(caughtUp.unsure, target, 'set');
+    removeLeftOvers(paths, files);
+    setV2BackupGuard(paths.snapshots, false, ports);
+    // It is never newer than the backend, and the new file may need its space.
+    removeIfThere(paths.database, paths.snapshots, files);
     beginLogBehind(storage, { caughtUp, membership }, options, ports);
     logger.info('writing the database file', {
       path: paths.database,
@@ -142,7 +142,10 @@ export function standsAbove(version: string | undefined, target: Version): Offli
   const stands = `the cluster is at version ${version}, at which etcd ${versionText(target)} cannot start`;
   const steps = minorsTo(parseVersion(version ?? '') ?? target, target);
   const advice = steps.map((step) => `etcdctl downgrade enable ${shortText(step)}`).join(', then ');
-  return new OfflineError('OFFLINE_REFUSED', `${stands}: downgrade the cluster first (${advice})`);
+  const message = `${stands}: downgrade the cluster first (${advice})`;
+  const hint =
+    'without a running cluster, use etcdutl-ts snapshot save, restore that file for each member, and migrate the new directories';
+  return Object.assign(new OfflineError('OFFLINE_REFUSED', message), { hint });
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { dirname } from 'node:path';
 import type { Backend } from '../../../base/ports/backend.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
@@ -13,6 +14,7 @@ import { StateAheadError } from '../../storage/wal-checks.ts';
 import { OfflineError } from '../errors.ts';
 import { layoutOf, openOwnState } from '../open-data-dir.ts';
 import { catchUp } from './catch-up.ts';
+import { checkHasWal } from './check-migration.ts';
 import { type MigrateOptions, type MigratePorts, openOwn } from './migrate-own.ts';
 
 export interface SaveSnapshotOptions extends Pick<MigrateOptions, 'paths' | 'segmentBytes'> {
@@ -40,6 +42,10 @@ export async function saveSnapshot(
   ports: MigratePorts,
 ): Promise<SavedSnapshot> {
   const { paths, file } = options;
+  const { files } = ports;
+  if (files.stat(dirname(file))?.isDirectory !== true || files.stat(file)?.isDirectory === true)
+    throw new OfflineError('OFFLINE_REFUSED', `${file} is not a file in an existing directory`);
+  checkHasWal(paths, files);
   if ((await layoutOf(paths, ports)) === 'etcd') {
     const text = `this is an etcd data directory: copy ${paths.database} instead, and restore the copy with --skip-hash-check`;
     throw new OfflineError('OFFLINE_REFUSED', text);
@@ -84,7 +90,7 @@ async function replaceSnapshotFile(
   if (files.stat(part) !== undefined) files.remove(part);
   await writeSnapshotFile(backend, part, files);
   files.rename(part, file);
-  files.syncDirectory(file.slice(0, file.lastIndexOf('/')) || '/');
+  files.syncDirectory(dirname(file));
   return files.stat(file)?.sizeBytes ?? 0;
 }
 
