@@ -40,6 +40,8 @@ export interface EmptyReport {
   readonly member: string;
   /** The ID of the new cluster that it proposes or accepts; empty if there is none. */
   readonly cluster: string;
+  /** Set if `etcdutl-ts bootstrap` was run at this member. */
+  readonly permitsBootstrap?: boolean;
   /** Always empty. Earlier versions require the field. */
   readonly nonce: string;
 }

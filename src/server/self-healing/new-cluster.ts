@@ -5,7 +5,7 @@
  * 1. The *creator*, the initial member whose name sorts first, draws the ID and reports it.
  * 2. Each other member repeats that ID in its own report.
  * 3. Once all of them do, the creator bootstraps, if `--initial-cluster-state new` or
- *    `etcdutl-ts bootstrap` permits it.
+ *    `etcdutl-ts bootstrap` at any member permits it.
  * 4. The others bootstrap when a peer runs under that ID. They were empty before the cluster
  *    existed, so they cannot have voted in it, however late they are.
  */
@@ -25,7 +25,7 @@ export function isIdOf({ cluster }: NewClusterPlan, id: ClusterId): boolean {
 }
 
 /** The reason for waiting when nothing but the permission to bootstrap is missing. */
-export const NEEDS_BOOTSTRAP =
+const NEEDS_BOOTSTRAP =
   'no member has data, and --initial-cluster-state is existing; restore a backup, or create an empty cluster with etcdutl-ts bootstrap';
 
 export class NewCluster {

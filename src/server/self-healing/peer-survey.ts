@@ -32,6 +32,8 @@ export interface Survey {
   readonly running: readonly RunningPeer[];
   /** Peers that have no data, each with the cluster ID that it reports, if any. */
   readonly empty: ReadonlyMap<MemberId, ClusterId | undefined>;
+  /** Whether `etcdutl-ts bootstrap` was run at one of the empty peers. */
+  readonly permitsBootstrap: boolean;
   /** Peers that are down, unreachable or still starting. Any of them may have data. */
   readonly silent: readonly ClusterMember[];
 }
@@ -47,6 +49,7 @@ export async function surveyPeers(
 ): Promise<Survey> {
   const [running, silent]: [RunningPeer[], ClusterMember[]] = [[], []];
   const empty = new Map<MemberId, ClusterId | undefined>();
+  let permitsBootstrap = false;
   await Promise.all(
     others.map(async (peer) => {
       const [cluster, waiting] = await Promise.all([
@@ -57,6 +60,7 @@ export async function surveyPeers(
       if (cluster === undefined) {
         if (waiting === undefined) silent.push(peer);
         else empty.set(peer.id, parseId(waiting.cluster));
+        permitsBootstrap ||= waiting?.permitsBootstrap === true;
         return;
       }
       const id = memberAt(peer.peerURLs, cluster)?.id ?? 0n;
@@ -69,7 +73,7 @@ export async function surveyPeers(
   // The peer that has applied most has the newest membership.
   const applied = ({ report }: RunningPeer): number => report?.appliedIndex ?? 0;
   running.sort((a, b) => applied(b) - applied(a) || byName(a.peer, b.peer));
-  return { running, empty, silent: silent.sort(byName) };
+  return { running, empty, permitsBootstrap, silent: silent.sort(byName) };
 }
 
 function parseId(hex: string): ClusterId | undefined {

@@ -19,7 +19,7 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Random } from '../../base/ports/random.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { type Config, electionTimeoutMs } from '../config/config.ts';
+import { type Config, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { type InitialCluster, initialClusterOf } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { sleep } from '../member/tasks/async-calls.ts';
@@ -31,10 +31,11 @@ import {
   planBootstrap,
   resolveInitialCluster,
 } from '../storage/bootstrap-plan.ts';
+import { checkVersions } from '../storage/join.ts';
 import type { StorageIdentity } from '../storage/open-storage.ts';
 import type { FoundCluster } from '../storage/remote-cluster.ts';
 import { mayJoin } from './auto-join.ts';
-import { isIdOf, NEEDS_BOOTSTRAP, NewCluster } from './new-cluster.ts';
+import { isIdOf, NewCluster } from './new-cluster.ts';
 import {
   hasStarted,
   memberAt,
@@ -74,7 +75,7 @@ export interface RejoinPorts
   readonly disks: LocalDisks;
   readonly clock: Clock;
   readonly random: Random;
-  /** Called at most once, when only {@link Rejoin.permitBootstrap} is missing for a new cluster. */
+  /** Called at most once, when no member has data, and a new cluster needs {@link Rejoin.permitBootstrap}. */
   readonly onBootstrapNeeded: () => void;
 }
 
@@ -112,7 +113,10 @@ export class Rejoin {
     const { disks } = this.#ports;
     if (this.#newCluster === undefined || disks.hasWal() || disks.unmounted([]).length > 0)
       return undefined;
-    return JSON.stringify(this.#newCluster.report);
+    return JSON.stringify({
+      ...this.#newCluster.report,
+      permitsBootstrap: this.#bootstrap === 'permitted',
+    });
   }
 
   /** Permits this process to create a cluster, as `--initial-cluster-state new` would. */
@@ -206,8 +210,10 @@ export class Rejoin {
   /** One survey, and the decision that the file header describes. */
   async #tryEmptyStart(initial: InitialCluster, newCluster: NewCluster): Promise<Step> {
     const survey = await this.#survey(initial);
-    const step = newCluster.decide(survey, this.#isNew || this.#bootstrap === 'permitted');
-    if (step === NEEDS_BOOTSTRAP && this.#bootstrap === 'unasked') {
+    const mayCreate = this.#isNew || this.#bootstrap === 'permitted' || survey.permitsBootstrap;
+    const step = newCluster.decide(survey, mayCreate);
+    const areAllEmpty = survey.empty.size === initial.members.length - 1;
+    if (areAllEmpty && !mayCreate && this.#bootstrap === 'unasked') {
       this.#bootstrap = 'needed';
       this.#ports.onBootstrapNeeded();
     }
@@ -231,9 +237,9 @@ export class Rejoin {
       if (this.#isNew) throw new ServerError('SERVER_START_REFUSED', notFound(initial, survey));
     } else if (!isUnstarted(found, survey)) {
       return this.#replace(found, survey);
-    } else if ((this.#isNew || autoJoins) && found.own.name === '') {
+    } else if (found.own.name === '') {
       // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
-      return joiningPlan(found.own.id, found);
+      return this.#joinAsAdded(found, this.#isNew || autoJoins);
     }
     // As a normal start, which also finds URLs that differ as text, by their resolved addresses.
     const plan = await planBootstrap(this.#config, this.#ports);
@@ -241,6 +247,14 @@ export class Rejoin {
     if (listed?.own.id !== plan.member) return 'the peers disagree about the ID of this member';
     if (!isUnstarted(listed, survey)) return this.#replace(listed, survey);
     return { ...plan, cluster: listed.cluster.id };
+  }
+
+  /** Unlike etcd, does not compare the members with `--initial-cluster`: others may be added later. */
+  async #joinAsAdded(found: Found, skipsVersionCheck: boolean): Promise<BootstrapPlan> {
+    const plan = joiningPlan(found.own.id, found);
+    if (!skipsVersionCheck)
+      await checkVersions(plan.others, this.#ports.remote, requestTimeoutMs(this.#config));
+    return plan;
   }
 
   /** Sends `join` once. If the response is lost, the next survey finds this member never started. */

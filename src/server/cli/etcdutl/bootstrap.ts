@@ -6,7 +6,6 @@ import { hintOnError } from '../../config/errors.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
 import { urlsHint } from '../../config/value-hints.ts';
 import { EXTENSION_PREFIX } from '../../peer/rpc/extension-rpc-client.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 
@@ -14,7 +13,7 @@ const RETRY_MS = 500;
 
 export const bootstrapCommand: Command = {
   name: 'bootstrap',
-  takes: ' --endpoints {client URL of the member whose name sorts first} [flags]',
+  takes: ' --endpoints {client URL of any member} [flags]',
   about: 'Let members that all wait without data create a cluster, and wait until it serves',
   flags: CLIENT_FLAGS,
   commands: [],
@@ -25,9 +24,8 @@ export const bootstrapCommand: Command = {
 async function run(call: CommandCall): Promise<void> {
   const { ports, logger, print } = call;
   const { endpoints, tls, timeoutMs } = await clientOptions(call);
-  const [endpoint = '', ...more] = endpoints;
-  if (more.length > 0)
-    throw new CommandError('--endpoints must name one member', ExitCode.badArguments);
+  // All members have to be up, so the first is as good as any.
+  const [endpoint = ''] = endpoints;
   const url = endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
   const peerURL = hintOnError(urlsHint(url), () => parseMemberUrl(url).text);
   const agents = new PeerAgents(tls);

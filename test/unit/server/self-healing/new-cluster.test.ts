@@ -18,7 +18,10 @@ function creator(seed: number) {
   const id = BigInt(`0x${newCluster.report.cluster}`);
   const decide = (ofC: bigint | undefined, mayCreate = true) => {
     const empty = new Map([[0xbn, id] as const, [0xcn, ofC] as const]);
-    return newCluster.decide({ running: [], silent: [], empty }, mayCreate);
+    return newCluster.decide(
+      { running: [], silent: [], permitsBootstrap: false, empty },
+      mayCreate,
+    );
   };
   return { id, decide };
 }
