@@ -7,7 +7,7 @@ import type { Report } from './report.ts';
 const MIB = 1024 * 1024;
 const KEY_BYTES = 75;
 const OLDER_REVISION_BYTES = 25;
-const LEASE_BYTES = 300;
+const LEASE_BYTES = 260;
 const INDEX_FACTOR = 2.5;
 const RUNTIME_BYTES = 350 * MIB;
 /** Per row, its header in a row file and its entry in a key file, besides the key. */
@@ -36,7 +36,7 @@ export function checkMemory(
   const indexFor = (keys: number): number =>
     keys * bytesPerKey + (size.revisions - keys) * OLDER_REVISION_BYTES;
   const indexBytes = indexFor(size.keys);
-  const advisedBytes = INDEX_FACTOR * indexBytes + size.leases * LEASE_BYTES + RUNTIME_BYTES;
+  const advisedBytes = INDEX_FACTOR * (indexBytes + size.leases * LEASE_BYTES) + RUNTIME_BYTES;
   const text =
     `memory: the key index needs about ${humanBytes(indexBytes)}, and the member should have ` +
     `${humanBytes(advisedBytes)}; the budget is ${humanBytes(budgetBytes)} (${source})`;

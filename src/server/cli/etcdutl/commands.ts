@@ -8,6 +8,7 @@ import { checkCommand } from './check.ts';
 import type { Command } from './command.ts';
 import { completionCommand } from './completion.ts';
 import { defragCommand } from './defrag.ts';
+import { downgradeCommand } from './downgrade.ts';
 import { hashkvCommand } from './hashkv.ts';
 import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
@@ -82,6 +83,7 @@ export const ROOT: Command = {
     checkCommand,
     completion,
     defragCommand,
+    downgradeCommand,
     hashkvCommand,
     help,
     member,
