@@ -1,13 +1,8 @@
 /** A stable merge sort that gives its caller a chance to yield, for results of any length. */
-import { defined } from './assert.ts';
+import type { Steps } from './steps.ts';
 
 /** Items sorted or merged between two steps: about a millisecond. */
 export const SORT_SLICE_ITEMS_MAX = 4096;
-
-interface Keyed<T, K> {
-  readonly item: T;
-  readonly key: K;
-}
 
 /** The order to sort by: a key for each item, found once, and the order of keys. */
 export interface SortKey<T, K> {
@@ -16,49 +11,53 @@ export interface SortKey<T, K> {
 }
 
 /** Sorts; each step of the generator is one slice of work. Up to a slice, it takes no step. */
-export function* sortInSlices<T, K>(
-  items: readonly T[],
-  by: SortKey<T, K>,
-): Generator<undefined, T[]> {
-  const compare = (a: Keyed<T, K>, b: Keyed<T, K>): number => by.compare(a.key, b.key);
-  let runs: Keyed<T, K>[][] = [];
-  for (let from = 0; from < items.length; from += SORT_SLICE_ITEMS_MAX) {
+export function* sortInSlices<T, K>(items: readonly T[], by: SortKey<T, K>): Steps<T[]> {
+  const { length } = items;
+  // Positions are sorted, between two typed arrays, so that a long sort leaves little garbage.
+  let [order, spare] = [new Uint32Array(length), new Uint32Array(length)];
+  const keys: K[] = [];
+  const compare = (a: number, b: number): number => by.compare(keys[a] as K, keys[b] as K);
+  for (let from = 0; from < length; from += SORT_SLICE_ITEMS_MAX) {
     if (from > 0) yield;
     const slice = items.slice(from, from + SORT_SLICE_ITEMS_MAX);
-    runs.push(slice.map((item) => ({ item, key: by.of(item) })).sort(compare));
+    const positions = slice.map((item) => keys.push(by.of(item)) - 1);
+    order.set(positions.sort(compare), from);
   }
-  while (runs.length > 1) {
-    const merged: Keyed<T, K>[][] = [];
-    for (let i = 0; i < runs.length; i += 2) {
-      const left = defined(runs[i], 'index is below the length');
-      const right = runs[i + 1];
-      merged.push(right === undefined ? left : yield* merge(left, right, compare));
+  for (let width = SORT_SLICE_ITEMS_MAX; width < length; width *= 2) {
+    for (let from = 0; from < length; from += 2 * width) {
+      const left = order.subarray(from, from + width);
+      const right = order.subarray(from + width, from + 2 * width);
+      yield* merge(left, right, spare.subarray(from), compare);
     }
-    runs = merged;
+    [order, spare] = [spare, order];
   }
-  return (runs[0] ?? []).map(({ item }) => item);
+  return yield* mapInSlices(order, (position) => items[position] as T);
 }
 
-function* merge<T>(
-  left: readonly T[],
-  right: readonly T[],
-  compare: (a: T, b: T) => number,
-): Generator<undefined, T[]> {
-  const merged: T[] = [];
+/** Visiting a million objects in sorted order takes a cache miss for each, too long for one turn. */
+export function* mapInSlices<T, U>(items: ArrayLike<T>, convert: (item: T) => U): Steps<U[]> {
+  const converted: U[] = [];
+  for (let at = 0; at < items.length; at++) {
+    if (at > 0 && at % SORT_SLICE_ITEMS_MAX === 0) yield;
+    converted.push(convert(items[at] as T));
+  }
+  return converted;
+}
+
+function* merge(
+  left: Uint32Array,
+  right: Uint32Array,
+  merged: Uint32Array,
+  compare: (a: number, b: number) => number,
+): Steps {
   let l = 0;
   let r = 0;
   while (l < left.length && r < right.length) {
-    if (merged.length % SORT_SLICE_ITEMS_MAX === 0) yield;
-    const a = left[l] as T;
-    const b = right[r] as T;
+    const at = l + r;
+    if (at % SORT_SLICE_ITEMS_MAX === 0) yield;
     // On a tie the left one goes first: that keeps the sort stable.
-    if (compare(a, b) <= 0) {
-      merged.push(a);
-      l++;
-    } else {
-      merged.push(b);
-      r++;
-    }
+    const isLeft = compare(left[l] as number, right[r] as number) <= 0;
+    merged[at] = (isLeft ? left[l++] : right[r++]) as number;
   }
-  return merged.concat(left.slice(l), right.slice(r));
+  merged.set(l < left.length ? left.subarray(l) : right.subarray(r), l + r);
 }
