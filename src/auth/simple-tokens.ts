@@ -29,16 +29,42 @@ export const NO_TOKENS: Tokens = {
   dropAll: () => undefined,
 };
 
-interface Token {
+/**
+ * A link in a ring. The order of a Map cannot serve instead: deleting and setting one key again and
+ * again takes V8 time in proportion to the size of the Map.
+ */
+class Token {
+  readonly text: string;
   readonly user: string;
-  expiryMs: number;
+  expiryMs = Infinity;
+  previous: Token = this;
+  next: Token = this;
+
+  constructor(text: string, user: string) {
+    this.text = text;
+    this.user = user;
+  }
+
+  unlink(): void {
+    this.previous.next = this.next;
+    this.next.previous = this.previous;
+  }
+
+  moveBefore(next: Token): void {
+    this.unlink();
+    this.previous = next.previous;
+    this.next = next;
+    next.previous.next = this;
+    next.previous = this;
+  }
 }
 
 export class SimpleTokens implements Tokens {
   readonly #ttlMs: number;
   readonly #tokensMax: number;
   readonly #clock: Clock;
-  /** The least recently used first, which is the order in which they expire. */
+  /** Never expires. The tokens follow it in the order of their last use, and so of their expiry. */
+  #head = new Token('', '');
   readonly #tokens = new Map<string, Token>();
 
   constructor(options: { readonly ttlMs: number; readonly tokensMax?: number }, clock: Clock) {
@@ -52,12 +78,13 @@ export class SimpleTokens implements Tokens {
   }
 
   assign(token: string, user: string): void {
-    this.#forgetExpired();
-    this.#use(token, { user, expiryMs: 0 });
-    for (const [oldest] of this.#tokens) {
-      if (this.#tokens.size <= this.#tokensMax) break;
-      this.#tokens.delete(oldest);
-    }
+    const nowMs = this.#clock.monotonicMs();
+    while (this.#head.next.expiryMs <= nowMs) this.#forget(this.#head.next);
+    const added = new Token(token, user);
+    this.#tokens.get(token)?.unlink();
+    this.#tokens.set(token, added);
+    this.#use(added);
+    if (this.#tokens.size > this.#tokensMax) this.#forget(this.#head.next);
   }
 
   /**
@@ -67,38 +94,37 @@ export class SimpleTokens implements Tokens {
   userOf(token: string): string | undefined {
     const found = this.#tokens.get(token);
     if (found === undefined || found.expiryMs <= this.#clock.monotonicMs()) return undefined;
-    this.#use(token, found);
+    this.#use(found);
     return found.user;
   }
 
   dropUser(user: string): void {
-    for (const [token, found] of this.#tokens) if (found.user === user) this.#tokens.delete(token);
+    for (const token of this.#tokens.values()) if (token.user === user) this.#forget(token);
   }
 
   dropAll(): void {
     this.#tokens.clear();
+    this.#head = new Token('', '');
   }
 
-  #use(token: string, found: Token): void {
-    this.#tokens.delete(token);
-    found.expiryMs = this.#clock.monotonicMs() + this.#ttlMs;
-    this.#tokens.set(token, found);
+  #use(token: Token): void {
+    token.expiryMs = this.#clock.monotonicMs() + this.#ttlMs;
+    token.moveBefore(this.#head);
   }
 
-  #forgetExpired(): void {
-    const nowMs = this.#clock.monotonicMs();
-    for (const [token, { expiryMs }] of this.#tokens) {
-      if (expiryMs > nowMs) return;
-      this.#tokens.delete(token);
-    }
+  #forget(token: Token): void {
+    token.unlink();
+    this.#tokens.delete(token.text);
   }
 
   checkInvariants(): void {
-    let last = 0;
-    for (const { expiryMs } of this.#tokens.values()) {
-      assert(last <= expiryMs, 'tokens: not in the order in which they expire');
-      last = expiryMs;
-    }
+    let linked = 0;
+    for (let token = this.#head.next; token !== this.#head; token = token.next, linked++)
+      assert(
+        token.expiryMs <= token.next.expiryMs,
+        'tokens: not in the order in which they expire',
+      );
+    assert(linked === this.#tokens.size, 'tokens: the ring and the map differ');
     assert(this.#tokens.size <= this.#tokensMax, 'tokens: too many');
   }
 }

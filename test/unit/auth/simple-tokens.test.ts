@@ -29,6 +29,16 @@ describe('simple tokens', () => {
     assert.equal(tokens.size, 2);
   });
 
+  it('a use of a token -> deletes nothing from a Map, which is slow for a repeated key', (t) => {
+    const { tokens } = setUp();
+    for (const token of ['a', 'b', 'a']) tokens.assign(token, 'ann');
+    const { mock } = t.mock.method(Map.prototype, 'delete');
+    tokens.userOf('b');
+    mock.restore();
+    assert.equal(mock.callCount(), 0);
+    tokens.checkInvariants();
+  });
+
   it('AUTH-I7: TOKENS_MAX known -> the least recently used is forgotten', () => {
     assert.equal(TOKENS_MAX, 1_000_000);
     const { tokens } = setUp(3);
