@@ -1,3 +1,4 @@
+import { ByteArena } from '../base/byte-arena.ts';
 import { equalBytes } from '../base/bytes.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
 import { Entry, EntryType, HardState, WalSnapshot, WireError } from '../pb/index.ts';
@@ -24,6 +25,7 @@ export class LogContents {
   #hardState: HardState = HardState.create();
   /** Indexes start + 1, start + 2, … without a gap. */
   readonly #entries: Entry[] = [];
+  readonly #arena = new ByteArena();
   /** Index of the last entry or snapshot written. */
   #lastIndex: LogIndex;
   #hasStartSnapshot = false;
@@ -66,8 +68,7 @@ export class LogContents {
         this.#addMetadata(record);
         return;
       case RecordType.entry:
-        // The decoded entry references its input, so copy it out of the reused read buffer.
-        this.#addEntry(decodeRecord(Entry, record, record.data.slice()), record);
+        this.#addEntry(decodeRecord(Entry, record), record);
         return;
       case RecordType.state:
         this.#addHardState(decodeRecord(HardState, record), record);
@@ -138,6 +139,8 @@ export class LogContents {
       throw recordError('WAL_CORRUPT', `wal: term decreases at entry ${index}, to ${term}`, record);
     }
     this.#entries.length = position;
+    // The decoded entry references its input, so copy it out of the reused read buffer.
+    entry.data &&= this.#arena.copy(entry.data);
     this.#entries.push(entry);
   }
 

@@ -170,3 +170,15 @@ test('log contents: committed snapshot recorded after all entries, as by etcdutl
   const diverged = contentsOf([START, ...entries(4, 6), walSnapshot(3), hardState(1, 3)], start);
   assert.deepEqual(indexes(diverged), []);
 });
+
+test('log contents: small entries -> are copied into one buffer', () => {
+  const contents = contentsOf([START]);
+  for (const index of [1, 2]) {
+    const read = record(Entry.create({ index, term: 1, data: Uint8Array.of(index) }));
+    contents.add(read);
+    read.data.fill(0);
+  }
+  const [first, second] = contents.entries.map(({ data }) => data);
+  assert.deepEqual([first, second], [Uint8Array.of(1), Uint8Array.of(2)]);
+  assert.equal(first?.buffer, second?.buffer);
+});

@@ -51,7 +51,8 @@ test('openWal: a killed process left unsynced bytes -> everything returned is du
 test('openWal: entry data -> owned, not a view of the read buffer', () => {
   const { files, writer } = newLog();
   writer.append([encodeBatch(entries(1, 2))]);
-  for (const { data } of open(files).entries) assert.ok((data?.buffer.byteLength ?? 0) < 100);
+  for (const { data } of open(files).entries)
+    assert.ok(data !== undefined && !Buffer.from(data.buffer).includes(Buffer.from(METADATA)));
 });
 
 test('openWal: several segments -> starts at the segment that the snapshot needs', () => {
