@@ -96,10 +96,6 @@ export class Attachments<Holder extends KeyHolder> {
     while (holder.head !== NO_KEY) this.detach(holder.head);
   }
 
-  clear(): void {
-    this.#pages.length = 0;
-  }
-
   /** Owned copies of the holder's keys, made one by one, from the last one attached. */
   *unsortedKeys(holder: Holder): Iterable<Uint8Array> {
     for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);

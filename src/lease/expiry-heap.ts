@@ -26,9 +26,14 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     return this.#entries[0];
   }
 
-  /** Adds an entry that is in no heap, due at `dueMs`. O(1) when it is due last of all. */
+  /** An entry of a discarded heap keeps its `heapIndex`, so that alone does not decide. */
+  has(entry: Entry): boolean {
+    return entry.heapIndex !== NOT_IN_HEAP && this.#entries[entry.heapIndex] === entry;
+  }
+
+  /** Adds an entry that is not held, due at `dueMs`. O(1) when it is due last of all. */
   add(entry: Entry, dueMs: number): void {
-    assert(entry.heapIndex === NOT_IN_HEAP, 'expiry heap: entry is held already');
+    assert(!this.has(entry), 'expiry heap: entry is held already');
     entry.dueMs = dueMs;
     this.#entries.push(entry);
     this.#siftUp(entry, this.#entries.length - 1);
@@ -90,7 +95,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
   }
 
   #assertHeld(entry: Entry): void {
-    assert(this.#entries[entry.heapIndex] === entry, 'expiry heap: entry is not held');
+    assert(this.has(entry), 'expiry heap: entry is not held');
   }
 
   checkInvariants(): void {

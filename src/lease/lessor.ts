@@ -13,25 +13,20 @@ import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
-import { sortInSlices } from '../base/sliced-sort.ts';
+import { mapInSlices, sortInSlices } from '../base/sliced-sort.ts';
 import type { Steps } from '../base/steps.ts';
 import { type LeaseCheckpoint, Lease as LeaseRow } from '../pb/index.ts';
-import {
-  Attachments,
-  type KeyBounds,
-  type KeyHolder,
-  type KeyOfSlot,
-  NO_KEY,
-} from './attachments.ts';
+import { Attachments, type KeyBounds, type KeyOfSlot } from './attachments.ts';
 import { CheckpointSchedule } from './checkpoint-schedule.ts';
 import { LeaseError } from './errors.ts';
-import { ExpiryHeap, type HeapEntry, NOT_IN_HEAP } from './expiry-heap.ts';
+import { ExpiryHeap } from './expiry-heap.ts';
+import { Lease } from './lease.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { promoteExpiries } from './promotion.ts';
 
 /** Longest TTL a client may ask for, in seconds; a longer one is refused. */
 export const LEASE_TTL_S_MAX = 9_000_000_000;
-/** Longer lists of a lease's keys are unsorted, as all of etcd's are: sorting would block too long. */
+/** Longer lists of a lease's keys are unsorted, as all of etcd's are: sorting costs more than the rest. */
 export const SORTED_KEYS_MAX = 10_000;
 /** How long a lease reported as expired has to be revoked before it is reported again. */
 const REVOKE_RETRY_MS = 3000;
@@ -64,19 +59,6 @@ export interface LeaseInfo {
  */
 export type KeyCheck<Denial> = (range: KeyBounds) => Denial | undefined;
 
-interface Lease extends HeapEntry, KeyHolder {
-  readonly id: LeaseId;
-  readonly ttlS: number;
-  /** Seconds left at the last checkpoint; 0 = the whole TTL. */
-  remainingTtlS: number;
-  /**
-   * When the lease ends, in milliseconds on {@link Lessor.clock}. Meaningful on the primary alone.
-   */
-  expiryMs: number;
-  /** For each check, the `attachCount` at which it last accepted all keys. */
-  accepted: WeakMap<KeyCheck<unknown>, number> | undefined;
-}
-
 /**
  * Counts for the metrics. A lessor that takes the place of another one counts on from its numbers.
  */
@@ -97,12 +79,16 @@ export class Lessor {
   readonly #leases = new Map<LeaseId, Lease>();
   readonly #attachments: Attachments<Lease>;
   /**
-   * On the primary every lease, due when it expires, or, once reported, when it is to be
+   * On the primary every lease that is not pending, due when it expires, or, once reported, when it is to be
    * reported again. Undefined on other members.
    */
   #expiries: ExpiryHeap<Lease> | undefined;
   /** There on the primary, if it schedules checkpoints. */
   #checkpoints: CheckpointSchedule<Lease> | undefined;
+  /** The rest of a promotion. The leases that it has not reached are _pending_: they cannot expire. */
+  #promotion: Steps | undefined;
+  /** The time on {@link clock} from which the last promotion counts the TTLs. */
+  #promotedMs = 0;
 
   /**
    * `rows` takes the writes to bucket `lease`; `counters` are those of the lessor whose place this
@@ -130,17 +116,13 @@ export class Lessor {
   }
 
   /**
-   * Replaces everything by the rows of bucket `lease`; not on the primary. Keys are not in
-   * them: the code that restores the keys attaches them. Throws WireError for a row that is no lease.
+   * Adds the lease in a row of bucket `lease`, and returns its ID; not on the primary. The code that
+   * restores the keys attaches them. Throws WireError for a row that is no lease.
    */
-  restore(rows: Iterable<{ readonly value: Uint8Array }>): void {
+  restore(row: Uint8Array): LeaseId {
     assert(!this.isPrimary, 'lessor: restored while primary');
-    this.#leases.clear();
-    this.#attachments.clear();
-    for (const { value } of rows) {
-      const row = LeaseRow.decode(value);
-      this.#insert(row.ID, this.#raised(row.TTL)).remainingTtlS = row.remainingTTL;
-    }
+    const { ID, TTL, remainingTTL } = LeaseRow.decode(row);
+    return this.#insert(ID, TTL, remainingTTL).id;
   }
 
   /**
@@ -154,13 +136,10 @@ export class Lessor {
       throw new LeaseError('LEASE_TTL_TOO_LARGE', `lease TTL of ${ttlS} s is too large`);
     }
     if (this.#leases.has(id)) throw new LeaseError('LEASE_EXISTS', `lease ${id} exists`);
-    const lease = this.#insert(id, this.#raised(ttlS));
+    const lease = this.#insert(id, ttlS, 0);
     this.#persist(lease);
-    if (this.#expiries !== undefined) {
-      lease.expiryMs = this.clock.at(nowMs) + lease.ttlS * 1000;
-      this.#expiries.add(lease, lease.expiryMs);
-      this.#checkpoints?.add(lease, this.clock.at(nowMs));
-    }
+    const leaseMs = this.clock.at(nowMs);
+    if (this.isPrimary) this.#schedule(lease, leaseMs + lease.ttlS * 1000, leaseMs);
     this.counters.granted++;
     this.counters.grantedTtlsS.observe(lease.ttlS);
     return lease.ttlS;
@@ -211,7 +190,7 @@ export class Lessor {
     const lease = this.#found(id);
     this.#leases.delete(id);
     this.#attachments.detachAll(lease);
-    this.#expiries?.remove(lease);
+    if (!this.#isPending(lease)) this.#expiries?.remove(lease);
     this.#checkpoints?.remove(lease);
     this.counters.revoked++;
     this.#rows.remove(Bucket.lease, u64BeBytes(id));
@@ -225,6 +204,8 @@ export class Lessor {
   checkpoint(id: LeaseId, remainingTtlS: number, persist: boolean): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
+    // The promotion has sorted the lease by its previous time.
+    if (this.#isPending(lease)) this.#schedule(lease, this.#expiryMs(lease), this.#promotedMs);
     lease.remainingTtlS = remainingTtlS;
     if (persist || this.#options.checkpoints === 'persisted') this.#persist(lease);
   }
@@ -264,7 +245,9 @@ export class Lessor {
     const expiries = this.#expiries;
     const lease = this.#leases.get(id);
     const leaseMs = this.clock.at(nowMs);
-    if (expiries === undefined || lease === undefined || lease.expiryMs <= leaseMs) return 0;
+    if (expiries === undefined || lease === undefined) return 0;
+    if (this.#isPending(lease)) this.#schedule(lease, Infinity, leaseMs);
+    if (lease.expiryMs <= leaseMs) return 0;
     lease.expiryMs = leaseMs + lease.ttlS * 1000;
     expiries.reschedule(lease, lease.expiryMs);
     return lease.ttlS;
@@ -272,7 +255,9 @@ export class Lessor {
 
   /** Whether the lease exists, and its time is over. Only the primary can tell: elsewhere false. */
   isExpired(id: LeaseId, nowMs: number): boolean {
-    return this.isPrimary && (this.#leases.get(id)?.expiryMs ?? Infinity) <= this.clock.at(nowMs);
+    const lease = this.#leases.get(id);
+    if (lease === undefined || this.#expiries?.has(lease) !== true) return false;
+    return lease.expiryMs <= this.clock.at(nowMs);
   }
 
   /** Whether the lease has a checkpointed remainder, which is to be reset before a renewal. */
@@ -295,10 +280,12 @@ export class Lessor {
     this.#primaryExpiries();
     const lease = this.#leases.get(id);
     if (lease === undefined) return undefined;
+    const leftMs = this.#expiryMs(lease) - this.clock.at(nowMs);
     return {
       grantedTtlS: lease.ttlS,
       // Adding 0 turns a negative zero into a plain one.
-      remainingTtlS: Math.trunc((lease.expiryMs - this.clock.at(nowMs)) / 1000) + 0,
+      remainingTtlS:
+        Math.trunc((this.#isPending(lease) ? Math.max(leftMs, 1000) : leftMs) / 1000) + 0,
       keys: withKeys ? this.keys(id) : [],
     };
   }
@@ -307,31 +294,40 @@ export class Lessor {
   *list(): Steps<LeaseId[]> {
     let leases = [...this.#leases.values()];
     if (this.isPrimary) {
-      leases = yield* sortInSlices(leases, { of: (one) => one.expiryMs, compare: (a, b) => a - b });
+      leases = yield* sortInSlices(leases, {
+        of: (one) => this.#expiryMs(one),
+        compare: (a, b) => a - b,
+      });
     }
-    return leases.map((lease) => lease.id);
+    return yield* mapInSlices(leases, (lease) => lease.id);
   }
 
   /**
    * This member leads now: every lease expires again, after its full (or checkpointed) time
-   * plus `extensionMs` during which clients may have had nobody to renew at.
+   * plus `extensionMs` during which clients may have had nobody to renew at. Only the first slice of
+   * that work is done here: see {@link continuePromotion}.
    */
   promote(nowMs: number, extensionMs: number): void {
-    const expiries = new ExpiryHeap<Lease>();
-    const isCheckpointing = this.#options.checkpoints !== undefined;
-    const checkpoints = isCheckpointing ? new CheckpointSchedule<Lease>() : undefined;
     const leaseMs = this.clock.at(nowMs);
-    for (const lease of promoteExpiries(this.#leases.values(), leaseMs + extensionMs)) {
-      lease.heapIndex = NOT_IN_HEAP;
-      expiries.add(lease, lease.expiryMs);
-      checkpoints?.add(lease, leaseMs);
-    }
-    this.#expiries = expiries;
-    this.#checkpoints = checkpoints;
+    this.#expiries = new ExpiryHeap();
+    if (this.#options.checkpoints !== undefined) this.#checkpoints = new CheckpointSchedule();
+    this.#promotedMs = leaseMs + extensionMs;
+    this.#promotion = promoteExpiries([...this.#leases.values()], this.#promotedMs, {
+      isPending: (lease) => this.#isPending(lease) && this.#leases.get(lease.id) === lease,
+      schedule: (lease, expiryMs) => this.#schedule(lease, expiryMs, leaseMs),
+    });
+    this.continuePromotion();
+  }
+
+  /** Runs one slice of a promotion, if one is in progress. Returns whether more remain. */
+  continuePromotion(): boolean {
+    if (this.#promotion?.next().done === true) this.#promotion = undefined;
+    return this.#promotion !== undefined;
   }
 
   /** This member does not lead any more: its leases do not expire. */
   demote(): void {
+    this.#promotion = undefined;
     this.#expiries = undefined;
     this.#checkpoints = undefined;
   }
@@ -354,20 +350,23 @@ export class Lessor {
     return expired;
   }
 
-  #insert(id: LeaseId, ttlS: number): Lease {
-    const lease: Lease = {
-      id,
-      ttlS,
-      remainingTtlS: 0,
-      expiryMs: 0,
-      dueMs: 0,
-      heapIndex: NOT_IN_HEAP,
-      head: NO_KEY,
-      keyCount: 0,
-      attachCount: 0,
-      accepted: undefined,
-      extremes: undefined,
-    };
+  #isPending(lease: Lease): boolean {
+    return this.#promotion !== undefined && !this.#primaryExpiries().has(lease);
+  }
+
+  /** For a pending lease, the earliest expiry that it can get. */
+  #expiryMs(lease: Lease): number {
+    return this.#isPending(lease) ? this.#promotedMs + lease.fullTimeS * 1000 : lease.expiryMs;
+  }
+
+  #schedule(lease: Lease, expiryMs: number, leaseMs: number): void {
+    lease.expiryMs = expiryMs;
+    this.#primaryExpiries().add(lease, expiryMs);
+    this.#checkpoints?.add(lease, leaseMs);
+  }
+
+  #insert(id: LeaseId, ttlS: number, remainingTtlS: number): Lease {
+    const lease = new Lease(id, Math.max(ttlS, this.#options.ttlSMin), remainingTtlS);
     this.#leases.set(id, lease);
     return lease;
   }
@@ -375,10 +374,6 @@ export class Lessor {
   #persist(lease: Lease): void {
     const row = { ID: lease.id, TTL: lease.ttlS, remainingTTL: lease.remainingTtlS };
     this.#rows.put(Bucket.lease, u64BeBytes(lease.id), LeaseRow.encode(row));
-  }
-
-  #raised(ttlS: number): number {
-    return Math.max(ttlS, this.#options.ttlSMin);
   }
 
   #found(id: LeaseId): Lease {
@@ -406,7 +401,8 @@ export class Lessor {
     }
     if (this.#expiries === undefined) return;
     this.#expiries.checkInvariants();
-    assert(this.#expiries.size === this.#leases.size, 'lessor: heap and leases differ in number');
+    const scheduled = [...this.#leases.values()].filter((lease) => !this.#isPending(lease));
+    assert(this.#expiries.size === scheduled.length, 'lessor: heap and leases differ in number');
   }
 }
 

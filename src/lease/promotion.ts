@@ -5,6 +5,9 @@
  * That makes those of one TTL expire together, more of them than can be revoked at once; then the
  * later ones are put off, just far enough that the rate is kept.
  */
+import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../base/sliced-sort.ts';
+import type { Steps } from '../base/steps.ts';
+import type { Lease } from './lease.ts';
 
 /** Leases the leader revokes per second, at most. */
 export const REVOKES_PER_SECOND_MAX = 1000;
@@ -14,48 +17,35 @@ export const REVOKES_PER_SECOND_MAX = 1000;
  */
 const SPREAD_PER_SECOND = (3 * REVOKES_PER_SECOND_MAX) / 4;
 
-interface Promoted {
-  readonly ttlS: number;
-  readonly remainingTtlS: number;
-  expiryMs: number;
+export interface PromotionPorts {
+  /** False for a lease that was revoked or got an expiry between two steps. */
+  isPending(lease: Lease): boolean;
+  schedule(lease: Lease, expiryMs: number): void;
 }
 
 /**
- * Sets `expiryMs` of every lease to `startMs` plus its remaining time (its TTL when none was
- * checkpointed), and puts leases off so that no second sees more than three quarters of the
- * revoke rate; none is put off when they are too few to exceed the rate. Returns the leases in
- * order of expiry. O(leases), and sorts no more than their distinct times.
+ * Schedules every lease at `startMs` plus its full time, or later, so that no second sees more than
+ * three quarters of the revoke rate. None is delayed if they are too few to exceed that rate.
  */
-export function promoteExpiries<Lease extends Promoted>(
-  leases: Iterable<Lease>,
+export function* promoteExpiries(
+  leases: readonly Lease[],
   startMs: number,
-): Lease[] {
-  const ordered = orderByTime(leases);
-  const spread = ordered.length >= REVOKES_PER_SECOND_MAX;
-  for (let i = 0; i < ordered.length; i++) {
-    const lease = ordered[i] as Lease;
-    lease.expiryMs = startMs + fullTimeS(lease) * 1000;
-    const ahead = ordered[i - SPREAD_PER_SECOND];
-    if (spread && ahead !== undefined) {
-      lease.expiryMs = Math.max(lease.expiryMs, ahead.expiryMs + 1000);
-    }
+  ports: PromotionPorts,
+): Steps {
+  const ordered = yield* sortInSlices(leases, {
+    of: (lease) => lease.fullTimeS,
+    compare: (a, b) => a - b,
+  });
+  const gapS = ordered.length >= REVOKES_PER_SECOND_MAX ? 1 : 0;
+  /** Each lane has at most one expiry per second. This is the earliest time for its next one. */
+  const lanesS = new Float64Array(SPREAD_PER_SECOND);
+  for (let at = 0; at < ordered.length; at++) {
+    if (at > 0 && at % SORT_SLICE_ITEMS_MAX === 0) yield;
+    const lease = ordered[at] as Lease;
+    if (!ports.isPending(lease)) continue;
+    const lane = at % SPREAD_PER_SECOND;
+    const timeS = Math.max(lease.fullTimeS, lanesS[lane] as number);
+    lanesS[lane] = timeS + gapS;
+    ports.schedule(lease, startMs + timeS * 1000);
   }
-  return ordered;
-}
-
-/** Seconds a lease has from a leader that knows nothing but what is replicated. */
-function fullTimeS(lease: Promoted): number {
-  return lease.remainingTtlS > 0 ? lease.remainingTtlS : lease.ttlS;
-}
-
-/** Leases have few distinct times in practice, so bucketing beats sorting a million of them. */
-function orderByTime<Lease extends Promoted>(leases: Iterable<Lease>): Lease[] {
-  const byTime = new Map<number, Lease[]>();
-  for (const lease of leases) {
-    const timeS = fullTimeS(lease);
-    const same = byTime.get(timeS);
-    if (same === undefined) byTime.set(timeS, [lease]);
-    else same.push(lease);
-  }
-  return [...byTime.keys()].sort((a, b) => a - b).flatMap((timeS) => byTime.get(timeS) ?? []);
 }

@@ -54,8 +54,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'new-leader-gives-no-time',
     file: 'src/lease/promotion.ts',
-    text: 'lease.expiryMs = startMs + fullTimeS(lease) * 1000;',
-    replacement: 'lease.expiryMs = startMs;',
+    text: 'ports.schedule(lease, startMs + timeS * 1000);',
+    replacement: 'ports.schedule(lease, startMs);',
     breaks: 'leases expire at once when another member leads',
   },
   {

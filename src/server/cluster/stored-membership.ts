@@ -3,6 +3,7 @@ import { equalBytes } from '../../base/bytes.ts';
 import type { MemberId } from '../../base/ids.ts';
 import {
   type Backend,
+  type BackendCursor,
   type BackendRow,
   type BackendView,
   Bucket,
@@ -106,11 +107,20 @@ export async function allRows(
 ): Promise<BackendRow[]> {
   const cursor = backend.scan(view === undefined ? { bucket } : { bucket, view });
   const rows: BackendRow[] = [];
+  await visitRows(cursor, (row) => void rows.push(row));
+  return rows;
+}
+
+/** Reads the cursor to its end, holding few rows at a time, and closes it. */
+export async function visitRows(
+  cursor: BackendCursor,
+  visit: (row: BackendRow) => void,
+): Promise<void> {
   try {
     for (;;) {
       const slice = await cursor.next(SCAN_ROWS);
-      if (slice.length === 0) return rows;
-      rows.push(...slice);
+      if (slice.length === 0) return;
+      for (const row of slice) visit(row);
     }
   } finally {
     await cursor.close();

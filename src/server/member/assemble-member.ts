@@ -8,6 +8,7 @@ import { defined } from '../../base/assert.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { Message } from '../../pb/index.ts';
 import {
   NO_MEMBER,
@@ -173,7 +174,7 @@ function logParts(
     ...ports,
     raft: engine,
     quota,
-    events: applyEvents(member, proposing, options),
+    events: applyEvents(member, proposing, options, scheduler),
     onRoom: wake,
     onCorruption: (error) => member.reportCorruption(error),
     onApplied: (entry) => {
@@ -255,8 +256,12 @@ function applyEvents(
   member: Member,
   { confChanges, lost }: Pick<LogParts, 'confChanges' | 'lost'>,
   { electionTicks, heartbeatIntervalMs }: MemberOptions,
+  scheduler: Scheduler,
 ): ApplyEvents {
   const { clock, meters } = member;
+  const continuePromotion = (): void => {
+    if (member.lessor.continuePromotion()) scheduler.defer(continuePromotion);
+  };
   return {
     isAwaited: (request) => member.requests.isAwaited(request),
     applied: (request, outcome, sinceMs) => {
@@ -281,6 +286,7 @@ function applyEvents(
       if (!member.raft.isLeader || term !== member.raft.term) return;
       // Everything of earlier terms is applied: this leader's leases may expire from now on.
       member.lessor.promote(clock.monotonicMs(), electionTicks * heartbeatIntervalMs);
+      continuePromotion();
       member.tasks.versions.run();
     },
     reconfigured: (id, error) => {

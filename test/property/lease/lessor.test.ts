@@ -164,7 +164,7 @@ class Run {
       this.#lessor.demote();
     } else {
       this.#lessor = new Lessor({ ttlSMin: TTL_S_MIN }, this.#bucket, keyOfSlot);
-      this.#lessor.restore([...this.#bucket.rows.values()].map((value) => ({ value })));
+      for (const row of this.#bucket.rows.values()) this.#lessor.restore(row);
       for (const [held, holder] of this.#leaseOf) attach(this.#lessor, holder, held);
     }
     this.#isPrimary = change === 'promote';

@@ -267,6 +267,66 @@ describe('lessor: promotion', () => {
   });
 });
 
+describe('lessor: promotion in slices', () => {
+  const LEASES = 15_000;
+
+  /** The leases still have expiries from an earlier term, all of them in the past. */
+  function promoting(): Lessor {
+    const { lessor } = newPrimary();
+    for (let id = 1; id <= LEASES; id++) lessor.grant(BigInt(id), 10 + (id % 3), -100_000);
+    lessor.demote();
+    lessor.promote(0, 0);
+    return lessor;
+  }
+
+  function finish(lessor: Lessor): void {
+    while (lessor.continuePromotion()) lessor.checkInvariants();
+    lessor.checkInvariants();
+  }
+
+  it('LEASE-I9 no step schedules more than a slice, and all leases are scheduled', () => {
+    const lessor = promoting();
+    const counts = [lessor.expired(1e6, Infinity).length];
+    for (let hasMore = true; hasMore; counts.push(lessor.expired(1e6, Infinity).length))
+      hasMore = lessor.continuePromotion();
+    assert.deepEqual(
+      counts.filter((count) => count > 0),
+      [4096, 4096, 4096, 2712],
+    );
+  });
+
+  it('LEASE-I6 750 expire in each second, across the slices', () => {
+    const lessor = promoting();
+    finish(lessor);
+    assert.deepEqual(lessor.expired(9999, Infinity), []);
+    for (let nowMs = 10_000; lessor.size > 0; nowMs += 1000) {
+      const expired = lessor.expired(nowMs, Infinity);
+      assert.equal(expired.length, 750);
+      for (const id of expired) lessor.revoke(id);
+    }
+  });
+
+  it('LEASE-I9 a pending lease is alive, and can be renewed, revoked and granted again', () => {
+    const lessor = promoting();
+    const left = (id: bigint, nowMs = 0) => lessor.timeToLive(id, nowMs, false)?.remainingTtlS;
+    assert.deepEqual([left(1n), left(1n, 50_000), lessor.isExpired(1n, 50_000)], [11, 1, false]);
+    assert.equal(lessor.renew(1n, 50_000), 11);
+    lessor.revoke(2n);
+    lessor.revoke(3n);
+    lessor.grant(3n, 100, 50_000);
+    lessor.checkpoint(6n, 5000, false);
+    finish(lessor);
+    assert.deepEqual([left(1n), left(2n), left(3n)], [61, undefined, 150]);
+    assert.equal(lessor.expired(50_000, Infinity).length, LEASES - 3);
+  });
+
+  it('LEASE-I4 a demotion stops it', () => {
+    const lessor = promoting();
+    lessor.demote();
+    assert.deepEqual([lessor.continuePromotion(), lessor.expired(1e6, 1)], [false, []]);
+  });
+});
+
 describe('lessor: restore', () => {
   it('LEASE-I2 rows of another lessor -> its leases, remainders and raised TTLs; no keys', () => {
     const { lessor, bucket } = newLessor();
@@ -276,10 +336,7 @@ describe('lessor: restore', () => {
     lessor.checkpoint(-2n, 4, false);
     attach(lessor, 1n, 'a');
     const other = new Lessor({ ttlSMin: 15 }, bucket, keyOfSlot);
-    other.grant(3n, 10, 0);
-    attach(other, 3n, 'b');
-    bucket.remove(Bucket.lease, u64BeBytes(3n));
-    other.restore([...bucket.rows.values()].map((value) => ({ value })));
+    for (const row of bucket.rows.values()) other.restore(row);
     other.promote(0, 0);
     other.checkInvariants();
     assert.deepEqual(runSteps(other.list()), [1n, -2n]);
@@ -293,7 +350,7 @@ describe('lessor: restore', () => {
 
   it('a row that is no lease -> WireError', () => {
     const { lessor } = newLessor();
-    assert.throws(() => lessor.restore([{ value: Uint8Array.of(8) }]), WireError);
+    assert.throws(() => lessor.restore(Uint8Array.of(8)), WireError);
   });
 });
 

@@ -1,12 +1,8 @@
 /** Reads the replicated state of a member from its backend into memory. */
 import { AuthStore, type Tokens } from '../../../auth/index.ts';
+import { equalBytes, u64BeBytes } from '../../../base/bytes.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
-import {
-  type Backend,
-  BackendError,
-  type BackendRow,
-  Bucket,
-} from '../../../base/ports/backend.ts';
+import { type Backend, BackendError, Bucket } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type CheckpointMode, Lessor } from '../../../lease/index.ts';
 import {
@@ -27,13 +23,11 @@ import { Alarms } from '../../cluster/alarms.ts';
 import { checkServerVersion, checkStorageVersion } from '../../cluster/check-version.ts';
 import { Cluster, type ClusterOptions } from '../../cluster/cluster.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { allRows } from '../../cluster/stored-membership.ts';
+import { allRows, visitRows } from '../../cluster/stored-membership.ts';
 import { MEMORY_PLAN_DEFAULT, type MemoryPlan } from '../../config/memory-plan.ts';
 import type { CompactionLog } from './compaction-report.ts';
 import { StateSize } from './state-size.ts';
 
-/** Length of the keys in bucket `lease`, which are lease ids. */
-const LEASE_KEY_BYTES = 8;
 const NO_LEASE = 0n;
 
 /** The settings that flags give to the state. They reach its modules under the names of `Config`. */
@@ -103,9 +97,7 @@ export async function restoreMemberState(
   const alarms = new Alarms(buffer);
   const auth = new AuthStore(buffer, ports.tokens);
   // Leases first: the store ties the keys it reads to them.
-  const leases = await allRows(backend, Bucket.lease);
-  await decoded('lease', () => lessor.restore(leases));
-  checkLeases(lessor, leases);
+  await decoded('lease', () => restoreLeases(lessor, backend));
   await cluster.restore(backend);
   checkServerVersion(cluster.version, cluster.isAlone);
   checkStorageVersion(cluster.storageVersion);
@@ -186,17 +178,16 @@ async function decoded(bucket: string, restore: () => void | Promise<void>): Pro
   }
 }
 
-/** Throws BACKEND_CORRUPT unless each row is filed under the id of its lease. */
-function checkLeases(lessor: Lessor, rows: readonly BackendRow[]): void {
-  const isFiled = ({ key }: BackendRow): boolean => {
-    if (key.length !== LEASE_KEY_BYTES) return false;
-    return lessor.exists(new DataView(key.buffer, key.byteOffset).getBigInt64(0));
-  };
-  if (lessor.size === rows.length && rows.every(isFiled) && !lessor.exists(NO_LEASE)) return;
-  throw new BackendError(
-    'BACKEND_CORRUPT',
-    'the lease bucket is corrupt: a lease is stored under the wrong ID',
-  );
+/** Rejects with BACKEND_CORRUPT unless each row is stored under the ID of its lease. */
+function restoreLeases(lessor: Lessor, backend: Backend): Promise<void> {
+  return visitRows(backend.scan({ bucket: Bucket.lease }), ({ key, value }) => {
+    const id = lessor.restore(value);
+    if (id !== NO_LEASE && equalBytes(key, u64BeBytes(id))) return;
+    throw new BackendError(
+      'BACKEND_CORRUPT',
+      'the lease bucket is corrupt: a lease is stored under the wrong ID',
+    );
+  });
 }
 
 /** Throws SERVER_START_REFUSED when the cluster has more learners than `--max-learners` allows. */

@@ -176,6 +176,17 @@ describe('lease service', () => {
     });
   });
 
+  it('LEASE-I9 a restart with more leases than a slice -> all get an expiry', async () => {
+    const sim = await started();
+    for (let id = 1n; id < 5000n; id++) sim.member.lessor.grant(id, 100, 0);
+    await grant(sim, 5000n, 100);
+    await sim.stop();
+    await sim.start();
+    await sim.pass(100);
+    const { TTL } = await answered(sim, timeToLive(sim, 5000n), LeaseTimeToLiveResponse);
+    assert.equal(TTL, 106);
+  });
+
   it('a leader whose leases are not its own yet -> answers when they are', async () => {
     const sim = await started();
     await grant(sim, 7n, 10);
