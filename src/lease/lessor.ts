@@ -27,7 +27,7 @@ import { promoteExpiries } from './promotion.ts';
 /** Longest TTL a client may ask for, in seconds; a longer one is refused. */
 export const LEASE_TTL_S_MAX = 9_000_000_000;
 /** Longer lists of a lease's keys are unsorted, as all of etcd's are: sorting costs more than the rest. */
-export const SORTED_KEYS_MAX = 10_000;
+export const SORTED_KEYS_MAX = 1000;
 /** How long a lease reported as expired has to be revoked before it is reported again. */
 const REVOKE_RETRY_MS = 3000;
 
