@@ -65,7 +65,7 @@ export class LogSnapshots {
   readonly #ports: LogSnapshotPorts;
   #lastIndex: LogIndex;
   /** Size of the log in memory after the last snapshot, less what was trimmed since. */
-  #lastLogBytes: number;
+  #lastLogBytes = 0;
   /** Size of the log in memory after the last attempt to trim it. */
   #trimmedLogBytes = 0;
   #isRunning = false;
@@ -76,7 +76,6 @@ export class LogSnapshots {
     this.#options = options;
     this.#lastIndex = lastIndex;
     this.#ports = ports;
-    this.#lastLogBytes = ports.raft.logBytes;
   }
 
   /**
