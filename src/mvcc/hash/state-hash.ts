@@ -19,7 +19,7 @@ export async function hashState(
   let crc = 0;
   for (const [name, bucket] of NAMED_BUCKETS) {
     crc = crc32c(utf8Bytes(name), crc);
-    const cursor = backend.scan({ bucket, view });
+    const cursor = backend.scan({ bucket, view, isTransient: true });
     try {
       for (;;) {
         const rows = await cursor.next(SCAN_ROWS);
