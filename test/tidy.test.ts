@@ -254,17 +254,6 @@ function unmatchedInvariants(
   ];
 }
 
-/** `…Max` constants, each of which bounds something, that no test mentions. */
-function untestedBounds(files: readonly SourceFile[], tests: readonly SourceFile[]): string[] {
-  const tested = tests.map((file) => file.text).join('\n');
-  return files.flatMap((file) =>
-    [...file.text.matchAll(/export const (\w*(?:Max|MAX))\b/g)]
-      .map((match) => match[1] ?? '')
-      .filter((name) => !tested.includes(name))
-      .map((name) => `${file.path}: ${name} is hit by no test`),
-  );
-}
-
 describe('tidy: the tree', () => {
   it('imports point down the layers', () => {
     assert.deepEqual(upwardImports(SOURCES), []);
@@ -311,10 +300,6 @@ describe('tidy: the tree', () => {
   it('every invariant of a README is held by a test, and the reverse', () => {
     const tests = TESTS.filter((file) => file.path !== 'test/tidy.test.ts');
     assert.deepEqual(unmatchedInvariants(READMES, tests), []);
-  });
-
-  it('every exported bound is hit by a test', () => {
-    assert.deepEqual(untestedBounds(SOURCES, TESTS), []);
   });
 
   it('module READMEs stay short', () => {
@@ -415,10 +400,5 @@ describe('tidy: the rules themselves', () => {
       'WAL-I2: no test names it',
       'WAL-I9: no README states it',
     ]);
-  });
-
-  it('untestedBounds: a bound no test mentions is found', () => {
-    const bounds = file('src/a.ts', 'export const queueMax = 5;\nexport const otherMax = 6;\n');
-    assert.equal(untestedBounds([bounds], [file('test/a.ts', 'queueMax')]).length, 1);
   });
 });

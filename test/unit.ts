@@ -10,7 +10,6 @@ import { parseArgs } from 'node:util';
  * processes. `npm test` runs them.
  */
 const SLOW = [
-  'bench/',
   'mvcc/backend/batch-marker',
   'mvcc/range/range-reader',
   'mvcc/watch/catch-up',
@@ -41,6 +40,8 @@ const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
   recursive: true,
 })
   .filter((path) => path.endsWith('.test.ts'))
+  // The tests of the benchmark harness run in real time: `npm run test:long`.
+  .filter((path) => !path.startsWith('bench/'))
   .filter((path) => values.quick !== true || !SLOW.some((prefix) => path.startsWith(prefix)))
   .sort()
   .filter((_path, index) => index % shards === shard);

@@ -16,7 +16,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        etcd: [v3.5.30, v3.6.14, v3.7.1]
+        include:
+          - { etcd: v3.7.1, steps: "" }
+          - { etcd: v3.6.14, steps: --live }
+          - { etcd: v3.5.30, steps: --live }
     steps:
       - uses: actions/checkout@v4
         with:
@@ -47,4 +50,4 @@ jobs:
 
       # Root is for system packages, network namespaces and mounts. Ubuntu's chromium is a snap.
       - name: Run the gate
-        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run
+        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run ${{ matrix.steps }}

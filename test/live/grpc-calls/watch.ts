@@ -185,8 +185,7 @@ const MIXED: GrpcStep[] = [
   ),
 ];
 
-/** All revisions fit into one catch-up pass. Beyond that, etcd-ts sends more responses than etcd. */
-const BIG = 'x'.repeat(390_000);
+const BIG = 'x'.repeat(400_000);
 const bigTxn = (count: number): CallStep =>
   txn(...Array.from({ length: count }, (_, at) => op.put(`big/${at}`, BIG)));
 const FRAGMENTS: GrpcStep[] = [true, false].flatMap((fragment) => [
@@ -205,9 +204,14 @@ const FRAGMENTS: GrpcStep[] = [true, false].flatMap((fragment) => [
   watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20 }), {
     settle: fragment ? 3 : 2,
   }),
-  watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20, prevKv: true }), {
-    settle: fragment ? 4 : 2,
-  }),
+  // In the second round this exceeds 8 MiB: `watch-split.live.test.ts` asserts the difference.
+  ...(fragment
+    ? [
+        watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20, prevKv: true }), {
+          settle: 4,
+        }),
+      ]
+    : []),
 ]);
 
 const COMPACTED: GrpcStep[] = [

@@ -24,7 +24,7 @@ export const bootstrapCommand: Command = {
 async function run(call: CommandCall): Promise<void> {
   const { ports, logger, print } = call;
   const { endpoints, tls, timeoutMs } = await clientOptions(call);
-  // All members have to be up, so the first is as good as any.
+  // All members have to be up, so the first will do.
   const [endpoint = ''] = endpoints;
   const url = endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
   const peerURL = hintOnError(urlsHint(url), () => parseMemberUrl(url).text);

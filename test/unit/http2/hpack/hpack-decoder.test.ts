@@ -180,7 +180,6 @@ describe('HpackDecoder: lists larger than listBytesMax', () => {
       writer.string('n'.repeat(4000));
       writer.string('');
     });
-    decoder.decode(named, 0, named.length, []);
     const bomb = encodeWith((writer) => {
       for (let field = 0; field < 60_000; field++) {
         writer.integer(0x00, 4, 62);
@@ -188,11 +187,20 @@ describe('HpackDecoder: lists larger than listBytesMax', () => {
       }
     });
     const fields: HeaderField[] = [];
-    const startedAt = process.cpuUsage().user;
-    assert.ok(decoder.decode(bomb, 0, bomb.length, fields));
-    assert.equal(fields.length, 60_000);
-    // To look at 240 MB of names takes longer than this by far.
-    assert.ok(process.cpuUsage().user - startedAt < 100_000);
+    // Not `mock.method`, which would record 240 million calls if the test failed.
+    const charCodeAt = Reflect.get(String.prototype, 'charCodeAt');
+    let characters = 0;
+    Reflect.set(String.prototype, 'charCodeAt', function (this: string, at: number) {
+      characters++;
+      return charCodeAt.call(this, at);
+    });
+    try {
+      for (const block of [named, bomb]) decoder.decode(block, 0, block.length, fields);
+    } finally {
+      Reflect.set(String.prototype, 'charCodeAt', charCodeAt);
+    }
+    assert.equal(fields.length, 60_001);
+    assert.ok(characters >= 4000 && characters < 3 * 60_000, `${characters} characters read`);
   });
 });
 

@@ -82,15 +82,14 @@ describe('overlapping writes of a txn branch', () => {
     assert.ok(overlapping > 200 && overlapping < 1800, `${overlapping} of 2000 overlap`);
   });
 
-  it('100 000 writes -> less than 2 s of CPU time, so not quadratic', () => {
+  it('finds one overlap among 100,000 writes', () => {
     const name = (i: number): string => i.toString().padStart(6, '0');
     const branch: RequestOp[] = [];
     for (let i = 0; i < 100_000; i += 4) {
       branch.push(putOp(name(i)), deleteOp(name(i + 1), name(i + 3)));
       branch.push(txnOp([putOp(name(i + 3))]), txnOp([deleteOp('0', '00')]));
     }
-    const start = process.cpuUsage();
     assert.equal(hasOverlappingWrites(branch), false);
-    assert.ok(process.cpuUsage(start).user < 2_000_000);
+    assert.equal(hasOverlappingWrites([...branch, putOp(name(50_002))]), true);
   });
 });

@@ -162,14 +162,21 @@ describe('unary calls', () => {
     });
   });
 
-  it('deadline: the handler sees the remaining time, and is cancelled when it expires', async () => {
+  it('deadline: the handler sees the remaining time', async () => {
+    const method = unary((call) => call.reply(bytes(String(call.timeoutMs))));
+    await withServer({ '/t.T/M': method }, async ({ client }) => {
+      const { messages } = await client.unary('/t.T/M', '', { deadline: Date.now() + 86_400_000 });
+      assert.equal(Math.round(Number(messages[0]) / 3_600_000), 24);
+    });
+  });
+
+  it('deadline: the server cancels the handler when it expires', async () => {
     const cancelled = signal<number | undefined>();
     const method = unary((call) => call.onCancel(() => cancelled.resolve(call.timeoutMs)));
     await withServer({ '/t.T/M': method }, async ({ client }) => {
-      const { code } = await client.unary('/t.T/M', '', { deadline: Date.now() + 60 });
-      assert.equal(code, status.DEADLINE_EXCEEDED);
-      const timeoutMs = (await cancelled.promise) ?? -1;
-      assert.ok(timeoutMs >= 0 && timeoutMs <= 60, String(timeoutMs));
+      // As a plain header, so that the client's own timer cannot expire before the call is sent.
+      const { code } = await client.unary('/t.T/M', '', { headers: { 'grpc-timeout': '60m' } });
+      assert.deepEqual([code, await cancelled.promise], [status.DEADLINE_EXCEEDED, 0]);
     });
   });
 

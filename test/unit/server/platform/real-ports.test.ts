@@ -12,7 +12,8 @@ describe('real clock', () => {
   test('monotonic time does not go back, wall time is that of the machine', () => {
     const before = realClock.monotonicMs();
     assert.ok(realClock.monotonicMs() >= before);
-    assert.ok(Math.abs(realClock.wallMs() - Date.now()) < 1000);
+    const [first, wallMs, last] = [Date.now(), realClock.wallMs(), Date.now()];
+    assert.ok(first <= wallMs && wallMs <= last);
   });
 });
 

@@ -44,6 +44,13 @@ async function setUp(t: TestContext, requestMs = 3_600_000) {
   return { post, arrived, received };
 }
 
+/** Stops the clock by which connections decide that a response is late, until the test advances it. */
+function stopClock(t: TestContext): { nowMs: number } {
+  const clock = { nowMs: performance.now() };
+  t.mock.method(performance, 'now', () => clock.nowMs);
+  return clock;
+}
+
 describe('pipelined lease renewals', () => {
   it('1,000 requests are in flight on few connections, and each gets its own response', async (t) => {
     const { post, arrived, received } = await setUp(t);
@@ -90,6 +97,7 @@ describe('pipelined lease renewals', () => {
   }
 
   it('responses that trickle in do not keep a late renewal on its connection', async (t) => {
+    const clock = stopClock(t);
     const { post, arrived, received } = await setUp(t, 7000);
     const depth = 20;
     const outcomes = Promise.allSettled(
@@ -98,6 +106,7 @@ describe('pipelined lease renewals', () => {
     await arrived(depth * PIPELINES_MAX);
     // As etcd responds while it revokes many expired leases.
     const trickle = setInterval(() => {
+      clock.nowMs += 200;
       for (const socket of received.keys()) socket.write(ok(''));
     }, 200);
     t.after(() => clearInterval(trickle));
@@ -105,6 +114,7 @@ describe('pipelined lease renewals', () => {
   });
 
   it('a silent connection closes early, unless the leader sent the pipelining header', async (t) => {
+    const clock = stopClock(t);
     for (const fields of ['', `${PIPELINING_HEADER}: 1\r\n`]) {
       const { post, arrived } = await setUp(t, 3500);
       const first = post(1);
@@ -112,7 +122,9 @@ describe('pipelined lease renewals', () => {
       request?.socket.write(ok('first', fields));
       await first;
       const second = post(2).catch(() => 'rejected');
-      await sleep(800);
+      await arrived(2);
+      clock.nowMs += 800;
+      await (fields === '' ? second : sleep(800));
       request?.socket.write(ok('second'));
       assert.equal(await second, fields === '' ? 'rejected' : 'second');
     }

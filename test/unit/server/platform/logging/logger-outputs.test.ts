@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,8 +51,15 @@ describe('logger-outputs: files', () => {
     await assert.rejects(openLogger({ ...PLAIN, logOutputs }), { name: 'LogOutputError' });
   });
 
-  it('no outputs: the log is discarded', async () => {
-    (await openLogger({ ...PLAIN, logOutputs: [] })).info('m');
+  it('no outputs: the log is discarded', () => {
+    const module = new URL('../../../../../src/server/platform/logging/logger.js', import.meta.url);
+    const printed = (logOutputs: string[]): string => {
+      const options = JSON.stringify({ ...PLAIN, logOutputs });
+      const script = `import('${module.href}').then(async (m) => (await m.openLogger(${options})).info('line'))`;
+      return spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' }).output.join('');
+    };
+    assert.match(printed(['stderr']), /"msg":"line"/);
+    assert.equal(printed([]), '');
   });
 
   it('a file that cannot be opened -> LOG_OUTPUT', () => {

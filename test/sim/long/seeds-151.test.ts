@@ -1,0 +1,3 @@
+import { seedSuite } from '../seeds/seed-suite.ts';
+
+seedSuite(151, 201);
