@@ -1,6 +1,6 @@
-/** An ext4 file system on a loop device of its own, on which all writes can be made to hang. */
+/** An ext4 file system on a loop device of its own, whose writes can hang, and whose power can be cut. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipWithout } from './prerequisites.ts';
 import { temporaryFolder } from './processes.ts';
@@ -14,6 +14,14 @@ export function freezableDiskSkipReason(): string | false {
     return skipWithout('loop', 'needs root, a loop device and mkfs.ext4', error);
   }
 }
+
+/** EXT4_IOC_SHUTDOWN without a flush of the journal, and only on the root of a loop device. */
+const SHUT_DOWN = `
+import fcntl, os, struct, sys
+root = os.open(sys.argv[1], os.O_RDONLY)
+if not os.path.ismount(sys.argv[1]) or os.major(os.fstat(root).st_dev) != 7: sys.exit('not a loop device')
+fcntl.ioctl(root, 0x8004587D, struct.pack('I', 2))
+`;
 
 export class FreezableDisk {
   /** A directory on it, which may be removed. */
@@ -46,6 +54,20 @@ export class FreezableDisk {
   thaw(): void {
     if (this.#isFrozen) execute('fsfreeze', '--unfreeze', this.#mountPoint);
     this.#isFrozen = false;
+  }
+
+  /** Loses everything that is not synced. All calls fail until {@link powerOn}. */
+  cutPower(): void {
+    execute('python3', '-I', '-c', SHUT_DOWN, this.#mountPoint);
+  }
+
+  /** No process may be using the disk. */
+  powerOn(): void {
+    execute('umount', this.#mountPoint);
+    // This also detaches the copies in other tests' mount namespaces, which would keep it alive.
+    rmdirSync(this.#mountPoint);
+    mkdirSync(this.#mountPoint);
+    execute('mount', '-o', 'loop', join(this.#parent, 'image'), this.#mountPoint);
   }
 
   dispose(): void {
