@@ -44,6 +44,11 @@ export interface EtcdMember {
   /** Shuts the member down cleanly, and keeps its data. Does nothing if it is stopped. */
   stop(): Promise<void>;
   /**
+   * Stops the member as a crash would: its connections break, and it neither transfers leadership
+   * nor flushes its backend. Keeps its data. Does nothing if it is stopped.
+   */
+  kill(): Promise<void>;
+  /**
    * Restarts the member. Resolves when it serves clients, which takes a quorum. Rejects if it is
    * stopped before that. Does nothing if it is running.
    */

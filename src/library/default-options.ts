@@ -6,6 +6,7 @@ import { backupLocation } from '../server/config/backup-url.ts';
 import type { CloseStack } from '../server/start/close-stack.ts';
 import type { FlagOptions } from './flag-options.ts';
 import { LOOPBACK, releasePort, reservePort } from './free-ports.ts';
+import type { MemberGroup } from './member-group.ts';
 
 /** If these are empty, the command line's defaults would apply: fixed ports, or a lasting directory. */
 const DEFAULTED_OPTION =
@@ -13,15 +14,19 @@ const DEFAULTED_OPTION =
 const PATH_OPTION = /(Dir|File|Path)$/;
 
 /**
- * Adds free ports and a temporary directory, unless `options` names others. `stack` releases them.
+ * Adds free ports and a temporary directory, unless `options` names others. The group releases them.
  * If only one of a listen URL and its advertised URL is given, it serves as both.
  */
-export async function withDefaults(given: FlagOptions, stack: CloseStack): Promise<FlagOptions> {
+export async function withDefaults(
+  given: FlagOptions,
+  { resources: stack, chosenPorts }: MemberGroup,
+): Promise<FlagOptions> {
   const options: FlagOptions = Object.fromEntries(
     Object.entries(given).map(([name, value]) => [name, normalize(name, value)]),
   );
   const freeUrl = async (certFile = '', autoTls = false): Promise<string> => {
     const port = await reservePort();
+    chosenPorts.add(port);
     stack.push(() => releasePort(port));
     return `${certFile !== '' || autoTls ? 'https' : 'http'}://${LOOPBACK}:${port}`;
   };

@@ -15,6 +15,8 @@ interface Run {
   readonly reloader: Reloader;
 }
 
+const KILLED = stopped('the member was killed');
+
 export interface MemberEvents {
   /** The member has stopped by itself. */
   readonly onFatal: (error: unknown) => void;
@@ -77,6 +79,11 @@ export class EmbeddedMember implements EtcdMember {
     return this.#stopped;
   }
 
+  kill(): Promise<void> {
+    this.#server?.crash(KILLED);
+    return this.stop();
+  }
+
   /** Stops the member for good. */
   close(): Promise<void> {
     this.#isClosed = true;
@@ -112,6 +119,7 @@ export class EmbeddedMember implements EtcdMember {
   }
 
   async #failed(run: Run, error: unknown): Promise<void> {
+    if (error === KILLED) return;
     const isRemoved = error instanceof ServerError && error.code === 'SERVER_REMOVED';
     if (isRemoved) this.#logger.warn('server error', { error });
     else this.#logger.fatal('the member failed', { error });

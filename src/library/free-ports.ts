@@ -26,7 +26,8 @@ export async function reservePort(): Promise<number> {
     const error = await probe(port);
     if (error === undefined) return port;
     reserved.delete(port);
-    if (error.code !== 'EADDRINUSE' || attempts >= ATTEMPTS)
+    // Windows denies access to the port ranges that it has reserved for Hyper-V.
+    if (!['EADDRINUSE', 'EACCES'].includes(error.code ?? '') || attempts >= ATTEMPTS)
       throw listenError(`${LOOPBACK}:${port}`, error);
   }
 }

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { retry } from '../base/retry.ts';
 import { ServerError } from '../server/cluster/server-error.ts';
 import { ConfigError } from '../server/config/errors.ts';
+import { ListenError } from '../server/net/listen-on.ts';
 import { useHardwareCrc } from '../server/platform/hardware-crc.ts';
 import type { ClusterOptions, Etcd, EtcdCluster, EtcdMember, EtcdOptions } from './api.ts';
 import { withDefaults } from './default-options.ts';
@@ -20,11 +21,11 @@ const IDENTITY_OPTION =
 /** How often, and how long apart, the leader is looked up while elections are in progress. */
 const LEADER_ATTEMPTS = 10;
 const LEADER_RETRY_MS = 50;
+const START_ATTEMPTS = 10;
 
 export async function launchSingle({ log, ...options }: EtcdOptions): Promise<Etcd> {
-  useHardwareCrc();
-  const group = new MemberGroup();
-  return group.start(async () => [await withDefaults(options, group.resources)], log);
+  const { etcd } = await startGroup(async (group) => [await withDefaults(options, group)], log);
+  return etcd;
 }
 
 export async function launchCluster(
@@ -32,17 +33,32 @@ export async function launchCluster(
   { log, ...options }: ClusterOptions,
 ): Promise<EtcdCluster> {
   checkCluster(size, options);
-  useHardwareCrc();
-  const group = new MemberGroup();
-  const etcd = await group.start(async () => {
+  const { etcd, members } = await startGroup(async (group) => {
     const all: FlagOptions[] = [];
     for (let number = 1; number <= size; number++)
-      all.push(await withDefaults({ ...options, name: `member-${number}` }, group.resources));
+      all.push(await withDefaults({ ...options, name: `member-${number}` }, group));
     const peers = all.map(({ name, listenPeerUrls }) => `${name}=${String(listenPeerUrls)}`);
     return all.map((one) => ({ ...one, initialCluster: peers.join() }));
   }, log);
-  const { members } = group;
   return { ...etcd, members, leader: () => findLeader(members) };
+}
+
+/** Starts again with other ports if another process takes one between its probe and the listen. */
+async function startGroup(
+  plan: (group: MemberGroup) => Promise<FlagOptions[]>,
+  log: EtcdOptions['log'],
+): Promise<{ etcd: Etcd; members: EmbeddedMember[] }> {
+  useHardwareCrc();
+  for (let attempts = 1; ; attempts++) {
+    const group = new MemberGroup();
+    try {
+      return { etcd: await group.start(() => plan(group), log), members: group.members };
+    } catch (error) {
+      const { port = 0 } =
+        error instanceof ListenError ? ((error.cause as { port?: number } | undefined) ?? {}) : {};
+      if (!group.chosenPorts.has(port) || attempts === START_ATTEMPTS) throw error;
+    }
+  }
 }
 
 function checkCluster(size: number, options: object): void {

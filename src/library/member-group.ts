@@ -10,6 +10,8 @@ import { loadOptions } from './option-flags.ts';
 export class MemberGroup {
   /** Closed after all members have stopped. */
   readonly resources = new CloseStack();
+  /** The ports that the library chose, and not the caller. */
+  readonly chosenPorts = new Set<number>();
   readonly members: EmbeddedMember[] = [];
   readonly #closed: Promise<void>;
   #beginClose: () => void = () => undefined;

@@ -75,6 +75,15 @@ export class Server {
     this.#served.listeners.announce();
   }
 
+  /** Breaks all connections now, and fails with `reason`. {@link stop} then only releases resources. */
+  crash(reason: Error): void {
+    const { listeners, transport, serving, member } = this.#served;
+    listeners.dropConnections();
+    transport.stop();
+    serving.backups?.skipLastUpload();
+    member.fatal(reason);
+  }
+
   /** Lets calls in flight complete, writes the state to disk, and closes ports, threads and files. */
   stop(): Promise<void> {
     return this.#served.attempt.stack.close();

@@ -203,6 +203,23 @@ describe('startCluster', () => {
     assert.deepEqual(readdirSync(temporary), []);
   });
 
+  it('chooses other ports if one is taken after its probe, but not instead of a given one', async (t) => {
+    const squatter = createServer((socket) => socket.destroy());
+    t.after(() => squatter.close());
+    let taken: string | undefined;
+    const log = (line: string): void => {
+      const [url] = JSON.parse(line)['listen-client-urls'] ?? [];
+      if (url === undefined || taken !== undefined) return;
+      taken = url;
+      squatter.listen(Number(new URL(url).port));
+    };
+    const cluster = await startCluster(3, { log });
+    t.after(() => cluster.stop());
+    assert.ok(taken !== undefined && !cluster.endpoints.includes(taken));
+    await put(cluster, 'served');
+    await assert.rejects(startEtcd({ listenClientUrls: taken }), /address already in use/);
+  });
+
   it('keeps running when a member is removed', async (t) => {
     const cluster = await startCluster(3, { strictReconfigCheck: false });
     t.after(() => cluster.stop());

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { build } from 'rolldown';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
@@ -41,6 +42,7 @@ async function health(url: string): Promise<unknown> {
 
 /** What users install beside the package. Later versions of Vitest do not run on Node.js 20. */
 const USERS = ['etcd3@1.1.2', 'vitest@3.2.4'];
+const JESTS = ['jest@30.0.5', 'jest29@npm:jest@29.7.0'];
 const INSTALL = ['install', '--no-audit', '--no-fund', '--prefer-offline'];
 
 const COMMON_JS = `const { startEtcd } = require('etcd-ts');
@@ -62,6 +64,14 @@ export async function use(): Promise<EtcdMember> {
   return (await startCluster(3, { dataDir: 'x' })).leader();
 }`;
 
+async function runNode(folder: string, ...args: string[]): Promise<string> {
+  // Without the variable by which Node's test runner recognizes its own child processes.
+  const command = ['-C', folder, '-u', 'NODE_TEST_CONTEXT', process.execPath, ...args];
+  const { code, stdout, stderr } = await run('env', command, { timeoutMs: 240_000 });
+  assert.equal(code, 0, stdout + stderr);
+  return stdout;
+}
+
 /** Uses the library that is installed in `folder`: as its guide does, from CommonJS, and with types. */
 async function useLibrary(folder: string): Promise<void> {
   const guide = readFileSync(join(ROOT, 'docs/library.md'), 'utf8');
@@ -69,13 +79,7 @@ async function useLibrary(folder: string): Promise<void> {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   for (const [, text = '', name = ''] of guide.matchAll(/```[jt]s\n(\/\/ (\S+),[^]*?)```/g))
     writeFileSync(join(folder, name), text);
-  const node = async (...args: readonly string[]): Promise<string> => {
-    // Without the variable by which Node's test runner recognizes its own child processes.
-    const command = ['-C', folder, '-u', 'NODE_TEST_CONTEXT', process.execPath, ...args];
-    const { code, stdout, stderr } = await run('env', command, { timeoutMs: 120_000 });
-    assert.equal(code, 0, stdout + stderr);
-    return stdout;
-  };
+  const node = (...args: string[]) => runNode(folder, ...args);
   assert.equal(await node('user.cjs'), 'from CommonJS\n');
   assert.match(await node('--test', '--test-reporter=tap', 'failover.test.mjs'), /^# pass 1$/m);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', '--no-color'];
@@ -115,7 +119,7 @@ describe('the npm package', () => {
   });
 
   it('installs into an empty folder, and `npx etcd-ts` serves', async () => {
-    const installed = await npm(...INSTALL, ...USERS, join(folder, packed.filename));
+    const installed = await npm(...INSTALL, ...USERS, ...JESTS, join(folder, packed.filename));
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
     const version = await npm('exec', '--', 'etcdutl-ts', 'version');
@@ -140,6 +144,23 @@ describe('the npm package', () => {
 
   it('provides the library to ES modules, CommonJS, Vitest and TypeScript', () =>
     useLibrary(folder));
+
+  for (const runner of [
+    'jest/bin/jest.js --json',
+    'jest29/bin/jest.js --json',
+    'vitest/vitest.mjs run --globals --pool=vmThreads --reporter=json',
+  ]) {
+    it(`passes the library's tests in the sandbox of ${runner}`, async () => {
+      const output = { file: join(folder, 'suite.cjs'), format: 'cjs' } as const;
+      await build({ input: join(ROOT, 'test/library/suite.ts'), platform: 'node', output });
+      writeFileSync(
+        join(folder, 'sandbox.test.js'),
+        "require('./suite.cjs').librarySuite(require('etcd-ts'), it);",
+      );
+      const args = `node_modules/${runner} --testTimeout=60000 sandbox.test.js`.split(' ');
+      assert.ok(JSON.parse(await runNode(folder, ...args)).numPassedTests >= 7);
+    });
+  }
 
   it('provides the same when it is installed from a git URL', async (t) => {
     const other = temporaryFolder();

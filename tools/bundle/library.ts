@@ -14,7 +14,7 @@ const DECLARED = { index: 'library', api: 'library-api', 'flag-options': 'librar
  */
 export async function bundleLibrary(dir: string): Promise<void> {
   await build({
-    input: { library: resolve('src/library/index.ts') },
+    input: { 'library-main': resolve('src/library/index.ts') },
     platform: 'node',
     ...REAL_TIMERS,
     optimization: { inlineConst: true },
@@ -26,6 +26,12 @@ export async function bundleLibrary(dir: string): Promise<void> {
       sourcemap: true,
       sourcemapExcludeSources: true,
     },
+  });
+  await build({
+    input: { library: resolve('src/library/entry.ts') },
+    platform: 'node',
+    external: './library-main.js',
+    output: { dir, format: 'cjs', strict: true },
   });
   for (const [source, name] of Object.entries(DECLARED))
     writeFileSync(join(dir, `${name}.d.ts`), declarationsOf(`src/library/${source}.ts`));

@@ -40,7 +40,8 @@ export class Backups {
   /**
    * Must be created before the member applies its first entry. `witness` is given when auto-repair
    * is on.
-   */
+   */ #skipsLastUpload = false;
+
   constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
     const store = ports.openStore(config.place);
     const log = new LogArchive(config.backupLogIntervalMs, {
@@ -81,6 +82,7 @@ export class Backups {
     this.#periodic.stop();
     this.#snapshots.close();
     this.#pruning.close();
+    if (this.#skipsLastUpload) return this.#store.close();
     await new Promise<void>((resolve, reject) => {
       const timer = scheduler.after(CLOSING_MS, () => {
         logger.warn('timed out uploading the last writes to the backup; stopping without them', {
@@ -94,6 +96,11 @@ export class Backups {
         .then(resolve, reject);
     }).catch((error: unknown) => logger.warn('failed to back up the raft log', { error }));
     this.#store.close();
+  }
+
+  /** For a simulated crash. */
+  skipLastUpload(): void {
+    this.#skipsLastUpload = true;
   }
 
   #task(part: Part, work: { run(): Promise<void> }): PeriodicTask {

@@ -114,6 +114,10 @@ export class ListeningPorts {
     await this.#http2.shutdown(graceMs);
     await Promise.all(this.#listeners.map((listener) => listener.close()));
   }
+
+  dropConnections(): void {
+    for (const listener of this.#listeners) void listener.close();
+  }
 }
 
 /** An open port. Clients can connect to it, but wait until {@link serve} says what is served. */

@@ -223,6 +223,11 @@ export class MemberListeners {
     this.#threads?.stopAccepting();
   }
 
+  /** Breaks the connections of this thread without a GOAWAY, and accepts no more. */
+  dropConnections(): void {
+    this.#ports.all.dropConnections();
+  }
+
   /** Lets running calls end, for at most `graceMs`; then cuts every connection. Only once. */
   close(graceMs: number): Promise<void> {
     this.#closed ??= Promise.all([

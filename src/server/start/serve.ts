@@ -9,7 +9,7 @@ import { Serving } from './serving.ts';
 /** How long calls in flight may continue when the member stops. */
 const SHUTDOWN_GRACE_MS = 2000;
 
-export interface Served extends Pick<Joined, 'attempt' | 'listeners' | 'member'> {
+export interface Served extends Pick<Joined, 'attempt' | 'listeners' | 'member' | 'transport'> {
   readonly serving: Serving;
 }
 
@@ -43,7 +43,7 @@ export async function serve(joined: Joined): Promise<Served> {
   await listeners.serveClients(handlers);
   attempt.throwIfFailed();
   isStarting = false;
-  return { attempt, listeners, member, serving };
+  return { attempt, listeners, member, transport: joined.transport, serving };
 }
 
 function openServing(joined: Joined, isStarting: () => boolean): Serving {
