@@ -81,7 +81,9 @@ function requireSequence(segments: readonly SegmentName[]): void {
 
 /** The parent directory of an absolute path. */
 export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/';
+  // A backslash separates names only in a path of Windows, which does not start with a slash.
+  const separated = path.startsWith('/') ? path : path.replaceAll('\\', '/');
+  return path.slice(0, separated.lastIndexOf('/')) || '/';
 }
 
 export function hex16(value: number): string {

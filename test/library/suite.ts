@@ -59,10 +59,10 @@ function inDirectory(test: (directory: string) => Promise<void>): () => Promise<
 
 export function librarySuite({ startEtcd, startCluster }: typeof Library, it: Define): void {
   it(
-    'keeps its data across a compaction, a defragmentation and a restart',
+    'keeps its data across two WAL segments, a compaction, a defragmentation and a restart',
     inDirectory(async (dataDir) => {
       await using(startEtcd({ dataDir, snapshotCount: 5 }), async (etcd) => {
-        for (let at = 0; at < 20; at++) await put(etcd, 'x'.repeat(100_000));
+        for (let at = 0; at < 70; at++) await put(etcd, 'x'.repeat(1_000_000));
         await post(etcd, 'kv/compaction', {
           revision: (await put(etcd, 'kept'))['header'].revision,
           physical: true,

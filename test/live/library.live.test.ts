@@ -290,6 +290,18 @@ describe('the host program', () => {
     assert.deepEqual(await runHost(script), { code: 0, stdout: '[]\n', stderr: '' });
   });
 
+  it('may be subject to the file system rules of Windows', async () => {
+    const [rules = '', tests = ''] = ['support/windows-rules.cjs', 'library/library.test.js'].map(
+      (path) => join(ROOT, 'dist/test', path),
+    );
+    const args = ['-u', 'NODE_TEST_CONTEXT', process.execPath, '--require', rules, tests];
+    const { code, stdout, stderr } = await run('env', args, {
+      env: { TEMP: root },
+      timeoutMs: 300_000,
+    });
+    assert.equal(code, 0, stdout + stderr);
+  });
+
   it('LIBRARY-I3 may change its working directory', async () => {
     const [first, second] = [join(root, 'first'), join(root, 'second')];
     for (const directory of [join(first, 'tmp'), second]) mkdirSync(directory, { recursive: true });

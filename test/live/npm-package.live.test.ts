@@ -109,7 +109,7 @@ describe('the npm package', () => {
 
   it('has what runs and what operators need, and nothing else', () => {
     const known =
-      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE)$/;
+      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE|exec\.cmd)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],

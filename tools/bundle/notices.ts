@@ -8,7 +8,9 @@ import type { OutputChunk } from 'rolldown';
 export function packageNotices(chunks: readonly OutputChunk[]): string[] {
   const directories = chunks
     .flatMap(({ moduleIds }) => moduleIds)
-    .flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+    .flatMap(
+      (path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path.replaceAll('\\', '/')) ?? [],
+    );
   return [...new Set(directories)].sort().map(packageNotice);
 }
 

@@ -4,7 +4,7 @@
  * loads and checks the exports of an ES module at each use (`docs/decisions/0017-one-scope.md`).
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { type BuildOptions, build } from 'rolldown';
 import { bundleLibrary } from './library.ts';
 
@@ -20,7 +20,7 @@ export async function bundleProgram(): Promise<void> {
     programBundles().map(({ output, ...options }) =>
       build({
         ...options,
-        external: /^[^./]/,
+        external: (id) => !id.startsWith('.') && !isAbsolute(id),
         output: { ...output, dir: OUT, sourcemap: true, sourcemapExcludeSources: true },
       }),
     ),

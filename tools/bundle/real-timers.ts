@@ -3,6 +3,7 @@
  * globals and the exports of `node:timers` with fakes. A member would lose for good each task that it
  * gave to a fake, and a fake could not cancel its real timers, so the host would never exit.
  */
+import { isAbsolute } from 'node:path';
 import type { InputOptions } from 'rolldown';
 
 const PREFIX = '\0real:';
@@ -11,7 +12,8 @@ const GLOBALS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', '
 
 /** Options for a bundle that leaves all packages and built-in modules external. */
 export const REAL_TIMERS: InputOptions = {
-  external: (id, importer) => /^[\w@]/.test(id) && (id !== PROMISES || importer === PREFIX + id),
+  external: (id, importer) =>
+    /^[\w@]/.test(id) && !isAbsolute(id) && (id !== PROMISES || importer === PREFIX + id),
   transform: {
     inject: {
       ...Object.fromEntries(GLOBALS.map((name) => [name, [`${PREFIX}node:timers`, name]])),

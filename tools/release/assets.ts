@@ -6,7 +6,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { build, type OutputChunk, type Plugin } from 'rolldown';
 import { packageNotice, packageNotices } from '../bundle/notices.ts';
 import { programBundles } from '../bundle/program.ts';
-import { ADDONS, type Addon, KOFFI } from './embedded/addons.ts';
+import { ADDONS, KOFFI } from './embedded/addons.ts';
+import { evaluate, type Target } from './target.ts';
 
 const EMBEDDED = resolve('tools/release/embedded');
 const CONSOLE = 'dist/console';
@@ -44,7 +45,7 @@ export interface Assets {
   readonly notices: readonly string[];
 }
 
-export async function collectAssets(): Promise<Assets> {
+export async function collectAssets(target: Target): Promise<Assets> {
   const chunks = await bundleWithPackages();
   const { output } = await build({
     input: join(EMBEDDED, 'loader.ts'),
@@ -52,13 +53,16 @@ export async function collectAssets(): Promise<Assets> {
     output: { format: 'cjs', strict: true, comments: false },
     write: false,
   });
+  const arch = evaluate(target, 'process.arch');
   const pageFiles = readdirSync(CONSOLE);
   const level = dirname(require.resolve('classic-level'));
   return {
     files: new Map<string, string | Uint8Array>([
       ['loader', output[0].code],
       ...chunks.map(({ fileName, code }) => [`./${fileName}`, code] as const),
-      ...ADDONS.map((addon) => [`addon/${addon}`, readFileSync(findAddon(addon))] as const),
+      ...ADDONS.map((addon) => addon.replace(process.arch, arch)).map(
+        (addon) => [`addon/${addon}`, readFileSync(findAddon(addon, target))] as const,
+      ),
       ['console', JSON.stringify(pageFiles)],
       ...pageFiles.map((name) => [`console/${name}`, readFileSync(join(CONSOLE, name))] as const),
     ]),
@@ -92,11 +96,11 @@ async function bundleWithPackages(): Promise<OutputChunk[]> {
   return results.flatMap(({ output }) => output.filter((file) => file.type === 'chunk'));
 }
 
-/** The binary for this platform, which is the one that its package loads here. */
-function findAddon(addon: Addon): string {
-  require(addon);
-  const path = Object.keys(require.cache).find(
-    (file) => file.endsWith('.node') && file.includes(`/node_modules/${addon}`),
-  );
+/** The binary that the addon's package loads on the target. */
+function findAddon(addon: string, target: Target): string {
+  const loaded = evaluate(target, `require('${addon}'), Object.keys(require.cache).join('\\n')`);
+  const path = loaded
+    .split('\n')
+    .find((file) => file.endsWith('.node') && file.includes(`/node_modules/${addon}`));
   return path ?? assert.fail(`${addon} has no binary for this platform`);
 }

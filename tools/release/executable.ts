@@ -1,9 +1,10 @@
-/** Makes a single-executable application from the Node that runs this script. */
+/** Makes a single-executable application from the target's Node.js. */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Assets } from './assets.ts';
+import { commandLine, evaluate, type Target } from './target.ts';
 
 /** The marker in Node's binary that postject switches on. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
@@ -32,6 +33,7 @@ export async function writeExecutable(
   path: string,
   files: Assets['files'],
   scratch: string,
+  target: Target,
 ): Promise<void> {
   const assets: Record<string, string> = {};
   for (const [index, [key, content]] of [...files].entries()) {
@@ -42,14 +44,17 @@ export async function writeExecutable(
   const config = { main: assets['loader'], assets, disableExperimentalSEAWarning: true };
   const runNode = (flag: string, output: string): void => {
     writeFileSync(join(scratch, 'sea.json'), JSON.stringify({ ...config, output }));
-    execFileSync(process.execPath, [flag, 'sea.json'], { cwd: scratch, stdio: 'pipe' });
+    execFileSync(...commandLine(target, target.node, flag, 'sea.json'), {
+      cwd: scratch,
+      stdio: 'pipe',
+    });
   };
 
-  if (Number.parseInt(process.versions.node, 10) >= 26) {
+  if (Number.parseInt(evaluate(target, 'process.versions.node'), 10) >= 26) {
     runNode('--build-sea', path);
   } else {
     runNode('--experimental-sea-config', 'blob');
-    copyFileSync(process.execPath, path);
+    copyFileSync(target.node, path);
     chmodSync(path, 0o755);
     const postject = createRequire(import.meta.url)('postject') as Postject;
     const blob = readFileSync(join(scratch, 'blob'));

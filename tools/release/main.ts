@@ -1,6 +1,6 @@
 /**
  * `npm run release`: writes `etcd-ts-<version>-linux-<arch>.tar.gz` and `SHA256SUMS`. It needs a
- * built `dist/console`, and downloads nothing.
+ * built `dist/console`. Only `--arm64`, which builds under emulation, downloads anything.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -22,33 +22,40 @@ import { messageOf } from '../../src/base/error-text.ts';
 import { joinNotices } from '../bundle/notices.ts';
 import { collectAssets } from './assets.ts';
 import { checkNode, writeExecutable } from './executable.ts';
+import { emulatedArm64, evaluate, NATIVE, type Target } from './target.ts';
 import { tryRelease } from './trial.ts';
 
 /** Hard links to `etcd`, so that each name also works when it is moved or copied alone. */
 const LINKS = ['etcd-ts', 'etcdutl', 'etcdutl-ts'];
 const DOCUMENTS = ['LICENSE', 'CHANGELOG.md', 'contrib/systemd/etcd-ts.service'];
-/** The architecture as etcd's releases name it. */
-const ARCH = process.arch === 'x64' ? 'amd64' : process.arch;
 
 async function release(scratch: string): Promise<void> {
   const { values } = parseArgs({
-    options: { output: { type: 'string' }, 'node-license': { type: 'string' } },
+    options: {
+      output: { type: 'string' },
+      'node-license': { type: 'string' },
+      arm64: { type: 'boolean' },
+    },
   });
-  checkNode();
-  const licence = readFileSync(values['node-license'] ?? findNodeLicence(), 'utf8');
+  const target = values.arm64 === true ? emulatedArm64(scratch) : NATIVE;
+  if (target === NATIVE) checkNode();
+  // The architecture as etcd's releases name it.
+  const arch = evaluate(target, 'process.arch').replace('x64', 'amd64');
+  const nodeVersion = evaluate(target, 'process.version');
+  const licence = readFileSync(values['node-license'] ?? findNodeLicence(target), 'utf8');
 
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
-  const name = `etcd-ts-${version}-linux-${ARCH}`;
+  const name = `etcd-ts-${version}-linux-${arch}`;
   const directory = join(scratch, name);
   mkdirSync(directory);
-  const { files, notices } = await collectAssets();
-  await writeExecutable(join(directory, 'etcd'), files, scratch);
+  const { files, notices } = await collectAssets(target);
+  await writeExecutable(join(directory, 'etcd'), files, scratch, target);
   for (const link of LINKS) linkSync(join(directory, 'etcd'), join(directory, link));
-  await tryRelease(directory, scratch);
+  await tryRelease(directory, scratch, target);
   for (const path of DOCUMENTS) copyFileSync(path, join(directory, basename(path)));
   writeFileSync(
     join(directory, 'THIRD-PARTY-LICENSES.txt'),
-    joinNotices([`Node.js ${process.version}\n\n${licence}`, ...notices]),
+    joinNotices([`Node.js ${nodeVersion}\n\n${licence}`, ...notices]),
   );
 
   const output = resolve(values.output ?? 'release');
@@ -57,16 +64,16 @@ async function release(scratch: string): Promise<void> {
   const options = ['--sort=name', '--owner=root:0', '--group=root:0', '--mode=u+rw,go=rX'];
   execFileSync('tar', [...options, '-czf', archive, '-C', scratch, name]);
   writeChecksums(output);
-  console.log(`${archive} (Node.js ${process.version})`);
+  console.log(`${archive} (Node.js ${nodeVersion})`);
 }
 
 /** Node's licence includes those of the libraries in its binary. */
-function findNodeLicence(): string {
+function findNodeLicence({ node }: Target): string {
   const path = ['LICENSE', 'share/doc/nodejs/LICENSE', 'share/doc/nodejs/copyright']
-    .map((name) => resolve(process.execPath, '../..', name))
+    .map((name) => resolve(node, '../..', name))
     .find(existsSync);
   if (path !== undefined) return path;
-  throw new Error(`found no licence for ${process.execPath}; name its file with --node-license`);
+  throw new Error(`found no licence for ${node}; name its file with --node-license`);
 }
 
 /** Of all archives in the directory, so that those of several architectures share one file. */

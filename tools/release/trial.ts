@@ -5,8 +5,9 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { messageOf } from '../../src/base/error-text.ts';
+import { commandLine, NATIVE, type Target } from './target.ts';
 
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 300_000;
 /** Unix sockets in the working directory, so that no port has to be free. */
 const SOCKETS = { client: 'client:0', peer: 'peer:0' };
 
@@ -14,7 +15,11 @@ const SOCKETS = { client: 'client:0', peer: 'peer:0' };
  * Starts `etcd` of `directory`, writes a key, stops it, and has `etcdutl` read the database. That
  * loads the native addons and starts worker threads. Uses `scratch` as working directory.
  */
-export async function tryRelease(directory: string, scratch: string): Promise<void> {
+export async function tryRelease(
+  directory: string,
+  scratch: string,
+  target: Target = NATIVE,
+): Promise<void> {
   const options = { cwd: scratch, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' } as const;
   const flags = [
     '--data-dir=trial',
@@ -25,7 +30,7 @@ export async function tryRelease(directory: string, scratch: string): Promise<vo
       (one) => `--${one}-urls=unix://${SOCKETS.peer}`,
     ),
   ];
-  const member = spawn(join(directory, 'etcd'), flags, options);
+  const member = spawn(...commandLine(target, join(directory, 'etcd'), ...flags), options);
   const closed = once(member, 'close');
   let log = '';
   try {
@@ -40,7 +45,9 @@ export async function tryRelease(directory: string, scratch: string): Promise<vo
     member.kill('SIGTERM');
     await closed;
     const status = ['snapshot', 'status', '--write-out=json', 'trial/member/snap/db'];
-    const output = String(execFileSync(join(directory, 'etcdutl'), status, options));
+    const output = String(
+      execFileSync(...commandLine(target, join(directory, 'etcdutl'), ...status), options),
+    );
     if (!output.includes('"revision":2,')) throw new Error(`the write is missing: ${output}`);
   } catch (error) {
     member.kill('SIGKILL');

@@ -5,6 +5,7 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { tryFallocateAsync } from '../platform/fallocate.ts';
+import { CAN_UNLINK_OPEN_FILES } from '../platform/file-rules.ts';
 import { FILE_MODE } from '../platform/node-file-system.ts';
 
 const RESERVE_BYTES: number = 8 * 1024 * 1024;
@@ -27,7 +28,7 @@ export class SpaceReserve {
    */
   acquire(): Promise<void> {
     return this.#changes.run(async () => {
-      if (this.#file !== undefined || this.#hasFailed) return;
+      if (this.#file !== undefined || this.#hasFailed || !CAN_UNLINK_OPEN_FILES) return;
       try {
         this.#file = await open(this.#path, 'w', FILE_MODE);
         await unlink(this.#path);

@@ -7,6 +7,7 @@ import { BackupError } from '../backup/backup-error.ts';
 import { isSeriesName } from '../backup/catalog.ts';
 import type { BackupStore, Chunks } from '../backup/store.ts';
 import { checkSpaceAsync } from '../platform/disk-space.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
 
 /** Names of the temporary files that `write` creates in the top-level directory. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;
@@ -74,8 +75,9 @@ export class DirectoryStore implements BackupStore {
     } finally {
       await rm(unfinished, { force: true });
     }
-    await sync(dirname(path));
-    await sync(this.#directory);
+    const { background } = new NodeFileSystem();
+    await background.syncDirectory(dirname(path));
+    await background.syncDirectory(this.#directory);
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
@@ -146,7 +148,7 @@ function namesIn(directory: string): Promise<string[]> {
 }
 
 async function sync(path: string): Promise<void> {
-  const file = await open(path);
+  const file = await open(path, 'r+');
   try {
     await file.sync();
   } finally {

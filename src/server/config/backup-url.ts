@@ -17,7 +17,8 @@ export type BackupLocation = { readonly folder: string } | BucketPlace;
 /** Throws CONFIG_INVALID, with a text that does not repeat the URL: it may hold a secret. */
 export function backupLocation(given: string): BackupLocation {
   const text = given.trim();
-  if (text !== '' && !/^[a-z][\w+.-]*:\//i.test(text)) return { folder: text };
+  // A single letter is a drive of Windows.
+  if (text !== '' && !/^[a-z][\w+.-]+:\//i.test(text)) return { folder: text };
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'file:' && url.host === '') return { folder: unescaped(url.pathname) };
   if (url?.protocol === 's3:' && url.host !== '' && url.port === '') return bucketPlace(url);

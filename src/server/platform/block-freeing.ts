@@ -8,6 +8,7 @@
  */
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { CAN_UNLINK_OPEN_FILES } from './file-rules.ts';
 
 /** Files that may be closing at a time, as each has a descriptor; others are freed at once. */
 const FREEING_MAX = 64;
@@ -40,7 +41,7 @@ export class BlockFreeing {
 
   /** Opens a file to free its blocks later; undefined if they may as well be freed at once. */
   #opened(path: string): number | undefined {
-    if (this.#files >= FREEING_MAX) return undefined;
+    if (!CAN_UNLINK_OPEN_FILES || this.#files >= FREEING_MAX) return undefined;
     try {
       const { size } = fs.lstatSync(path);
       return size < SMALL_FILE_BYTES ? undefined : fs.openSync(path, OPEN_FLAGS);

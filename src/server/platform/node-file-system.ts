@@ -14,6 +14,7 @@ import {
 } from '../../base/ports/file-system.ts';
 import { BlockFreeing } from './block-freeing.ts';
 import { tryFallocate } from './fallocate.ts';
+import { CAN_SYNC_DIRECTORIES } from './file-rules.ts';
 
 export const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
@@ -104,7 +105,7 @@ export class NodeFileSystem implements FileSystem {
     attempt('sync', directory, () => {
       const descriptor = fs.openSync(directory, 'r');
       try {
-        if (this.#syncs) fs.fsyncSync(descriptor);
+        if (this.#syncs && CAN_SYNC_DIRECTORIES) fs.fsyncSync(descriptor);
       } finally {
         fs.closeSync(descriptor);
       }
@@ -134,7 +135,7 @@ function backgroundFiles(syncs: boolean): BackgroundFiles {
       attemptAsync('sync', path, async () => {
         const directory = await open(path, 'r');
         try {
-          if (syncs) await directory.sync();
+          if (syncs && CAN_SYNC_DIRECTORIES) await directory.sync();
         } finally {
           await directory.close();
         }

@@ -13,6 +13,7 @@ import { promisify } from 'node:util';
 import type { Logger } from '../../base/ports/logger.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { HAS_ADVISORY_LOCKS } from './file-rules.ts';
 import { requirePackage } from './installed-files.ts';
 
 /** Two, so that an etcd that listed the directory just before the lock moved still meets it. */
@@ -86,6 +87,8 @@ export class WalLock {
   }
 
   #newest(names: readonly string[]): string[] {
+    // LevelDB's lock still keeps a second etcd-ts out.
+    if (!HAS_ADVISORY_LOCKS) return [];
     const segments = names.filter((name) => name.endsWith('.wal')).sort();
     return segments.slice(-SEGMENTS_LOCKED).map((name) => `${this.#directory}/${name}`);
   }

@@ -3,11 +3,13 @@
  * the last file until it is full. A chunk counts as long as LevelDB has an entry for it; a file
  * without a chunk that counts is removed, and one that is being drained is truncated as it empties.
  */
+
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, defined } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
+import { NodeFileSystem } from '../../platform/node-file-system.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { readExtents } from './extent-reader.ts';
 import { OpenReads } from './open-reads.ts';
@@ -385,10 +387,5 @@ function isSame(address: ChunkAddress, other: ChunkAddress | undefined): boolean
 }
 
 async function syncFolder(folder: string): Promise<void> {
-  const handle = await fs.open(folder);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await new NodeFileSystem().background.syncDirectory(folder);
 }
