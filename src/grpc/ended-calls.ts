@@ -27,10 +27,12 @@ export interface EndedCall {
   readonly startMs: number;
   /** The request; undefined for a bidi call. */
   readonly request: Uint8Array | undefined;
-  /** The response of a unary call that succeeded, in chunks; only the first, if it was spooled. */
+  /** The response of a unary call that succeeded, in chunks; only its start, if it was spooled. */
   readonly response: readonly Uint8Array[] | undefined;
   /** The length of a response that was spooled. */
   readonly spooledBytes?: number | undefined;
+  /** When a spooled response was ready, in monotonic time. From then on, its client set the pace. */
+  readonly readyMs?: number | undefined;
   /** The error status; undefined if the call succeeded. */
   readonly failure: RpcFailure | undefined;
   /** The first value of a non-binary metadata key (lower case). */

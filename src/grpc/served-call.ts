@@ -1,6 +1,6 @@
 /** The base class of all call kinds: completion, and sending the response. */
 
-import { concatBytes, readU32Be } from '../base/bytes.ts';
+import { concatBytes, copyBytes, readU32Be } from '../base/bytes.ts';
 import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import { ErrorCode, type Http2Stream, type RequestField } from '../http2/index.ts';
 import type { Call } from './call.ts';
@@ -42,6 +42,9 @@ export interface CallRequest {
  */
 export const GZIP_BYTES_MAX: number = 2 * 1024 * 1024;
 
+/** The start of a spooled response that is kept for the request log, which reads its header. */
+const RECORDED_BYTES = 128;
+
 const TIMED_OUT: RpcFailure = { code: 'DeadlineExceeded', message: 'context deadline exceeded' };
 const CANCELLED: RpcFailure = { code: 'Canceled', message: 'context canceled' };
 
@@ -57,6 +60,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   request: Uint8Array | undefined = undefined;
   failure: RpcFailure | undefined = undefined;
   spooledBytes: number | undefined = undefined;
+  readyMs: number | undefined = undefined;
   protected readonly scope: MethodScope;
   readonly #request: CallRequest;
   #response: MaybeChunked | undefined = undefined;
@@ -154,8 +158,11 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
       const bytes = readU32Be(part, 1);
       this.#beginMessage(bytes);
       this.#partBytesLeft = PREFIX_BYTES + bytes;
-      if (this.kind === 'unary')
-        [this.#response, this.spooledBytes] = [part.subarray(PREFIX_BYTES), bytes];
+      if (this.kind === 'unary') {
+        this.#response = copyBytes(part.subarray(PREFIX_BYTES, RECORDED_BYTES));
+        this.spooledBytes = bytes;
+        this.readyMs = this.scope.server.clock.monotonicMs();
+      }
     }
     this.#partBytesLeft -= part.length;
     this.#isBlocked = !this.#request.stream.send(part);
@@ -287,7 +294,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     if (!this.#isStarted) return true;
     const number = StatusCode[failure?.code ?? 'OK'];
     counters.ended[number] = (counters.ended[number] as number) + 1;
-    counters.handling?.observe((server.clock.monotonicMs() - this.startMs) / 1000);
+    counters.handling?.observe(
+      ((this.readyMs ?? server.clock.monotonicMs()) - this.startMs) / 1000,
+    );
     server.ended.add(this);
     return true;
   }

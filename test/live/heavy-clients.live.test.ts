@@ -83,6 +83,28 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     assert.equal(await outcome, 'ok');
   });
 
+  it('the time that a client takes to read a spooled list is not that of a slow apply', async (t) => {
+    const own = await MemberProcess.start({
+      kind: 'etcd-ts',
+      flags: [BUDGET, '--warning-apply-duration=1ms'],
+    });
+    t.after(() => own.dispose());
+    const client = clientOf(t, own);
+    await load(client, '/big/', 1500);
+    const startMs = performance.now();
+    const { stream, outcome } = client.open('KV/Range', LIST);
+    await once(stream.end(), 'data');
+    const readyMs = performance.now() - startMs;
+    stream.pause();
+    await sleep(readyMs);
+    stream.resume();
+    assert.equal(await outcome, 'ok');
+    const warning = /"took":"([\d.]+)(m?s)".*read-only range.*big/;
+    await until('the list is logged', () => warning.test(own.log));
+    const [, took, unit] = warning.exec(own.log) ?? [];
+    assert.ok(Number(took) * (unit === 's' ? 1000 : 1) <= readyMs, `${took}${unit}`);
+  });
+
   it('FLOW-I2: stalled watchers are reset, and pages on new connections are served', async (t) => {
     const stalled: FlowCall[] = [];
     for (let count = 0; count < 20; count++) {

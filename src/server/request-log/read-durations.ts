@@ -6,9 +6,9 @@ const MEASURED = { range: 'range', txn: 'readonlyTxn' } as const;
 
 export function readDurations(meters: Pick<RequestMeters, 'ended'>): CallRecorder {
   return (calls, endMs) => {
-    for (const { reads, failure, startMs } of calls) {
+    for (const { reads, failure, startMs, readyMs = endMs } of calls) {
       if (reads !== undefined)
-        meters.ended(MEASURED[reads], failure === undefined, endMs - startMs);
+        meters.ended(MEASURED[reads], failure === undefined, readyMs - startMs);
     }
   };
 }

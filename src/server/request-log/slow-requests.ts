@@ -50,7 +50,7 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
   const leastMs = isDebugging
     ? -1
     : Math.min(warningApplyDurationMs, warningUnaryRequestDurationMs);
-  const look = (call: EndedCall, tookMs: number): void => {
+  const look = (call: EndedCall, tookMs: number, endMs: number): void => {
     const kind = call.reads;
     if (kind !== undefined && tookMs > warningApplyDurationMs) {
       reads.slow++;
@@ -58,15 +58,15 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
       warnOfSlowApply(log, { tookMs, expectedMs: warningApplyDurationMs, kind, texts });
     }
     if (tookMs <= warningUnaryRequestDurationMs && !isDebugging) return;
-    const startMs = clock.wallMs() - tookMs;
+    const startMs = clock.wallMs() - (endMs - call.startMs);
     const fields = (): LogFields => ({ 'start time': zapTime(startMs), ...statsOf(call, tookMs) });
     if (isDebugging) logger.debug('request stats', fields());
     else log.repeat('warn', 'request stats', { kind: call.path, weight: tookMs, fields });
   };
   return (calls, endMs) => {
     for (const call of calls) {
-      const tookMs = endMs - call.startMs;
-      if (tookMs > leastMs && call.kind === 'unary') look(call, tookMs);
+      const tookMs = (call.readyMs ?? endMs) - call.startMs;
+      if (tookMs > leastMs && call.kind === 'unary') look(call, tookMs, endMs);
     }
   };
 }
