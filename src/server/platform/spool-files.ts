@@ -26,6 +26,8 @@ export interface SpoolFilesPorts {
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly logger: Logger;
   readonly freeBytes: (directory: string) => Promise<number>;
+  /** How many files the process may have open, if that is known. */
+  readonly openFilesLimit?: number | undefined;
 }
 
 export class SpoolFiles {
@@ -97,7 +99,17 @@ export class SpoolFiles {
   #use(file: OpenFile): Promise<FileHandle> {
     if (!this.#files.delete(file)) throw this.#noSpace('the file was deleted to free space');
     this.#files.add(file);
-    return (file.handle ??= openUnnamed(this.#directory));
+    return (file.handle ??= this.#open());
+  }
+
+  /** One connection can ask for any number of files, so they leave descriptors for all else. */
+  async #open(): Promise<FileHandle> {
+    const { openFilesLimit: limit = Infinity } = this.#ports;
+    const handle = await openUnnamed(this.#directory);
+    // A new descriptor has the lowest number that is free.
+    if (this.#files.size <= limit / 4 && handle.fd < limit / 2) return handle;
+    await handle.close();
+    throw this.#noSpace(`too many open files: the limit of this process is ${limit} (ulimit -n)`);
   }
 
   /** Deletes files, those of stalled clients first, until half of the usual free space is back. */
@@ -131,9 +143,18 @@ export class SpoolFiles {
 const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 
 async function openUnnamed(directory: string): Promise<FileHandle> {
-  if (process.platform === 'linux') return open(directory, O_TMPFILE | constants.O_RDWR, 0o600);
+  if (process.platform !== 'linux') return openAndUnlink(directory);
+  // File systems and sandboxes differ in their error. Any other cause fails the second attempt too.
+  return open(directory, O_TMPFILE | constants.O_RDWR, 0o600).catch(() => openAndUnlink(directory));
+}
+
+/** A crash between the two steps leaves an empty file. */
+async function openAndUnlink(directory: string): Promise<FileHandle> {
   const path = join(directory, `.spool-${randomUUID()}`);
   const handle = await open(path, 'wx+', 0o600);
-  await unlink(path);
+  await unlink(path).catch(async (error: unknown) => {
+    await handle.close();
+    throw error;
+  });
   return handle;
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, promises, readdirSync, rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -18,6 +19,7 @@ function open(t: TestContext) {
   };
   const files = new SpoolFiles(directory, {
     scheduler: { every },
+    openFilesLimit: 400,
     logger: new RecordingLogger(),
     freeBytes: () => Promise.resolve(disk.freeBytes),
   });
@@ -38,6 +40,30 @@ describe('spool files', () => {
     file.close();
     assert.deepEqual([disk.check, files.bytes], [undefined, 0]);
     await assert.rejects(file.write(12, [BYTES]));
+  });
+
+  it('a file system without O_TMPFILE -> they work, and have no name', async (t) => {
+    const { directory, files } = open(t);
+    const { open: openFile } = promises;
+    t.mock.method(promises, 'open', (path: string, flags: string | number, mode: number) =>
+      path === directory ? Promise.reject(new Error('ENOTSUP')) : openFile(path, flags, mode),
+    );
+    syncBuiltinESMExports();
+    t.after(() => {
+      t.mock.restoreAll();
+      syncBuiltinESMExports();
+    });
+    const file = files.create();
+    await file.write(0, [BYTES]);
+    assert.deepEqual([await file.read(0, 4), readdirSync(directory)], [BYTES, []]);
+  });
+
+  it('take at most a quarter of the file descriptors', async (t) => {
+    const { files } = open(t);
+    const kept = Array.from({ length: 100 }, () => files.create());
+    for (const file of kept) await file.write(0, [BYTES]);
+    await assert.rejects(files.create().write(0, [BYTES]), /too many open files/);
+    for (const file of kept) assert.deepEqual(await file.read(0, 4), BYTES);
   });
 
   it('a write that would leave too little space is rejected, and later ones work', async (t) => {
