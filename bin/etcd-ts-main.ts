@@ -7,6 +7,7 @@ import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
 import { dryRun } from '../src/server/dry-run/dry-run.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import { collectNearLimit, setMemoryLimit } from '../src/server/platform/limit-collector.ts';
 import {
   collectGarbagePeriodically,
   MAIN_THREAD_GARBAGE_BYTES,
@@ -33,6 +34,8 @@ const startMember: StartServer = async (config, logger) => {
   void flagsDue.then(letHeapGrow);
   limitYoungGeneration(config.memory.shares.youngGeneration, flagsDue);
   collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES);
+  setMemoryLimit(config.memory.limitBytes);
+  collectNearLimit();
   const server = await Server.start(config, logger);
   releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');

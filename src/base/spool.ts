@@ -14,6 +14,7 @@ import type { SpoolFile } from './ports/spool-file.ts';
 
 /** Each block has a checksum, and is read as a whole. A stalled stream holds at least one. */
 export const BLOCK_BYTES: number = 128 * 1024;
+export const BACKLOG_BYTES: number = 2 * 1024 * 1024;
 
 export type Part = Uint8Array | SpooledBytes;
 /** An encoded message, of which parts may be in a spool. */
@@ -23,6 +24,8 @@ export interface SpoolPorts {
   /** Whether a response of `bytes` may be kept in memory now. */
   fitsInMemory(bytes: number): boolean;
   createFile(): SpoolFile;
+  /** Called when more than {@link BACKLOG_BYTES} wait for the disk, until `written` resolves. */
+  onBacklog?(written: Promise<void>): void;
 }
 
 export class SpoolError extends CodedError<'SPOOL_CORRUPT'> {
@@ -69,6 +72,7 @@ export class Spool {
   readonly #ports: SpoolPorts;
   #file: SpoolFile | undefined;
   #bytes = 0;
+  #writtenBytes = 0;
   readonly #unwritten: Block[] = [];
   #writing: Promise<void> | undefined;
   #hasFailed = false;
@@ -92,6 +96,16 @@ export class Spool {
     return this.#writing;
   }
 
+  /** Whether the response would need no file if `bytes` were added now. */
+  keepsInMemory(bytes: number): boolean {
+    return !this.hasFile && this.#ports.fitsInMemory(this.#bytes + bytes);
+  }
+
+  /** Whether there is memory to read `bytes` back at once. */
+  mayRead(bytes: number): boolean {
+    return this.#ports.fitsInMemory(bytes);
+  }
+
   /** Takes the next bytes of the response, which must not change any more. */
   add(chunks: Chunks): SpooledBytes[] {
     const added: SpooledBytes[] = [];
@@ -104,9 +118,10 @@ export class Spool {
       added.push(new SpooledBytes(this, block, 0, length));
     }
     if (added.length === 0 || this.#hasFailed) return added;
-    if (!this.hasFile && !this.#ports.fitsInMemory(this.#bytes))
-      this.#file = this.#ports.createFile();
-    if (this.#file !== undefined) this.#writing ??= this.#write(this.#file);
+    if (this.keepsInMemory(0)) return added;
+    this.#file ??= this.#ports.createFile();
+    this.#writing ??= this.#write(this.#file);
+    if (this.#bytes - this.#writtenBytes > BACKLOG_BYTES) this.#ports.onBacklog?.(this.#writing);
     return added;
   }
 
@@ -145,6 +160,7 @@ export class Spool {
       await file.write(blocks[0]?.offset ?? 0, chunks).then(
         () => {
           for (const block of blocks) block.chunks = undefined;
+          this.#writtenBytes += lengthOf(blocks);
         },
         () => this.#fail(blocks[0]?.offset === 0),
       );

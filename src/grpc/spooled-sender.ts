@@ -5,11 +5,17 @@
 import { concatBytes } from '../base/bytes.ts';
 import { ChunkCutter, lengthOf } from '../base/chunks.ts';
 import { messageOf } from '../base/error-text.ts';
-import { BLOCK_BYTES, type Part, type SpoolableMessage, SpooledBytes } from '../base/spool.ts';
+import {
+  BLOCK_BYTES,
+  type Part,
+  type Spool,
+  type SpoolableMessage,
+  SpooledBytes,
+} from '../base/spool.ts';
 import type { Call } from './call.ts';
 import { messagePrefix } from './message-prefix.ts';
 
-/** Parts double in size up to this limit, so a stalled client pins no more than it has read. */
+/** While there is memory, parts double up to this size: a client pins no more than it has read. */
 const PART_BYTES_MAX = 8 * BLOCK_BYTES;
 
 /** etcd's maximum message size. The 32-bit length prefix allows only twice as much. */
@@ -44,8 +50,8 @@ export class SpooledSender {
 
   add(message: SpoolableMessage): void {
     const parts = message instanceof Uint8Array ? [message] : message;
-    const spooled = parts.find((part) => part instanceof SpooledBytes);
-    if (spooled !== undefined) this.#releases.push(spooled.spool.retain());
+    const spool = spoolOf(parts);
+    if (spool !== undefined) this.#releases.push(spool.retain());
     if (this.#queue.push(parts) > 1) return;
     this.#sendAll().catch((error: unknown) => {
       this.#release();
@@ -77,7 +83,9 @@ export class SpooledSender {
     }
     const framed = [messagePrefix(0, bytes), ...parts];
     const cutter = new ChunkCutter(framed);
+    const spool = spoolOf(parts);
     while (!cutter.isDone) {
+      if (spool?.mayRead(this.#partBytes) === false) this.#partBytes = BLOCK_BYTES;
       if (!(await call.sendPart(await readParts(cutter.takeWhole(this.#partBytes))))) return false;
       this.#partBytes = Math.min(2 * this.#partBytes, PART_BYTES_MAX);
     }
@@ -87,6 +95,10 @@ export class SpooledSender {
   #release(): void {
     for (const release of this.#releases.splice(0)) release();
   }
+}
+
+function spoolOf(parts: readonly Part[]): Spool | undefined {
+  return parts.find((part) => part instanceof SpooledBytes)?.spool;
 }
 
 async function readParts(parts: readonly Part[]): Promise<Uint8Array> {

@@ -31,13 +31,14 @@ const STRIDE = 8;
 /** The cells of a thread. */
 const UNPACED = 0;
 const PACED = 1;
+/** The cell with the limit, after those of all threads. */
+const LIMIT = THREADS * STRIDE;
 
 /**
  * The bytes held for all connections of a server, across its threads. Each thread writes only its
  * own counters, so no atomics are needed; the sums may be slightly stale.
  */
 export class MemoryBudget {
-  readonly bytesMax: number;
   readonly memory: SharedArrayBuffer;
   readonly #cells: Float64Array;
   readonly #own: number;
@@ -45,14 +46,23 @@ export class MemoryBudget {
   /** Further threads pass the first thread's `memory`, and their own number, from 1 on. */
   constructor(
     bytesMax: number = HELD_BYTES_TOTAL_MAX,
-    memory: SharedArrayBuffer = new SharedArrayBuffer(THREADS * STRIDE * 8),
+    memory: SharedArrayBuffer = new SharedArrayBuffer((LIMIT + 1) * 8),
     thread = 0,
   ) {
     assert(thread < THREADS, 'held bytes: a cell for each thread');
-    this.bytesMax = bytesMax;
     this.memory = memory;
     this.#cells = new Float64Array(memory);
     this.#own = thread * STRIDE;
+    this.bytesMax ||= bytesMax;
+  }
+
+  /** All threads have the same limit, which the main thread may change. */
+  get bytesMax(): number {
+    return this.#cells[LIMIT] as number;
+  }
+
+  set bytesMax(bytes: number) {
+    this.#cells[LIMIT] = bytes;
   }
 
   get bytes(): number {

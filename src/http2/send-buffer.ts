@@ -30,6 +30,11 @@ export class SendBuffer {
   /** Bytes of the first piece, its prefix included, that have left. */
   #taken = 0;
 
+  /** Bytes in memory: a piece stays there as a whole until its last byte has left. */
+  get heldBytes(): number {
+    return this.length + this.#taken;
+  }
+
   /** Appends `bytes`, which must not change any more. */
   add(bytes: Uint8Array, prefixBytes: number): void {
     if (bytes.length + prefixBytes === 0) return;

@@ -81,7 +81,7 @@ export class SendQueue {
 
   /** Forgets what the stream had to send. */
   remove(stream: Stream): void {
-    this.#held.release(stream.body.length, stream.isPaced);
+    this.#held.release(stream.body.heldBytes, stream.isPaced);
     stream.body.clear();
     stream.list?.remove(stream);
   }
@@ -175,10 +175,11 @@ export class SendQueue {
     const at = out.take(FRAME_HEADER_BYTES + length);
     const flags = endsStream ? FrameFlag.END_STREAM : FrameFlag.NONE;
     writeFrameHeader(out.bytes, at, { length, type: FrameType.DATA, flags, streamId: stream.id });
+    const { heldBytes } = stream.body;
     stream.body.moveTo(out.bytes, at + FRAME_HEADER_BYTES, length);
     stream.sendWindow -= length;
     this.#window -= length;
-    this.#held.release(length, stream.isPaced);
+    this.#held.release(heldBytes - stream.body.heldBytes, stream.isPaced);
     stream.stalledTicks = 0;
     this.hasSentData = true;
   }

@@ -256,7 +256,7 @@ export class StreamTable implements StreamHost {
     this.#streams.checkInvariants();
     for (const stream of this.#streams.values()) {
       const { id } = stream;
-      heldBytes += stream.ownBytes + stream.heldBytes + stream.body.length;
+      heldBytes += stream.ownBytes + stream.heldBytes + stream.body.heldBytes;
       assert(!stream.isClosed, 'stream table: a stream that is closed');
       assert(!this.isIdle(id), 'stream table: a stream whose id is idle');
       assert(!this.#recentResets.has(id), 'stream table: an open stream that was reset');

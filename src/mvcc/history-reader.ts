@@ -9,7 +9,7 @@ import { type HistoryRow, LONG_REVISION_ROWS } from './ports.ts';
 
 import type { RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
-import type { StoredValues } from './stored-values.ts';
+import type { Miss, StoredValues } from './stored-values.ts';
 
 /** Rows per backend read. */
 const SCAN_ROWS = 256;
@@ -139,6 +139,7 @@ export class HistoryReader {
       }
       missIndexes.push(found.length);
       misses.push(value);
+      bytes += this.#values.bytesOnDisk(value.slot, value);
       found.push(undefined);
     }
     if (misses.length === 0) return found;
@@ -160,14 +161,14 @@ export class HistoryReader {
   /**
    * An owned copy of the value; its revision if it is not in memory; undefined if there is none.
    */
-  #valueInMemory({ key, revision }: ValueLookup): Uint8Array | RevisionPair | undefined {
+  #valueInMemory({ key, revision }: ValueLookup): Uint8Array | Miss | undefined {
     if (revision < this.#revisions.compact) return undefined;
     const { index, buffer } = this.#ports;
     const slot = index.find(key);
     const at = slot === NO_SLOT ? undefined : index.at(slot, revision);
     if (at === undefined) return undefined;
     const value = this.#values.inMemory(slot, at, buffer);
-    return value === undefined ? { main: at.main, sub: at.sub } : copyBytes(value);
+    return value === undefined ? { slot, main: at.main, sub: at.sub } : copyBytes(value);
   }
 
   async #addMisses(

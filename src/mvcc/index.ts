@@ -15,7 +15,7 @@ export { type HashedRows, hashRows } from './hash/rows-hash.ts';
 export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.ts';
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export { KEY_START_BYTES_MAX } from './key-sizes.ts';
-export type { Caller, ChangeSink, ResponseRoom } from './ports.ts';
+export type { Caller, ChangeSink, ResponseRoom, ResponseShares } from './ports.ts';
 export type { RangeResult } from './range/range-reader.ts';
 export { type EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
 export type { RangePart } from './range/range-scan.ts';

@@ -32,6 +32,15 @@ export interface ResponseRoom {
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
   /** A new spool, for a response that may become long. Without it, responses stay in memory. */
   readonly spool?: (() => Spool) | undefined;
+  /** What a long write awaits before its next slice, if the disk lags behind a spool. */
+  spoolBacklog?(): Promise<void> | undefined;
+  resize?(shares: ResponseShares): void;
+}
+
+/** The shares of the memory budget, in bytes, that shrink as the key index grows. */
+export interface ResponseShares {
+  readonly ranges: number;
+  readonly clientBuffers: number;
 }
 
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */

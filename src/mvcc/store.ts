@@ -74,10 +74,10 @@ export interface StoreStart {
 export class Store implements History {
   readonly counters: StoreCounters;
   readonly browser: KeyBrowser;
+  readonly ranges: RangeReader;
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
-  readonly #ranges: RangeReader;
   readonly #executor: TxnExecutor;
   readonly #readTxns: ReadTxns;
   readonly #history: HistoryReader;
@@ -108,7 +108,7 @@ export class Store implements History {
       shouldContinue: () => !this.#isClosed,
     };
     this.#values = new StoredValues(ports);
-    this.#ranges = new RangeReader(ports, this.#values, {
+    this.ranges = new RangeReader(ports, this.#values, {
       revisions,
       slices,
       bytesMax: options.rangeBytesMax,
@@ -118,7 +118,7 @@ export class Store implements History {
       index: ports.index,
       leases: ports.leases,
       compares: new CompareEvaluator(ports.index, this.#values, this.counters),
-      ranges: this.#ranges,
+      ranges: this.ranges,
       revisions,
       counters: this.counters,
     });
@@ -134,7 +134,7 @@ export class Store implements History {
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
         hasReadBelow: (compactRev) =>
-          this.#ranges.hasReadBelow(compactRev) || this.#hashes.hasReadBelow(compactRev),
+          this.ranges.hasReadBelow(compactRev) || this.#hashes.hasReadBelow(compactRev),
       },
       ports,
       this.#hashes,
@@ -194,8 +194,8 @@ export class Store implements History {
       request.revision > 0 ? checkReadable(request.revision, this.#revisions) : undefined;
     if (error !== undefined) return error;
     const revision = request.revision > 0 ? request.revision : current;
-    const spool = this.#ranges.spoolFor(caller);
-    return this.#ranges.read({ request, revision, current, part, caller, spool });
+    const spool = this.ranges.spoolFor(caller);
+    return this.ranges.read({ request, revision, current, part, caller, spool });
   }
 
   /**
@@ -385,7 +385,7 @@ export class Store implements History {
    * turn: no compaction frees those until the visit ends.
    */
   visitKeys(keys: Iterable<Uint8Array>, visit: (key: Uint8Array) => void): Promise<void> {
-    return this.#ranges.keepReadable(this.#revisions.current, async (nextSlice) => {
+    return this.ranges.keepReadable(this.#revisions.current, async (nextSlice) => {
       let [count, bytes] = [0, 0];
       for (const key of keys) {
         visit(key);
@@ -402,7 +402,7 @@ export class Store implements History {
    * is cancelled before the last one.
    */
   readInSlices<Result>(steps: Steps<Result>, caller: Caller): Promise<Result | undefined> {
-    return this.#ranges.keepReadable(Infinity, async (nextSlice) => {
+    return this.ranges.keepReadable(Infinity, async (nextSlice) => {
       for (; !caller.cancelled; await nextSlice()) {
         const step = steps.next();
         if (step.done === true) return step.value;
@@ -439,7 +439,7 @@ export class Store implements History {
       index: index.bytesUsed,
       valueCache: values.bytesUsed,
       writeBuffer: buffer.bytesUsed,
-      ranges: this.#ranges.bytesHeld,
+      ranges: this.ranges.bytesHeld,
     };
   }
 
@@ -473,7 +473,7 @@ export class Store implements History {
     this.#pauses.endAll();
     await Promise.all([
       this.#compactor.close(),
-      this.#ranges.ended(),
+      this.ranges.ended(),
       this.#history.ended(),
       this.#hashes.close(),
       this.#defragmenter.close(),
@@ -483,7 +483,7 @@ export class Store implements History {
 
   checkInvariants(): void {
     checkRevisionState(this.#revisions);
-    this.#ranges.checkInvariants();
+    this.ranges.checkInvariants();
     this.#compactor.checkInvariants();
     this.#hashes.checkInvariants();
     this.#ports.index.checkInvariants();

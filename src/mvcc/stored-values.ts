@@ -17,7 +17,7 @@ export interface Miss extends RevisionPair {
   readonly slot: Slot;
 }
 
-/** Values that a prefetch reads at once. Their lengths are not known before. */
+/** Values that a prefetch reads at once. */
 const PREFETCH_ROWS = 16;
 /** The part of the cache that one prefetch may fill, so that it does not evict its own values. */
 const PREFETCH_SHARE = 1 / 4;
@@ -40,6 +40,13 @@ export class StoredValues {
       if (newest !== undefined) return newest;
     }
     return rows.row(at.main, at.sub)?.kv;
+  }
+
+  /** The length of a KeyValue that is not in memory. For a past revision it is an upper bound. */
+  bytesOnDisk(slot: Slot, at: RevisionPair): number {
+    const { index, backend } = this.#ports;
+    if (isNewest(index, slot, at)) return index.rowBytes(slot);
+    return backend.valueBytesMax(revisionKey(at.main, at.sub));
   }
 
   /** Newest value of a live slot, if the cache has it. A view, as that of `inMemory`. */
@@ -71,23 +78,27 @@ export class StoredValues {
 
   /** Caches the newest values of live slots; undefined if all are in memory. */
   prefetch(slots: Iterable<Slot>, shouldContinue: () => boolean): Promise<void> | undefined {
-    const { index, buffer } = this.#ports;
+    const { index, buffer, values } = this.#ports;
+    let bytesLeft = PREFETCH_SHARE * values.bytesMax;
     const misses = [...slots]
       .map((slot) => ({ slot, main: index.modMain(slot), sub: index.modSub(slot) }))
-      .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined);
+      .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined)
+      .filter(({ slot }) => {
+        const hasRoom = bytesLeft > 0;
+        bytesLeft -= index.rowBytes(slot);
+        return hasRoom;
+      });
     return misses.length === 0 ? undefined : this.#fetch(misses, shouldContinue);
   }
 
   async #fetch(misses: readonly Miss[], shouldContinue: () => boolean): Promise<void> {
-    const { backend, values } = this.#ports;
-    let bytesLeft = PREFETCH_SHARE * values.bytesMax;
-    for (let at = 0; at < misses.length && bytesLeft > 0 && shouldContinue(); at += PREFETCH_ROWS) {
+    const { backend } = this.#ports;
+    for (let at = 0; at < misses.length && shouldContinue(); at += PREFETCH_ROWS) {
       const step = misses.slice(at, at + PREFETCH_ROWS);
       const keys = step.map(({ main, sub }) => revisionKey(main, sub));
       for (const [i, row] of (await backend.getMany(Bucket.key, keys)).entries()) {
         if (row !== undefined) this.keep(step[i] as Miss, row, true);
         this.prefetched++;
-        bytesLeft -= row?.length ?? 0;
       }
     }
   }

@@ -150,6 +150,10 @@ export class MemoryBackend implements Backend {
     return ownedCopy(this.#rows.get(rowKey(bucket, key)));
   }
 
+  valueBytesMax(key: Uint8Array): number {
+    return this.#rows.get(rowKey(Bucket.key, key))?.length ?? 0;
+  }
+
   async getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],

@@ -161,6 +161,8 @@ export interface Backend {
     keys: readonly Uint8Array[],
     view?: BackendView,
   ): Promise<(Uint8Array | undefined)[]>;
+  /** An upper bound for the length of a value in bucket `key`, with which a reader plans its memory. */
+  valueBytesMax(key: Uint8Array): number;
   /** Whether {@link getSync} is likely to wait for the disk, going by recent reads. */
   readonly isCold: boolean;
   batch(): BackendBatch;

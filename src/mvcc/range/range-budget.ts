@@ -22,7 +22,7 @@ interface Reservation {
 }
 
 export class RangeBudget {
-  readonly #bytesMax: number;
+  bytesMax: number;
   /** The unfinished ranges, oldest first. */
   readonly #tickets = new Set<RangeTicket>();
   #bytes = 0;
@@ -30,7 +30,7 @@ export class RangeBudget {
   readonly #waiting = new Map<RangeTicket, Reservation>();
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   get bytes(): number {
@@ -38,7 +38,7 @@ export class RangeBudget {
   }
 
   get hasRoom(): boolean {
-    return this.#bytes < this.#bytesMax;
+    return this.#bytes < this.bytesMax;
   }
 
   /** Registers a range; undefined when there are too many. */

@@ -63,6 +63,16 @@ export function* sortRows(
   });
 }
 
+/** Yields undefined after each slice of the sort, and then the keys. */
+export type SortedKeys = Generator<Uint8Array | undefined, undefined>;
+
+/** Sorts `rows` as they are at its first step. One key beyond the limit shows that there are more. */
+export function* sortedKeys(rows: Uint8Array[], request: RangeRequest): SortedKeys {
+  const sorted = yield* sortRows(rows, request);
+  const wanted = request.limit > 0 ? sorted.slice(0, request.limit + 1) : sorted;
+  for (const row of wanted) yield KeyValue.decode(row).key;
+}
+
 function numberOf(row: Uint8Array, target: SortTarget): number {
   const kv = KeyValue.decode(row);
   switch (target) {

@@ -3,7 +3,7 @@ import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
-import type { Caller } from '../ports.ts';
+import type { Caller, ResponseShares } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { SliceRunner } from '../slice-runner.ts';
 import type { StorePorts } from '../store-ports.ts';
@@ -15,10 +15,10 @@ import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
 
-/** Rows in a range's first fetch. Later fetches double while their size in bytes stays small. */
-const FETCH_ROWS_FIRST = 16;
 /** Reads of a single key that may be in progress beyond the budget, so that no list delays them. */
 const POINT_READS_AHEAD = 32;
+/** A long value counts as one such read for each of these. */
+const POINT_READ_BYTES = 128 * 1024;
 
 /**
  * A range of at most this many rows is a _page_. Pages have a budget separate from larger lists.
@@ -75,6 +75,18 @@ export class RangeReader {
     this.#slices = slices;
   }
 
+  /** Changes the memory for ranges in progress, and for responses that clients have not read. */
+  resize(shares: ResponseShares): void {
+    this.#pages.bytesMax = PAGES_FRACTION * shares.ranges;
+    this.#lists.bytesMax = (1 - PAGES_FRACTION) * shares.ranges;
+    this.#ports.responses?.resize?.(shares);
+  }
+
+  /** See `ResponseRoom.spoolBacklog`. */
+  spoolBacklog(): Promise<void> | undefined {
+    return this.#ports.responses?.spoolBacklog?.();
+  }
+
   /** A spool for the response to `caller`, if it may have one. */
   spoolFor(caller: Caller | undefined): Spool | undefined {
     return caller === undefined || caller.readsRows === true
@@ -86,7 +98,7 @@ export class RangeReader {
   read(query: RangeQuery): RangeResult {
     const scan = new RangeScan(this.#sources, query);
     scan.collect(this.#ports.buffer, true);
-    const isReady = scan.isDone && query.spool?.hasFile !== true && !this.#mustWait(scan, query);
+    const isReady = scan.isDone && !needsFile(scan, query) && !this.#mustWait(scan, query);
     if (isReady) return runSteps(scan.respond());
     const isPoint = query.request.rangeEnd.length === 0;
     const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#pages : this.#lists;
@@ -98,8 +110,11 @@ export class RangeReader {
       );
     }
     if (isPoint && this.#pointReads < POINT_READS_AHEAD) {
-      this.#pointReads++;
-      return this.#continueRead(scan, query, { budget, ticket }).finally(() => this.#pointReads--);
+      const weight = 1 + Math.floor((scan.bytes + scan.sliceBytes) / POINT_READ_BYTES);
+      this.#pointReads += weight;
+      return this.#continueRead(scan, query, { budget, ticket }).finally(
+        () => (this.#pointReads -= weight),
+      );
     }
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
     if (budget.hasRoom && !isCostlyWait) return this.#continueRead(scan, query, { budget, ticket });
@@ -182,6 +197,7 @@ export class RangeReader {
       while (!scan.isDone && !isCancelled(query)) {
         scan.offerRows();
         if (query.spool?.written !== undefined) await query.spool.written;
+        budget.hold(ticket, scan.bytesHeld);
         await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
@@ -213,29 +229,11 @@ export class RangeReader {
     return isPaced && this.#ports.responses?.hasRoomFor(scan.bytesHeld) === false;
   }
 
-  /**
-   * Fetches the slice's misses. Value sizes are unknown, so batches start small and double while
-   * they stay small in bytes. Leaves the slice unsettled if the caller is cancelled.
-   */
+  /** Leaves the slice unsettled if the caller is cancelled. */
   async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
-    const fetched: Uint8Array[] = [];
-    let bytes = 0;
-    // The first fetch is already admitted, but a new range must be charged for it immediately.
-    budget.hold(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
-    for (let rowsMax = FETCH_ROWS_FIRST; fetched.length < scan.misses.length; ) {
-      if (bytes > 0) await budget.reserve(ticket, scan.bytesHeld + bytes + SLICE_BYTES_MAX);
-      if (isCancelled(query)) return;
-      const wanted = scan.misses.slice(fetched.length, fetched.length + rowsMax);
-      const step = await this.#values.fromBackend(wanted, pinned.view);
-      let stepBytes = 0;
-      for (const row of step) {
-        stepBytes += row.length;
-        fetched.push(row);
-      }
-      bytes += stepBytes;
-      if (stepBytes < SLICE_BYTES_MAX / 4) rowsMax *= 2;
-    }
-    scan.settle(fetched);
+    if (isCancelled(query)) return;
+    budget.hold(ticket, scan.bytesHeld + Math.max(scan.sliceBytes, SLICE_BYTES_MAX));
+    scan.settle(await this.#values.fromBackend(scan.misses, pinned.view));
     budget.hold(ticket, scan.bytesHeld);
   }
 
@@ -243,6 +241,11 @@ export class RangeReader {
     this.#pages.checkInvariants();
     this.#lists.checkInvariants();
   }
+}
+
+function needsFile({ bytes }: RangeScan, { spool }: RangeQuery): boolean {
+  if (spool === undefined) return false;
+  return spool.hasFile || (bytes > SHORT_RESPONSE_BYTES && !spool.keepsInMemory(bytes));
 }
 
 function isCancelled({ caller }: RangeQuery): boolean {

@@ -3,7 +3,7 @@
  * limit, and strip values for `keys_only`. It works in synchronous slices and never reads the
  * backend: the caller supplies the values that are not in memory.
  */
-import { assert } from '../../base/assert.ts';
+import { assert, defined } from '../../base/assert.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { copyBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -25,20 +25,21 @@ import {
   isKeyOrder,
   needsSort,
   passesRevisionFilter,
+  type SortedKeys,
+  sortedKeys,
   sortRows,
 } from './range-order.ts';
 import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
 import { valueStart } from './value-field.ts';
 
-/** A slice ends with the row at which its in-memory values reach this size. */
+/** A slice ends with the row at which its values, in memory or on disk, reach this size. */
 export const SLICE_BYTES_MAX: number = 1024 * 1024;
 
-/**
- * Values that one slice of a part fetches from disk. Their sizes are unknown in advance, and a part
- * should not exceed its `bytesMax` by much.
- */
-export const PART_FETCH_ROWS = 16;
+/** A sort that holds this much continues without values, and reads them afterwards in its order. */
+export const SORTED_BYTES_MAX: number = 4 * SLICE_BYTES_MAX;
+/** What V8 takes for a row that is an object of its own. */
+const ROW_OBJECT_BYTES = 200;
 
 /** A part of a range: its first rows in key order, without count and `more`. */
 export interface RangePart {
@@ -46,8 +47,6 @@ export interface RangePart {
   readonly rowsMax: number;
   /** The part ends with the slice at which its rows reach this size. */
   readonly bytesMax: number;
-  /** Replaces {@link PART_FETCH_ROWS}. */
-  readonly fetchRows?: number;
 }
 
 /** A range request, resolved to the revision it reads. */
@@ -88,9 +87,9 @@ export class RangeScan {
   readonly #hasFilter: boolean;
   /**
    * Whether the index has all fields that the response needs: the request is `keys_only`, and not
-   * sorted by value. As in etcd, such rows have no lease either.
+   * sorted by value. As in etcd, such rows have no lease either. Also set until a long sort ends.
    */
-  readonly #isIndexOnly: boolean;
+  #isIndexOnly: boolean;
   /** The keys still to be scanned; undefined at the end. */
   #rest: KeyOrSpan | undefined;
   /**
@@ -108,16 +107,16 @@ export class RangeScan {
   /** The response's `more`: whether the limit excluded any rows. */
   #hasMore = false;
   /** All rows, if they have to be sorted first. */
-  readonly #unsorted: Uint8Array[] | undefined;
+  #unsorted: Uint8Array[] | undefined;
   #unsortedBytes = 0;
+  /** The remaining keys of a long sort, see {@link SORTED_BYTES_MAX}. */
+  #sortedKeys: SortedKeys | undefined;
   /** Bytes of rows at which the scan ends. */
   readonly #bytesMax: number;
 
   /** This slice's rows, starting at its first miss. Misses have an empty placeholder. */
   #slice: Uint8Array[] = [];
   #sliceBytes = 0;
-  /** The assumed size of a row that has not been fetched yet. */
-  readonly #missBytes: number;
   #misses: Miss[] = [];
   #missIndexes: number[] = [];
 
@@ -129,8 +128,6 @@ export class RangeScan {
     this.#sliceKeysMax = sliceKeysMax;
     this.rowsMax = part?.rowsMax ?? rowsToFetch(request);
     this.#bytesMax = part?.bytesMax ?? Infinity;
-    this.#missBytes =
-      part === undefined ? 0 : SLICE_BYTES_MAX / (part.fetchRows ?? PART_FETCH_ROWS);
     this.#hasFilter = hasRevisionFilter(request);
     this.#isIndexOnly = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
     this.#unsorted = needsSort(request) ? [] : undefined;
@@ -146,7 +143,7 @@ export class RangeScan {
 
   /** Whether everything is collected and settled: ready for `respond`. */
   get isDone(): boolean {
-    return this.#rest === undefined && this.#misses.length === 0;
+    return this.#rest === undefined && this.#sortedKeys === undefined && this.#misses.length === 0;
   }
 
   /**
@@ -157,6 +154,11 @@ export class RangeScan {
     return this.#misses;
   }
 
+  /** Bytes of the slice that waits for its misses, these included. */
+  get sliceBytes(): number {
+    return this.#sliceBytes;
+  }
+
   /** Bytes of all rows so far. */
   get bytes(): number {
     return this.#rows.bytes + this.#unsortedBytes;
@@ -164,7 +166,8 @@ export class RangeScan {
 
   /** Bytes of the rows that remain in memory. */
   get bytesHeld(): number {
-    return this.bytes - (this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0);
+    const freed = this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0;
+    return this.bytes - freed + ROW_OBJECT_BYTES * (this.#unsorted?.length ?? 0);
   }
 
   /** Gives the rows so far to the query's spool. The scan cannot be started from scratch after that. */
@@ -179,8 +182,8 @@ export class RangeScan {
   collect(rows: RowSource, isNow: boolean): void {
     assert(this.#slice.length === 0, 'the slice before is settled');
     const rest = this.#rest;
-    assert(rest !== undefined, 'there is something left to collect');
-    if (rest.kind === 'key') this.#collectKey(rest.key, rows);
+    if (rest === undefined) this.#collectSorted(rows);
+    else if (rest.kind === 'key') this.#collectKey(rest.key, rows);
     else if (isNow && this.#isNewest) this.#collectLive(rest.span, rows);
     else this.#collectHistory(rest.span, rows);
     if (this.#misses.length === 0) this.#endSlice();
@@ -190,6 +193,21 @@ export class RangeScan {
   #copyOf(row: Uint8Array): Uint8Array {
     if (this.#isIndexOnly) return copyBytes(row.subarray(0, valueStart(row)));
     return isLasting(row) ? row : copyBytes(row);
+  }
+
+  /** One step of a long sort, or after the last one, the next rows in its order. */
+  #collectSorted(rows: RowSource): void {
+    const keys = defined(this.#sortedKeys, 'there is something left to collect');
+    for (let left = this.#sliceKeysMax; left > 0 && !this.#isSliceFull; left--) {
+      const { done, value: key } = keys.next();
+      if (done === true) [this.#sortedKeys, this.#unsortedBytes] = [undefined, 0];
+      if (key === undefined) return;
+      this.#unsorted = undefined;
+      this.#isIndexOnly = false;
+      const slot = this.#index.find(key);
+      const at = this.#index.at(slot, this.#query.revision);
+      this.#take(slot, defined(at, 'a sorted key exists at the revision'), rows);
+    }
   }
 
   #collectKey(key: Uint8Array, rows: RowSource): void {
@@ -262,7 +280,8 @@ export class RangeScan {
   }
 
   get #isSliceFull(): boolean {
-    return this.#sliceBytes >= SLICE_BYTES_MAX;
+    if (this.#sliceBytes >= SLICE_BYTES_MAX) return true;
+    return this.#misses.length > 0 && this.#sliceBytes >= this.#bytesMax;
   }
 
   #visit(slot: Slot, rows: RowSource): void {
@@ -279,7 +298,7 @@ export class RangeScan {
     this.#missIndexes.push(this.#slice.length);
     this.#misses.push({ slot, main: at.main, sub: at.sub });
     this.#slice.push(EMPTY_BYTES);
-    this.#sliceBytes += this.#missBytes;
+    this.#sliceBytes += this.#values.bytesOnDisk(slot, at);
   }
 
   /** Builds a keys-only row from the index. That works only for the key's newest revision. */
@@ -338,6 +357,11 @@ export class RangeScan {
     const kept = this.#copyOf(row);
     unsorted.push(kept);
     this.#unsortedBytes += kept.length;
+    const { request } = this.#query;
+    if (this.#isIndexOnly || request.sortTarget === SortTarget.VALUE) return;
+    if (this.#unsortedBytes < SORTED_BYTES_MAX) return;
+    this.#isIndexOnly = true;
+    this.#sortedKeys = sortedKeys(unsorted, request);
   }
 
   /** Adds a row to the response, up to the limit; about `follow` more come after it. */

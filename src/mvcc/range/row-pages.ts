@@ -59,8 +59,7 @@ export class RowPages {
       return;
     }
     this.#begin(row.length, { reserved: row.length, follow });
-    this.#page.set(row, this.#fill);
-    this.#fill += row.length;
+    this.#append(row, follow);
   }
 
   /** Adds an encoded KeyValue without its value. */
@@ -69,15 +68,15 @@ export class RowPages {
     const end = valueEnd(row, start);
     const reserved = row.length - (end - start);
     this.#begin(reserved, { reserved, follow });
-    this.#copy(row, 0, start);
-    this.#copy(row, end, row.length);
+    this.#copy(row, 0, start, follow);
+    this.#copy(row, end, row.length, follow);
   }
 
   /** Adds the fields of an encoded KeyValue that precede the value: all but value and lease. */
   addHead(row: Uint8Array, follow: number): void {
     const end = valueStart(row);
     this.#begin(end, { reserved: end, follow });
-    this.#copy(row, 0, end);
+    this.#copy(row, 0, end, follow);
   }
 
   /** Gives the rows so far to `spool`, unless all of them together are short. */
@@ -112,12 +111,11 @@ export class RowPages {
   }
 
   /**
-   * Writes the prefix for a row of `length` bytes, and ensures `reserved` bytes after it in the
-   * page.
+   * Writes the prefix for a row of `length` bytes, of which `reserved` will be copied.
    */
   #begin(length: number, { reserved, follow }: { reserved: number; follow: number }): void {
     const size = reserved + PREFIX_BYTES_MAX;
-    if (this.#fill + size > this.#page.length) this.#newPage(size, follow);
+    if (this.#fill + PREFIX_BYTES_MAX > this.#page.length) this.#newPage(size, size * follow);
     const page = this.#page;
     let at = this.#fill;
     page[at++] = this.#tag;
@@ -129,9 +127,9 @@ export class RowPages {
     this.length++;
   }
 
-  #newPage(size: number, follow: number): void {
+  #newPage(size: number, bytesToFollow: number): void {
     this.#endChunk();
-    this.#page = briefBytes.take(Math.max(size, Math.min(size * (follow + 1), PAGE_BYTES)));
+    this.#page = briefBytes.take(Math.max(size, Math.min(size + bytesToFollow, PAGE_BYTES)));
     this.#start = 0;
     this.#fill = 0;
   }
@@ -141,12 +139,22 @@ export class RowPages {
     this.#start = this.#fill;
   }
 
-  #copy(row: Uint8Array, start: number, end: number): void {
-    if (end - start > SHORT_BYTES) {
-      this.#page.set(row.subarray(start, end), this.#fill);
-      this.#fill += end - start;
-      return;
+  /** Continues on a new page where one ends: an unused rest would take memory that nothing counts. */
+  #append(bytes: Uint8Array, follow: number): void {
+    const free = this.#page.length - this.#fill;
+    let rest = bytes;
+    if (bytes.length > free) {
+      this.#append(bytes.subarray(0, free), follow);
+      rest = bytes.subarray(free);
+      this.#newPage(rest.length, (bytes.length + PREFIX_BYTES_MAX) * follow);
     }
+    this.#page.set(rest, this.#fill);
+    this.#fill += rest.length;
+  }
+
+  #copy(row: Uint8Array, start: number, end: number, follow: number): void {
+    if (end - start > Math.min(SHORT_BYTES, this.#page.length - this.#fill))
+      return this.#append(row.subarray(start, end), follow);
     let at = this.#fill;
     for (let from = start; from < end; from++) this.#page[at++] = row[from] as number;
     this.#fill = at;

@@ -9,6 +9,7 @@ import {
   DeleteRangeResponse,
   encodeBrief,
   type MessageCodec,
+  PutResponse,
   type ResponseHeader,
   ResponseOp,
   TxnResponse,
@@ -21,6 +22,8 @@ import { RowPages } from '../range/row-pages.ts';
 const PREV_KVS_TAG = 0x1a;
 const RESPONSES_TAG = 0x1a;
 const OP_RANGE_TAG = 0x0a;
+const PREV_KV_TAG = 0x12;
+const OP_PUT_TAG = 0x12;
 const OP_DELETE_TAG = 0x1a;
 const OP_TXN_TAG = 0x22;
 
@@ -57,6 +60,26 @@ export class PrevKvsResponse implements DeleteRangeResponse {
   }
 }
 
+/** The response to a put in a txn, with a long previous value. */
+export class PrevKvResponse implements PutResponse {
+  header: ResponseHeader | undefined;
+  readonly #rows = new RowPages(PREV_KV_TAG);
+
+  constructor(header: ResponseHeader | undefined, prevKv: Uint8Array, spool: Spool | undefined) {
+    this.header = header;
+    this.#rows.add(prevKv, 0);
+    this.#rows.offerTo(spool);
+  }
+
+  get prevKv(): Uint8Array | undefined {
+    return PutResponse.decode(concatBytes(this.#rows.chunks())).prevKv;
+  }
+
+  encode(): readonly Part[] {
+    return [PutResponse.encode({ header: this.header, prevKv: undefined }), ...this.#rows.parts()];
+  }
+}
+
 /**
  * Encodes any response of the store. Unlike `encodeBrief`, it does not copy the rows of a long one.
  */
@@ -78,7 +101,13 @@ function isLong(response: object): boolean {
   return response instanceof PrevKvsResponse;
 }
 
-function isLongOp({ responseRange, responseDeleteRange, responseTxn }: ResponseOp): boolean {
+function isLongOp({
+  responseRange,
+  responsePut,
+  responseDeleteRange,
+  responseTxn,
+}: ResponseOp): boolean {
+  if (responsePut instanceof PrevKvResponse) return true;
   const response = responseRange ?? responseDeleteRange ?? responseTxn;
   return response !== undefined && isLong(response);
 }
@@ -95,7 +124,8 @@ function chunksOf(response: object): readonly Part[] {
 
 function opChunks(op: ResponseOp): readonly Part[] {
   if (!isLongOp(op)) return [ResponseOp.encode(op)];
-  const { responseRange, responseDeleteRange, responseTxn } = op;
+  const { responseRange, responsePut, responseDeleteRange, responseTxn } = op;
+  if (responsePut instanceof PrevKvResponse) return delimited(OP_PUT_TAG, responsePut.encode());
   if (responseRange !== undefined) return delimited(OP_RANGE_TAG, chunksOf(responseRange));
   if (responseTxn !== undefined) return delimited(OP_TXN_TAG, chunksOf(responseTxn));
   return delimited(OP_DELETE_TAG, chunksOf(responseDeleteRange as DeleteRangeResponse));

@@ -24,9 +24,6 @@ import { holdsForRow, readsRow } from './compare-evaluator.ts';
 import type { ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { comparesRange } from './txn-request.ts';
 
-/** Uncached rows that a compare reads at a time. Each read takes several turns. */
-const FETCH_ROWS = 256;
-
 type Response = OrMvccError<TxnResponse>;
 type NextSlice = () => Promise<void>;
 
@@ -55,7 +52,7 @@ export class ReadTxns {
   constructor(executor: TxnExecutor, sliceKeysMax: number) {
     this.#executor = executor;
     this.#parts = executor.parts;
-    this.#part = { rowsMax: sliceKeysMax, bytesMax: SLICE_BYTES_MAX, fetchRows: FETCH_ROWS };
+    this.#part = { rowsMax: sliceKeysMax, bytesMax: SLICE_BYTES_MAX };
   }
 
   /** A compare of a single key blocks if it needs a value that is not in memory. */

@@ -11,6 +11,8 @@ import type { Steps } from '../../base/steps.ts';
 import {
   type DeleteRangeRequest,
   DeleteRangeResponse,
+  type PutRequest,
+  type PutResponse,
   type RangeRequest,
   type RangeResponse,
   type RequestOp,
@@ -22,7 +24,8 @@ import {
 import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
-import { PrevKvsResponse } from './long-responses.ts';
+import { SHORT_RESPONSE_BYTES } from '../range/row-pages.ts';
+import { PrevKvResponse, PrevKvsResponse } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
 import type { WriteTxn } from './write-txn.ts';
@@ -114,7 +117,7 @@ export class SlicedTxn {
       else if (requestRange !== undefined) {
         if (this.#txn.isAwaited) response.responseRange = yield* this.#range(requestRange);
       } else if (requestPut !== undefined) {
-        response.responsePut = this.#executor.put(requestPut, this.#txn);
+        response.responsePut = this.#put(requestPut);
       } else if (requestDeleteRange !== undefined) {
         response.responseDeleteRange = yield* this.#deleteRange(requestDeleteRange);
       }
@@ -133,6 +136,23 @@ export class SlicedTxn {
     return ranges.readInSlices(query, this.#slice);
   }
 
+  #put(request: PutRequest): PutResponse {
+    const response = this.#executor.put(request, this.#txn);
+    const { header, prevKv } = response;
+    if (prevKv === undefined || prevKv.length <= SHORT_RESPONSE_BYTES) return response;
+    return new PrevKvResponse(header, prevKv, this.#spoolOfResponse());
+  }
+
+  #deleteKey(request: DeleteRangeRequest): DeleteRangeResponse {
+    const response = this.#executor.deleteKey(request, this.#txn);
+    const [prevKv] = response.prevKvs;
+    if (prevKv === undefined || prevKv.length <= SHORT_RESPONSE_BYTES) return response;
+    const long = new PrevKvsResponse(this.#spoolOfResponse());
+    long.header = response.header;
+    long.add(prevKv, 0);
+    return long;
+  }
+
   #spoolOfResponse(): Spool | undefined {
     return (this.#spool ??= this.#parts.ranges.spoolFor(WAITING_CLIENT));
   }
@@ -140,7 +160,7 @@ export class SlicedTxn {
   *#deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
     const [txn, slice] = [this.#txn, this.#slice];
     const range = keyOrSpan(request.key, request.rangeEnd);
-    if (range.kind === 'key') return this.#executor.deleteKey(request, txn);
+    if (range.kind === 'key') return this.#deleteKey(request);
     this.#executor.countDelete(request);
     const { index } = this.#parts;
     const deleted = index.countLive(range.span);

@@ -72,6 +72,7 @@ export class WriteTxn {
     const existed = prevSlot !== NO_SLOT && index.isLive(prevSlot);
     const interest = sink.interest(key);
     const before = existed && interest === 'event-with-prev' ? this.#before(prevSlot) : undefined;
+    this.bytesRead += before?.length ?? 0;
     const sub = this.#nextSub++;
     const slot = index.put(key, this.#main, sub);
     const createRevision = index.createMain(slot);

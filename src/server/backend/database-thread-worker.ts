@@ -1,5 +1,6 @@
 /** The script of a database thread: writes a backend that the main thread has open to a file. */
 import { workerData } from 'node:worker_threads';
+import { collectNearLimit } from '../platform/limit-collector.ts';
 import { lowerThreadPriority } from '../platform/thread-priority.ts';
 import type { DatabaseThreadData, DatabaseThreadMessage } from './database-thread.ts';
 import { writeBackend } from './database-writer.ts';
@@ -8,6 +9,7 @@ import { PackedBackend } from './rows/packed-backend.ts';
 
 const { folder, niceness, ...target } = workerData as DatabaseThreadData;
 lowerThreadPriority(niceness);
+collectNearLimit();
 void write();
 
 async function write(): Promise<void> {

@@ -148,6 +148,10 @@ export class LevelBackend implements Backend, SharedStore {
     });
   }
 
+  valueBytesMax(key: Uint8Array): number {
+    return this.getSync(Bucket.key, key)?.length ?? 0;
+  }
+
   getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],

@@ -2,6 +2,7 @@
 import { workerData } from 'node:worker_threads';
 import { BackendError } from '../../base/ports/backend.ts';
 import { useHardwareCrc } from '../platform/hardware-crc.ts';
+import { collectNearLimit } from '../platform/limit-collector.ts';
 import { lowerThreadPriority } from '../platform/thread-priority.ts';
 import { BackendSnapshot } from '../snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../snapshot/snapshot-error.ts';
@@ -20,6 +21,7 @@ type Store = ReadOnlyStore<SnapshotThreadMessage>;
 const { folder, format } = workerData as SnapshotThreadData;
 lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
 useHardwareCrc();
+collectNearLimit();
 void run();
 
 async function run(): Promise<void> {

@@ -1,4 +1,5 @@
 /** Derives the size of every cache and buffer from one number, the memory budget (docs/memory.md). */
+import type { ResponseShares } from '../../mvcc/index.ts';
 import { readByteSize } from './byte-size.ts';
 import type { CgroupMemory } from './cgroup-limits.ts';
 import { type Notice, warning } from './notice.ts';
@@ -11,6 +12,10 @@ export const MEMORY_BUDGET_DEFAULT: number = 2 * GIB;
 export const MEMORY_BUDGET_MIN: number = 128 * MIB;
 /** What an idle member without data needs: V8's heaps, compiled code, LevelDB. */
 const RUNTIME_BYTES = 64 * MIB;
+/** Dead buffers that V8 lets accumulate before it collects them. */
+const GARBAGE_BYTES = 64 * MIB;
+/** `--memory-budget` sizes the shares; the runtime and its garbage may add this much. */
+const OVER_BUDGET_BYTES = 100 * MIB;
 /** A connection thread has a V8 heap of its own, and adds to the buffers in use. */
 const BUDGET_BYTES_PER_THREAD = 256 * MIB;
 
@@ -23,7 +28,7 @@ export interface MemoryShares {
   readonly writeBuffer: number;
   /** The ring from which connection threads serve reads; a power of two. */
   readonly sharedRows: number;
-  /** Ranges in progress. */
+  /** Ranges in progress; and as much for unread responses, before further ones are spooled. */
   readonly ranges: number;
   /** Requests that are not complete, and responses that clients have not read. */
   readonly clientBuffers: number;
@@ -39,6 +44,10 @@ export interface MemoryPlan {
   readonly budgetBytes: number;
   readonly source: 'flag' | 'cgroup' | 'GOMEMLIMIT' | 'default';
   readonly shares: MemoryShares;
+  /** Near this much anonymous memory, threads collect their garbage early. May be Infinity. */
+  readonly limitBytes: number;
+  /** What the runtime leaves of the cgroup's hard limit; Infinity without one, or with the flag. */
+  readonly usableBytes: number;
   /** Upper limit for `--connection-threads=auto`. */
   readonly connectionThreadsMax: number;
   /** A start fails if the key index grows beyond this. Infinity unless the budget is a hard limit. */
@@ -63,7 +72,8 @@ export function planMemory({ flagBytes, cgroup, goMemLimit = '' }: MemoryLimits)
       const fields = { 'memory-budget-bytes': flagBytes, 'cgroup-limit-bytes': cgroup.maxBytes };
       notices.push(warning('--memory-budget is above the memory limit of the cgroup', fields));
     }
-    return { plan: planOf(flagBytes, 'flag', flagBytes), notices };
+    const limitBytes = Math.min(flagBytes + OVER_BUDGET_BYTES, cgroup.maxBytes);
+    return { plan: { ...planOf(flagBytes, 'flag', flagBytes), limitBytes }, notices };
   }
   const goBytes = ['', '0', 'off'].includes(goMemLimit) ? Infinity : readByteSize(goMemLimit);
   if (goBytes === undefined) {
@@ -80,7 +90,10 @@ export const MEMORY_PLAN_DEFAULT: MemoryPlan = planOf(MEMORY_BUDGET_DEFAULT, 'de
 
 function planOf(budgetBytes: number, source: MemoryPlan['source'], hardBytes: number): MemoryPlan {
   const share = (divisor: number, minMib: number, maxMib: number, of = budgetBytes): number =>
-    Math.floor(Math.min(Math.max(of / divisor, minMib * MIB), maxMib * MIB));
+    clampToMib(of / divisor, minMib, maxMib);
+  const usableBytes = source === 'flag' ? Infinity : hardBytes - RUNTIME_BYTES - GARBAGE_BYTES;
+  // At the limits that follow from this, work is rejected or lost, which only a hard limit justifies.
+  const overloadBytes = Math.min(hardBytes, usableBytes);
   return {
     budgetBytes,
     source,
@@ -89,16 +102,36 @@ function planOf(budgetBytes: number, source: MemoryPlan['source'], hardBytes: nu
       raftLog: share(32, 16, 128),
       writeBuffer: share(256, 2, 8),
       sharedRows: 2 ** Math.floor(Math.log2(share(32, 4, 64))),
-      ranges: share(8, 16, 256),
-      // At these limits work is rejected or lost, which only a hard limit justifies.
-      clientBuffers: share(2, 64, 1024, hardBytes),
-      requestQueue: share(8, 16, 256, hardBytes),
-      backupBuffer: share(16, 16, 128, hardBytes),
+      ...(usableBytes === Infinity
+        ? { ranges: share(8, 16, 256), clientBuffers: share(2, 64, 1024, hardBytes) }
+        : responseShares(budgetBytes, usableBytes)),
+      requestQueue: share(8, 16, 256, overloadBytes),
+      backupBuffer: share(16, 16, 128, overloadBytes),
       youngGeneration: share(256, 8, 32),
     },
+    limitBytes: hardBytes,
+    usableBytes,
     connectionThreadsMax: Math.floor(budgetBytes / BUDGET_BYTES_PER_THREAD),
     indexBytesMax: Math.max(hardBytes - RUNTIME_BYTES, hardBytes / 4),
   };
+}
+
+/** The shares while the key index takes `indexBytes` of a cgroup's hard limit. */
+export function currentShares(plan: MemoryPlan, indexBytes: number): MemoryShares {
+  if (plan.usableBytes === Infinity) return plan.shares;
+  return { ...plan.shares, ...responseShares(plan.budgetBytes, plan.usableBytes - indexBytes) };
+}
+
+/** Smaller than those of a budget, because the other shares must fit in beside them. */
+function responseShares(budgetBytes: number, remainingBytes: number): ResponseShares {
+  return {
+    ranges: clampToMib(Math.min(budgetBytes, remainingBytes) / 8, 8, 256),
+    clientBuffers: clampToMib(remainingBytes / 3, 32, 1024),
+  };
+}
+
+function clampToMib(bytes: number, minMib: number, maxMib: number): number {
+  return Math.floor(Math.min(Math.max(bytes, minMib * MIB), maxMib * MIB));
 }
 
 /** The shares by the names that they have in the server log and in metrics. */

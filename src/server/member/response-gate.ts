@@ -10,24 +10,26 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { SpoolFile } from '../../base/ports/spool-file.ts';
 import { Spool } from '../../base/spool.ts';
-import type { ResponseRoom } from '../../mvcc/index.ts';
+import type { ResponseRoom, ResponseShares } from '../../mvcc/index.ts';
 
 /** Connection threads free memory without telling the main thread, so the gate polls. */
 export const GATE_POLL_MS = 5;
 /** The limit yields after this time without room. It exceeds the time that a stream may stall. */
 export const GATE_WAIT_MS_MAX = 7000;
+/** A slice of a write waits no longer for a spool, since all other writes wait with it. */
+export const BACKLOG_WAIT_MS_MAX = 100;
 /** The headroom, and the room that a limit leaves when it yields, as a part of the budget. */
 const HEADROOM_FRACTION = 1 / 4;
 
 /** The bytes that all client connections hold. */
 export interface ClientBuffers {
   readonly bytes: number;
-  readonly bytesMax: number;
+  bytesMax: number;
 }
 
 /** Where responses go that do not fit into memory. */
 export interface Spooling {
-  /** A longer response is spooled even if the client buffers have room. */
+  /** Long responses stay in memory only while the client buffers hold less than this. */
   readonly memoryBytesMax: number;
   readonly files: { readonly bytes: number; create(): SpoolFile; closeAll(): void };
 }
@@ -49,6 +51,8 @@ export class ResponseGate implements ResponseRoom {
   readonly #ports: GatePorts;
   /** In order of arrival. While there are any, a poll is scheduled. */
   readonly #waiting = new Set<Waiting>();
+  readonly #backlogs = new Set<Promise<void>>();
+  #memoryBytesMax: number;
   #limitBytes: number;
   /** While there is no room: the lowest use since then, plus the headroom. */
   #headroomEndBytes = Infinity;
@@ -56,13 +60,35 @@ export class ResponseGate implements ResponseRoom {
 
   constructor(buffers: ClientBuffers, ports: GatePorts, spooling?: Spooling) {
     const spoolPorts = spooling && {
-      fitsInMemory: (bytes: number) => bytes <= spooling.memoryBytesMax && this.hasRoomFor(bytes),
+      // Twice, for the copy to a connection thread. That also leaves room for shorter responses.
+      fitsInMemory: (bytes: number) => buffers.bytes + 2 * bytes <= this.#memoryBytesMax,
+      onBacklog: (written: Promise<void>) => {
+        this.#backlogs.add(written);
+        void written.then(() => this.#backlogs.delete(written));
+      },
       createFile: () => spooling.files.create(),
     };
     this.spool = spoolPorts && (() => new Spool(spoolPorts));
     this.#buffers = buffers;
     this.#ports = ports;
     this.#limitBytes = buffers.bytesMax;
+    this.#memoryBytesMax = spooling?.memoryBytesMax ?? Infinity;
+  }
+
+  resize({ ranges, clientBuffers }: ResponseShares): void {
+    this.#memoryBytesMax = ranges;
+    this.#buffers.bytesMax = clientBuffers;
+  }
+
+  spoolBacklog(): Promise<void> | undefined {
+    if (this.#backlogs.size === 0) return undefined;
+    return new Promise((resolve) => {
+      const timer = this.#ports.scheduler.after(BACKLOG_WAIT_MS_MAX, resolve);
+      void Promise.all(this.#backlogs).then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
   }
 
   hasRoomFor(bytes: number): boolean {

@@ -1,5 +1,5 @@
 /** The memory budget, its shares, and how much of them is in use: `etcd_ts_memory_*`. */
-import { type MemoryPlan, namedShares } from '../config/memory-plan.ts';
+import { currentShares, type MemoryPlan, namedShares } from '../config/memory-plan.ts';
 import type { Member } from '../member/member.ts';
 import { gauge, type NumberSeries, type SeriesGroup } from './series.ts';
 
@@ -17,7 +17,7 @@ export function memorySeries(
       byConsumer(
         'etcd_ts_memory_share_bytes',
         'Bytes of the memory budget that are assigned to each cache or buffer.',
-        () => namedShares(plan.shares),
+        () => namedShares(currentShares(plan, member.store.memoryBytes.index)),
       ),
       byConsumer(
         'etcd_ts_memory_used_bytes',

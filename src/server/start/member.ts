@@ -11,6 +11,7 @@ import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
 import { growingFiles } from '../platform/growing-file.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { SpoolFiles } from '../platform/spool-files.ts';
 import { Provenance } from '../self-healing/provenance.ts';
@@ -85,12 +86,12 @@ function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
       writeState: writeStateInThread(logger, { unsafeNoFsync }),
     }),
     spooling: {
-      // Half, because the response is copied on its way to a connection thread.
-      memoryBytesMax: config.memory.shares.ranges / 2,
+      memoryBytesMax: config.memory.shares.ranges,
       files: new SpoolFiles(resolve(config.dataDir, 'member'), {
         scheduler: realScheduler,
         logger,
         freeBytes: freeBytesAsync,
+        openFilesLimit: readProcessFacts().openFilesLimit,
       }),
     },
   };

@@ -23,6 +23,7 @@ import { RequestMeters } from '../meters/request-meters.ts';
 import { FileReserve } from '../net/file-reserve.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
+import { collectNearLimit } from '../platform/limit-collector.ts';
 import { writeLastLines } from '../platform/logging/last-lines.ts';
 import { collectGarbagePeriodically } from '../platform/memory-release.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
@@ -80,6 +81,7 @@ const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, dat
 const ports = new ListeningPorts(config, logger, held);
 
 collectGarbagePeriodically();
+collectNearLimit();
 void serve();
 
 async function serve(): Promise<void> {

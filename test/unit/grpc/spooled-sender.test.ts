@@ -15,6 +15,7 @@ import { realClock, realScheduler } from '../../../src/server/platform/real-port
 import { fakeSpools } from '../../support/fake-spool.ts';
 import { FakeServer } from '../../support/grpc/fake-server.ts';
 import { joinedRelay } from '../../support/joined-relay.ts';
+import { until } from '../../support/until.ts';
 
 const LONG = new Uint8Array(randomBytes(20 * BLOCK_BYTES + 1));
 const SHORT = Uint8Array.of(7);
@@ -53,6 +54,7 @@ async function stalledCall(kind: 'unary' | 'server-stream', isRelayed: boolean, 
   const read = async (): Promise<void> => {
     stream.hasRoom = true;
     user.onDrain();
+    await until('the spool is closed', () => files[0]?.isClosed === true);
     await settle();
   };
   return { server, stream, user, read, file: files[0] ?? assert.fail() };
@@ -99,3 +101,21 @@ for (const isRelayed of [false, true]) {
     });
   });
 }
+
+it('GRPC-I9: the parts of a spooled message grow only while there is memory', async () => {
+  for (const [memoryBytesMax = 0, blocks] of [
+    [0, 1],
+    [16 * BLOCK_BYTES, 8],
+  ]) {
+    let longest = 0;
+    const sendPart = async ({ length }: Uint8Array) => (longest = Math.max(longest, length)) > 0;
+    await new Promise<void>((idle) => {
+      const sender = new SpooledSender(
+        { sendPart, abort: () => assert.fail() },
+        { whole: () => assert.fail(), idle },
+      );
+      sender.add(fakeSpools({ memoryBytesMax }).spool().add([LONG]));
+    });
+    assert.equal(Math.floor(longest / BLOCK_BYTES), blocks);
+  }
+});

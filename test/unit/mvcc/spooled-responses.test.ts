@@ -59,6 +59,21 @@ describe('FLOW-I7: a response that does not fit into memory', () => {
     }
   }
 
+  it('a txn with long previous values of single keys -> the bytes of the generated codec', async () => {
+    const respond = async (spool?: ReturnType<typeof fakeSpools>['spool']) => {
+      const store = await loaded(spool);
+      const put = putOp('a', 'a'.repeat(70_000));
+      ok(runSteps(store.txn(txnOf([put, putOp('b', 'b'.repeat(70_000))]))));
+      Object.assign(put.requestPut ?? {}, { prevKv: true });
+      return ok(runSteps(store.txn(txnOf([put, deleteOp('b', '', true)]))));
+    };
+    const spooled = encodeResponse(TxnResponse, await respond(fakeSpools().spool));
+    assert.ok([spooled].flat().every((part) => !(part instanceof Uint8Array) || part.length < 100));
+    const bytes = await readMessage(spooled);
+    assert.ok(bytes.length > 140_000);
+    assert.deepEqual(bytes, TxnResponse.encode(await respond()));
+  });
+
   it('has its file closed if its caller cancels while it is being built', async () => {
     const { files, spool } = fakeSpools();
     const store = await loaded(spool);

@@ -145,6 +145,10 @@ export class PackedBackend implements Backend, SharedStore {
     }
   }
 
+  valueBytesMax(key: Uint8Array): number {
+    return this.#rows.chunkBytes(key);
+  }
+
   get isCold(): boolean {
     return this.#files.pace.isCold(performance.now());
   }

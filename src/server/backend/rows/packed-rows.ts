@@ -22,9 +22,9 @@ import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts
 import { type Page, PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
-import { PARALLEL_READS } from './extent-reader.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { floorEntry } from './packed-cursor.ts';
+import { readValues } from './read-values.ts';
 import { isReclaimError } from './reclaim-error.ts';
 import { RowChanges } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
@@ -180,7 +180,8 @@ export class PackedRows {
   ): Promise<(Uint8Array | undefined)[]> {
     if (view === undefined || this.#directory.hasOnlyGrown(view.mark)) {
       const end = view?.mark.size ?? this.#directory.size;
-      return this.#valuesAt(
+      return readValues(
+        this.#ports.files,
         keys,
         keys.map((key) => this.#addressFor(key, end)),
       );
@@ -191,42 +192,20 @@ export class PackedRows {
     const { rewrites, lastChunkKey } = view.mark;
     const isUnchanged = (key: Uint8Array): boolean =>
       rewrites === this.#rewrites && compareBytes(key, lastChunkKey) < 0;
-    const values = await this.#valuesAt(
+    const values = await readValues(
+      this.#ports.files,
       keys,
       keys.map((key) => (isUnchanged(key) ? this.#addressFor(key, size) : undefined)),
     );
     const rest = keys.filter((_, at) => values[at] === undefined);
-    const inView = await this.#valuesAt(rest, await this.#addressesIn(view, rest));
+    const inView = await readValues(this.#ports.files, rest, await this.#addressesIn(view, rest));
     let next = 0;
     return values.map((value) => value ?? inView[next++]);
   }
 
-  /** Values are copies: a view would keep its whole chunk in memory, which no budget counts. */
-  async #valuesAt(
-    keys: readonly Uint8Array[],
-    addresses: readonly (ChunkAddress | undefined)[],
-  ): Promise<(Uint8Array | undefined)[]> {
-    const { files } = this.#ports;
-    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-    const take = (at: number, chunk: Uint8Array): void => {
-      values[at] = valueIn(chunk, keys[at] as Uint8Array)?.slice();
-    };
-    const wanted = addresses
-      .map((address, at) => address && { address, at })
-      .filter((one) => one !== undefined)
-      .sort((a, b) => a.address.file - b.address.file || a.address.offset - b.address.offset);
-    for (let next = 0; next < wanted.length; ) {
-      if (files.pace.mayBlock(performance.now())) {
-        const { address, at } = wanted[next++] as (typeof wanted)[number];
-        take(at, files.readSync(address));
-        continue;
-      }
-      const some = wanted.slice(next, next + PARALLEL_READS);
-      const chunks = await files.readEach(some.map(({ address }) => address));
-      for (const [i, { at }] of some.entries()) take(at, chunks[i] as Uint8Array);
-      next += some.length;
-    }
-    return values;
+  /** The length of the chunk that has the row; nothing is read. */
+  chunkBytes(key: Uint8Array): number {
+    return this.#addressFor(key, this.#directory.size)?.length ?? 0;
   }
 
   /** The key of the chunk that has `key` in that view; undefined if only LevelDB can tell. */

@@ -13,7 +13,7 @@ const PAUSE_FACTOR = 100;
 /** Unused allowance that is kept, so that a single short delay starts no pause. */
 const CREDIT_MS = 100;
 const PAUSE_MS_MAX = 10_000;
-/** Time in one turn of the event loop after which further reads go to the pool. */
+/** Time in one turn of the event loop after which further reads wait, or go to the pool. */
 const TURN_MS_MAX = 2;
 
 export class ReadPace {
@@ -22,7 +22,7 @@ export class ReadPace {
   #deviceBlocks: number;
   #wasSlow = false;
   #coldUntilMs = -Infinity;
-  /** Time of the first call of {@link mayBlock} in this turn. */
+  /** Time of the first call of {@link hasTime} in this turn. */
   #turnStartMs: number | undefined;
 
   /** `readDeviceBlocks` returns how many blocks the process has read from storage devices. */
@@ -38,7 +38,11 @@ export class ReadPace {
 
   /** Whether a read that could go to the thread pool should run on the main thread. */
   mayBlock(nowMs: number): boolean {
-    if (this.isCold(nowMs)) return false;
+    return !this.isCold(nowMs) && this.hasTime(nowMs);
+  }
+
+  /** Whether this turn has time for further reads. */
+  hasTime(nowMs: number): boolean {
     if (this.#turnStartMs === undefined) {
       this.#turnStartMs = nowMs;
       setImmediate(() => {

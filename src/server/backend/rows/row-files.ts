@@ -21,8 +21,8 @@ import { RowFile, type RowFileMode } from './row-file.ts';
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size from which a file gets no more chunks; the last batch may take it beyond that. */
 const FILE_BYTES = 64 * 1024 * 1024;
-/** Chunks up to this size are read synchronously into one reused buffer. */
-const SCRATCH_BYTES = 256 * 1024;
+/** Chunks up to this size are read synchronously into one reused buffer. It fits the default request limit. */
+const SCRATCH_BYTES = 2 * 1024 * 1024;
 
 export interface RowFilesOptions {
   /** Leaves out all syncs: a crash of the machine may then undo writes. */

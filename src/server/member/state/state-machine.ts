@@ -89,7 +89,7 @@ export class StateMachine implements EntrySink {
 
   /**
    * Changes whenever apply makes progress; undefined unless it waits for the disk. A suspended entry
-   * does not: it takes a step in every turn.
+   * does not: it waits only briefly for a spool.
    */
   get applyPosition(): number | undefined {
     const { buffer, store } = this.state;
@@ -137,7 +137,10 @@ export class StateMachine implements EntrySink {
   }
 
   #resumeLater(): void {
-    this.#ports.scheduler.defer(() => guarded(() => this.#resume(), this.#ports.fatal));
+    const resume = (): void => guarded(() => this.#resume(), this.#ports.fatal);
+    const backlog = this.state.store.ranges.spoolBacklog();
+    if (backlog === undefined) this.#ports.scheduler.defer(resume);
+    else void backlog.then(resume);
   }
 
   #resume(): void {

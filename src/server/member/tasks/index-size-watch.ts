@@ -1,9 +1,9 @@
 /**
- * Warns when the key index takes much of the memory budget. The index cannot be evicted, so only
- * the operator can prevent an OOM kill.
+ * Shrinks the shares for responses as the key index grows, and warns when it takes much of the memory
+ * budget. The index cannot be evicted, so only the operator can then prevent an OOM kill.
  */
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { MemoryPlan } from '../../config/memory-plan.ts';
+import { currentShares, type MemoryPlan } from '../../config/memory-plan.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
@@ -12,7 +12,11 @@ const CHECK_INTERVAL_MS = 5000;
 const WARNING_SHARE = 0.4;
 
 export interface IndexSizeWatchPorts {
-  readonly member: { readonly store: Pick<MemberView['store'], 'memoryBytes' | 'keyCount'> };
+  readonly member: {
+    readonly store: Pick<MemberView['store'], 'memoryBytes' | 'keyCount'> & {
+      readonly ranges: Pick<MemberView['store']['ranges'], 'resize'>;
+    };
+  };
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
@@ -42,6 +46,7 @@ export class IndexSizeWatch {
     const { member, logger } = this.#ports;
     const { budgetBytes } = this.#plan;
     const bytes = member.store.memoryBytes.index;
+    member.store.ranges.resize(currentShares(this.#plan, bytes));
     if (bytes < this.#warningBytes) return;
     this.#warningBytes = bytes + budgetBytes / 10;
     logger.warn('the key index takes much of the memory budget', {

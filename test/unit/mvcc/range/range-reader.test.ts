@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RANGE_BYTES_MAX, RANGES_MAX } from '../../../../src/mvcc/range/range-budget.ts';
-import {
-  PART_FETCH_ROWS,
-  type RangePart,
-  SLICE_BYTES_MAX,
-} from '../../../../src/mvcc/range/range-scan.ts';
+import { type RangePart, SLICE_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
 import {
   LONG_QUEUE_RANGES,
   QUANTUM_SLICES,
@@ -211,7 +207,7 @@ describe('a part of a range', () => {
     const cached = harness.now.values.values;
     const rows = await first(harness, { rowsMax: 150, bytesMax: 20 * VALUE.length });
     assert.equal(rows.length, cached + fetched);
-    assert.ok(fetched >= PART_FETCH_ROWS && fetched <= 20 + PART_FETCH_ROWS, `${fetched} rows`);
+    assert.ok(fetched > 0 && fetched <= 20, `${fetched} rows`);
     await harness.close();
   });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readByteSize } from '../../../../src/server/config/byte-size.ts';
 import { cgroupCpus } from '../../../../src/server/config/cgroup-limits.ts';
+import { currentShares } from '../../../../src/server/config/memory-plan.ts';
 import { type GivenSources, load, loadYaml } from '../../../support/config-sources.ts';
 
 const MIB = 2 ** 20;
@@ -94,6 +95,21 @@ describe('memory budget', () => {
       const { config } = await loadYaml(`memory-budget: ${value}\n`);
       assert.equal(config.memory.budgetBytes, 256 * MIB);
     }
+  });
+
+  it('a hard limit -> shares of what the runtime and the key index leave, unlike the flag', async () => {
+    const sharesOf = async (given: GivenSources, indexMib: number) => {
+      const { memory } = (await load(given)).config;
+      const { ranges, clientBuffers } = currentShares(memory, indexMib * MIB);
+      return [ranges / MIB, clientBuffers / MIB, memory.limitBytes / MIB];
+    };
+    const argv = ['--memory-budget=512MiB'];
+    assert.deepEqual(await sharesOf({ files: CONTAINER }, 0), [48, 128, 512]);
+    assert.deepEqual(await sharesOf({ files: CONTAINER }, 192), [24, 64, 512]);
+    assert.deepEqual(await sharesOf({ files: CONTAINER }, 440), [8, 32, 512]);
+    assert.deepEqual(await sharesOf({ argv }, 256), [64, 256, 612]);
+    assert.deepEqual(await sharesOf({ argv, files: CONTAINER }, 256), [64, 256, 512]);
+    assert.deepEqual(await sharesOf({}, 4096), [256, 1024, Infinity]);
   });
 
   it('a flag without a unit, or with an unknown one -> rejected', async () => {

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { BACKLOG_BYTES } from '../../../../src/base/spool.ts';
 import {
+  BACKLOG_WAIT_MS_MAX,
   GATE_POLL_MS,
   GATE_WAIT_MS_MAX,
   ResponseGate,
 } from '../../../../src/server/member/response-gate.ts';
+import { FakeSpoolFile } from '../../../support/fake-spool.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 
 /** Full buffers of 100 bytes. A response that passes is added to them. */
@@ -73,5 +76,41 @@ describe('FLOW-I1: the response gate', () => {
     assert.equal(gate.hasRoomFor(30), true);
     buffers.bytes = 100;
     assert.equal(gate.hasRoomFor(30), false);
+  });
+});
+
+describe('FLOW-I7: the spools of the response gate', () => {
+  function withSpools() {
+    const { time, buffers } = setUp();
+    const file = new FakeSpoolFile(Infinity);
+    const files = { bytes: 0, create: () => file, closeAll: () => undefined };
+    const ports = { clock: time, scheduler: time };
+    const gate = new ResponseGate(buffers, ports, { memoryBytesMax: 140, files });
+    return { time, buffers, file, gate };
+  }
+
+  it('keep a response in memory if it takes at most half of what is free', () => {
+    const { gate, buffers } = withSpools();
+    const kept = () => [10, 20, 21].map((bytes) => gate.spool?.().keepsInMemory(bytes));
+    assert.deepEqual(kept(), [true, true, false]);
+    gate.resize({ ranges: 120, clientBuffers: 480 });
+    assert.deepEqual([kept(), buffers.bytesMax], [[true, false, false], 480]);
+  });
+
+  it('make a write wait for their backlog, but not for a disk that hangs', async () => {
+    const { time, file, gate } = withSpools();
+    const fill = () => {
+      gate.spool?.().add([new Uint8Array(BACKLOG_BYTES + 1)]);
+      return gate.spoolBacklog() ?? assert.fail('no backlog');
+    };
+    await fill();
+    assert.deepEqual(
+      [file.bytes.length, gate.spoolBacklog(), time.timers],
+      [BACKLOG_BYTES + 1, undefined, 0],
+    );
+    file.write = () => new Promise(() => undefined);
+    const waiting = fill();
+    time.advance(BACKLOG_WAIT_MS_MAX);
+    await waiting;
   });
 });

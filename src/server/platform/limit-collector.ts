@@ -1,0 +1,136 @@
+/**
+ * Collects dead buffers while the process is close to its memory limit. V8 waits until a thread has
+ * allocated 64 MiB of buffers, and lets it allocate more during the collection. No flag lowers that
+ * amount, so three threads can fill a small container with garbage alone.
+ */
+import { openSync, readSync } from 'node:fs';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
+import { libcFunction } from './libc.ts';
+
+const LIMIT_KEY = 'etcd-ts memory limit';
+const MIB = 1024 * 1024;
+const CHECK_INTERVAL_MS = 3;
+/** New buffers that are worth a collection of the young generation, which takes about a millisecond. */
+const MINOR_BYTES = 4 * MIB;
+/** The same for a full collection. It stops the thread, so a large heap needs half of its own size. */
+const MAJOR_BYTES = 12 * MIB;
+/** This close to the limit, free pages go back to the kernel at once. */
+const TRIM_BYTES = 64 * MIB;
+
+export interface CollectorPorts {
+  /** Of this thread, garbage included. */
+  usage(): { readonly heapBytes: number; readonly bufferBytes: number };
+  /** Of the process. */
+  anonymousBytes(): number;
+  collect(type: 'minor' | 'major'): void;
+}
+
+export class LimitCollector {
+  readonly #ports: CollectorPorts;
+  readonly #minorFromBytes: number;
+  readonly #majorFromBytes: number;
+  /** The lowest size of the buffers since the last collection of any type. */
+  #afterMinorBytes = Infinity;
+  /** The lowest size of buffers and heap since the last full collection. */
+  #afterMajorBytes = Infinity;
+
+  constructor(limitBytes: number, ports: CollectorPorts) {
+    this.#ports = ports;
+    this.#minorFromBytes = limitBytes - Math.max(128 * MIB, limitBytes / 4);
+    this.#majorFromBytes = limitBytes - Math.max(96 * MIB, limitBytes / 5);
+  }
+
+  check(): void {
+    const ports = this.#ports;
+    if (this.#measure().bufferBytes - this.#afterMinorBytes < MINOR_BYTES) return;
+    const anonymousBytes = ports.anonymousBytes();
+    if (anonymousBytes < this.#minorFromBytes) return;
+    ports.collect('minor');
+    this.#afterMinorBytes = Infinity;
+    const { heapBytes, bufferBytes } = this.#measure();
+    if (anonymousBytes < this.#majorFromBytes) return;
+    if (heapBytes + bufferBytes - this.#afterMajorBytes < Math.max(MAJOR_BYTES, heapBytes / 2))
+      return;
+    ports.collect('major');
+    this.#afterMajorBytes = Infinity;
+    this.#measure();
+  }
+
+  #measure(): ReturnType<CollectorPorts['usage']> {
+    const usage = this.#ports.usage();
+    this.#afterMinorBytes = Math.min(this.#afterMinorBytes, usage.bufferBytes);
+    this.#afterMajorBytes = Math.min(this.#afterMajorBytes, usage.bufferBytes + usage.heapBytes);
+    return usage;
+  }
+}
+
+/** For this thread and all that start later. Only a program that owns its process may call it. */
+export function setMemoryLimit(bytes: number): void {
+  setEnvironmentData(LIMIT_KEY, bytes);
+}
+
+/** To be called once in each thread that handles values. Does nothing without a limit or `/proc`. */
+export function collectNearLimit(): void {
+  const limitBytes = Number(getEnvironmentData(LIMIT_KEY) ?? Infinity);
+  const anonymousBytes = limitBytes === Infinity ? undefined : openMemoryStatus();
+  if (anonymousBytes === undefined) return;
+  let gc: Gc | undefined;
+  const collector = new LimitCollector(limitBytes, {
+    anonymousBytes,
+    usage: () => {
+      const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+      return { heapBytes, bufferBytes };
+    },
+    collect: (type) => {
+      gc ??= exposeGc();
+      if (type === 'minor') gc({ type });
+      else gc();
+      // Each thread has its own malloc arena, whose free pages no other can use. This trims them all.
+      if (type === 'major' && isMainThread && anonymousBytes() > limitBytes - TRIM_BYTES)
+        libcFunction('int malloc_trim(size_t)')?.(0);
+    },
+  });
+  let dueMs = 0;
+  const afterTurn = (): void => {
+    // Unlike a timer, an unreferenced immediate never wakes an idle thread.
+    setImmediate(afterTurn).unref();
+    const nowMs = performance.now();
+    if (nowMs < dueMs) return;
+    dueMs = nowMs + CHECK_INTERVAL_MS;
+    collector.check();
+  };
+  afterTurn();
+}
+
+type Gc = (options?: { type: 'minor' }) => void;
+
+function exposeGc(): Gc {
+  setFlagsFromString('--expose-gc');
+  // Otherwise buffers would be freed, and no longer counted, only some time after their collection.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  return runInNewContext('globalThis.gc ?? (() => {})') as Gc;
+}
+
+/** The file stays open, so that reading it needs no free descriptor. */
+function openMemoryStatus(): (() => number) | undefined {
+  const text = Buffer.alloc(4096);
+  let descriptor: number;
+  try {
+    descriptor = openSync('/proc/self/status', 'r');
+  } catch {
+    return undefined;
+  }
+  return () => {
+    try {
+      const status = text.toString('latin1', 0, readSync(descriptor, text, 0, text.length, 0));
+      // Some sandboxes report only the total.
+      return (
+        1024 * Number((/RssAnon:\s*(\d+)/.exec(status) ?? /VmRSS:\s*(\d+)/.exec(status))?.[1] ?? 0)
+      );
+    } catch {
+      return 0;
+    }
+  };
+}
