@@ -28,7 +28,6 @@ import {
 import { RawClient } from '../support/http2/raw-client.ts';
 import { grpcFrame } from '../support/http2-client.ts';
 import { CONNECTION_THREADS, MemberProcess } from '../support/processes.ts';
-import { until } from '../support/until.ts';
 
 /** CPU time that the member may spend on others during one put of the bystander. */
 const STALL_MS_MAX = 1000;
@@ -42,12 +41,8 @@ const MEMORY_MIB_MAX = 256;
 const MIB = 1024 * 1024;
 /** What one connection may make the member hold. */
 const MIBS_HELD_MAX = HELD_BYTES_MAX / MIB;
-/**
- * What all connections may hold, and a quarter more for responses of moderate length, plus the member
- * itself, ranges in progress and garbage. Each connection thread has a heap of its own, in which V8
- * lets 64 MiB of buffers accumulate before it starts a collection.
- */
-const MIBS_HELD_IN_ALL_MAX = (1.25 * HELD_BYTES_TOTAL_MAX) / MIB + 768 + 64 * CONNECTION_THREADS;
+/** Unread responses and ranges in progress take 256 MiB each; the rest is the runtime and garbage. */
+const MIBS_HELD_IN_ALL_MAX = 1024;
 /** Of the response with all large keys: what does not fit into the initial flow-control window. */
 const UNSENT_BYTES = 4 * MIB - 65_535;
 /** Answers that nobody wants any more, until V8 has collected them. */
@@ -395,21 +390,20 @@ describe('hostile peers', () => {
         { memoryMibMax: 2 * MIBS_HELD_MAX },
       ));
 
-    it('500 connections that read nothing of 4 MiB -> HELD_BYTES_TOTAL_MAX is held', (t) =>
+    it('700 connections that read nothing of 4 MiB -> most responses are spooled, none is reset', (t) =>
       unharmed(
         t,
         async () => {
           const clients: RawClient[] = [];
           // It never opens its flow-control window, so the member must keep the response.
           const list = request(1, RANGE, rangeBytes('large'));
-          for (let at = 0; at < 500; at++) clients.push(await attacker(list));
-          // Later arrivals wait until stalled ones have given up their memory.
+          for (let at = 0; at < 700; at++) clients.push(await attacker(list));
           for (const client of clients) await client.untilFrame(/^DATA 1 /);
-          const isHeld = ({ frames }: RawClient): boolean =>
-            !frames.includes('RST_STREAM 1 ENHANCE_YOUR_CALM');
-          const heldMax = Math.ceil(HELD_BYTES_TOTAL_MAX / UNSENT_BYTES);
-          await until('the others are reset', () => clients.filter(isHeld).length <= heldMax);
-          assert.ok(clients.filter(isHeld).length > heldMax / 2, 'no more are reset than needed');
+          const metrics = await (await fetch(`http://${member.endpoint}/metrics`)).text();
+          const spooledBytes = Number(/^etcd_ts_memory_spooled_bytes (.*)/m.exec(metrics)?.[1]);
+          const heldBytes = clients.length * UNSENT_BYTES - spooledBytes;
+          assert.ok(heldBytes <= HELD_BYTES_TOTAL_MAX / 2, `${heldBytes} bytes are not spooled`);
+          assert.ok(!clients.some(({ frames }) => frames.some((line) => line.startsWith('RST'))));
           for (const client of clients) client.destroy();
         },
         { memoryMibMax: MIBS_HELD_IN_ALL_MAX },
