@@ -456,7 +456,7 @@ export class Store implements History {
     return this.#history.changes({ main: from, sub }, to, bytesMax);
   }
 
-  valuesAt(lookups: readonly ValueLookup[], bytesMax = Infinity): ReturnType<History['valuesAt']> {
+  valuesAt(lookups: readonly ValueLookup[], bytesMax: number = Infinity): ReturnType<History['valuesAt']> {
     return this.#history.valuesAt(lookups, bytesMax);
   }
 
