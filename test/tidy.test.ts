@@ -223,7 +223,7 @@ const VAGUE_NAMES = /(^|\/)(utils?|helpers?|common|types|misc)\.ts$/;
 /** Modules that are built before what uses them: no longer to be listed once something does. */
 const AWAITED: readonly string[] = [];
 
-const ENTRY_POINTS = ['src/console/main.tsx', 'src/library/index.ts'];
+const ENTRY_POINTS = ['src/console/main.tsx', 'src/library/index.ts', 'src/library/entry.ts'];
 
 /** Files that no other file of the product imports, entry points aside. */
 function deadFiles(files: readonly SourceFile[]): string[] {

@@ -34,6 +34,28 @@ export function* sortInSlices<T, K>(items: readonly T[], by: SortKey<T, K>): Ste
   return yield* mapInSlices(order, (position) => items[position] as T);
 }
 
+/** The first `count` items of {@link sortInSlices}. For a few, that takes about one comparison per item. */
+export function* firstInSlices<T, K>(
+  items: readonly T[],
+  count: number,
+  by: SortKey<T, K>,
+): Steps<T[]> {
+  if (count > SORT_SLICE_ITEMS_MAX) return (yield* sortInSlices(items, by)).slice(0, count);
+  const best: { item: T; key: K }[] = [];
+  const trim = (): void => void best.sort((a, b) => by.compare(a.key, b.key)).splice(count);
+  let last: { key: K } | undefined;
+  for (const [at, item] of items.entries()) {
+    if (at > 0 && at % SORT_SLICE_ITEMS_MAX === 0) yield;
+    const key = by.of(item);
+    if (last !== undefined && by.compare(key, last.key) >= 0) continue;
+    if (best.push({ item, key }) < 2 * count) continue;
+    trim();
+    last = best.at(-1);
+  }
+  trim();
+  return best.map(({ item }) => item);
+}
+
 /** Visiting a million objects in sorted order takes a cache miss for each, too long for one turn. */
 export function* mapInSlices<T, U>(items: ArrayLike<T>, convert: (item: T) => U): Steps<U[]> {
   const converted: U[] = [];

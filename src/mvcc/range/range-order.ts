@@ -1,6 +1,6 @@
 /** Filters and order of a range, on encoded rows. */
 import { compareBytes } from '../../base/bytes.ts';
-import { sortInSlices } from '../../base/sliced-sort.ts';
+import { firstInSlices } from '../../base/sliced-sort.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../pb/index.ts';
 
 /** Whether the limit can be applied to rows in key order, without sorting first. */
@@ -45,19 +45,21 @@ function isWithin(revision: number, min: number, max: number): boolean {
  */
 export function* sortRows(
   rows: Uint8Array[],
-  { sortOrder, sortTarget }: RangeRequest,
+  { sortOrder, sortTarget, limit }: RangeRequest,
 ): Generator<undefined, Uint8Array[]> {
   if (sortTarget === SortTarget.KEY) {
     return sortOrder === SortOrder.DESCEND ? rows.reverse() : rows;
   }
+  // One row beyond the limit shows that there are more.
+  const count = limit > 0 ? limit + 1 : Infinity;
   const sign = sortOrder === SortOrder.DESCEND ? -1 : 1;
   if (sortTarget === SortTarget.VALUE) {
-    return yield* sortInSlices(rows, {
+    return yield* firstInSlices(rows, count, {
       of: (row) => KeyValue.decode(row).value,
       compare: (a, b) => sign * compareBytes(a, b),
     });
   }
-  return yield* sortInSlices(rows, {
+  return yield* firstInSlices(rows, count, {
     of: (row) => numberOf(row, sortTarget),
     compare: (a, b) => sign * (a - b),
   });

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../../../src/base/sliced-sort.ts';
+import {
+  firstInSlices,
+  SORT_SLICE_ITEMS_MAX,
+  sortInSlices,
+} from '../../../src/base/sliced-sort.ts';
+import { runSteps } from '../../../src/base/steps.ts';
 
 interface Item {
   readonly by: number;
@@ -43,5 +48,16 @@ describe('sort in slices', () => {
       );
       assert.ok(steps >= Math.floor(count / SORT_SLICE_ITEMS_MAX));
     });
+  }
+});
+
+it('firstInSlices equals the start of a stable sort, with about one comparison per item', () => {
+  const items = Array.from({ length: 10_000 }, (_, at) => ({ at, key: (at * 7919) % 1000 }));
+  for (const count of [1, 25, 4000, Infinity]) {
+    let comparisons = 0;
+    const compare = (a: number, b: number): number => (comparisons++, a - b);
+    const first = runSteps(firstInSlices(items, count, { of: ({ key }) => key, compare }));
+    assert.deepEqual(first, items.toSorted((a, b) => a.key - b.key).slice(0, count));
+    if (count <= 25) assert.ok(comparisons < 1.5 * items.length, `${comparisons} comparisons`);
   }
 });
