@@ -31,8 +31,8 @@ export interface ResponseRoom {
   /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
   /** A new spool, for a response that may become long. Without it, responses stay in memory. */
-  readonly spool?: (() => Spool) | undefined;
-  /** What a long write awaits before its next slice, if the disk lags behind a spool. */
+  readonly spool?: ((isForWrite?: boolean) => Spool) | undefined;
+  /** What a long write awaits before its next slice, if the disk lags behind the spool of a write. */
   spoolBacklog?(): Promise<void> | undefined;
   resize?(shares: ResponseShares): void;
 }

@@ -88,10 +88,10 @@ export class RangeReader {
   }
 
   /** A spool for the response to `caller`, if it may have one. */
-  spoolFor(caller: Caller | undefined): Spool | undefined {
+  spoolFor(caller: Caller | undefined, isForWrite: boolean = false): Spool | undefined {
     return caller === undefined || caller.readsRows === true
       ? undefined
-      : this.#ports.responses?.spool?.();
+      : this.#ports.responses?.spool?.(isForWrite);
   }
 
   /** Reads the store as of this call. Rejects with BackendError if the disk fails. */

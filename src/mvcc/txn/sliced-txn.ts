@@ -154,7 +154,7 @@ export class SlicedTxn {
   }
 
   #spoolOfResponse(): Spool | undefined {
-    return (this.#spool ??= this.#parts.ranges.spoolFor(WAITING_CLIENT));
+    return (this.#spool ??= this.#parts.ranges.spoolFor(WAITING_CLIENT, true));
   }
 
   *#deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {

@@ -96,7 +96,7 @@ export class WatchHub implements ChangeSink {
     this.#groups.trackJoins();
     this.#staged ??= {
       batches: new EventBatches(this.#groups.synced),
-      spool: this.#responses?.spool?.(),
+      spool: this.#responses?.spool?.(true),
     };
     this.#encode(this.#staged, revision, changes);
   }

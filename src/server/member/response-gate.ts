@@ -46,7 +46,7 @@ interface GatePorts {
 }
 
 export class ResponseGate implements ResponseRoom {
-  readonly spool: (() => Spool) | undefined;
+  readonly spool: ResponseRoom['spool'];
   readonly #buffers: ClientBuffers;
   readonly #ports: GatePorts;
   /** In order of arrival. While there are any, a poll is scheduled. */
@@ -62,13 +62,16 @@ export class ResponseGate implements ResponseRoom {
     const spoolPorts = spooling && {
       // Twice, for the copy to a connection thread. That also leaves room for shorter responses.
       fitsInMemory: (bytes: number) => buffers.bytes + 2 * bytes <= this.#memoryBytesMax,
-      onBacklog: (written: Promise<void>) => {
-        this.#backlogs.add(written);
-        void written.then(() => this.#backlogs.delete(written));
-      },
       createFile: () => spooling.files.create(),
     };
-    this.spool = spoolPorts && (() => new Spool(spoolPorts));
+    const onBacklog = (written: Promise<void>): void => {
+      this.#backlogs.add(written);
+      void written.then(() => this.#backlogs.delete(written));
+    };
+    // A read waits for its spool by itself, and must not delay apply.
+    this.spool =
+      spoolPorts &&
+      ((isForWrite = false) => new Spool(isForWrite ? { ...spoolPorts, onBacklog } : spoolPorts));
     this.#buffers = buffers;
     this.#ports = ports;
     this.#limitBytes = buffers.bytesMax;

@@ -100,7 +100,7 @@ describe('FLOW-I7: the spools of the response gate', () => {
   it('make a write wait for their backlog, but not for a disk that hangs', async () => {
     const { time, file, gate } = withSpools();
     const fill = () => {
-      gate.spool?.().add([new Uint8Array(BACKLOG_BYTES + 1)]);
+      gate.spool?.(true).add([new Uint8Array(BACKLOG_BYTES + 1)]);
       return gate.spoolBacklog() ?? assert.fail('no backlog');
     };
     await fill();
@@ -109,6 +109,8 @@ describe('FLOW-I7: the spools of the response gate', () => {
       [BACKLOG_BYTES + 1, undefined, 0],
     );
     file.write = () => new Promise(() => undefined);
+    gate.spool?.().add([new Uint8Array(BACKLOG_BYTES + 1)]);
+    assert.equal(gate.spoolBacklog(), undefined, 'a read delays no write');
     const waiting = fill();
     time.advance(BACKLOG_WAIT_MS_MAX);
     await waiting;
