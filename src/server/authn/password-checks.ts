@@ -3,7 +3,7 @@
  * which users exist.
  *
  * Logins that may succeed are checked first, and a success is reported at once. Rejections are
- * reported in an order that ignores whether a user exists, one for each run that fails, whichever
+ * reported in an order that ignores whether a user exists, one after each run, whichever
  * login that run has checked. If none needs a check, a run without a hash fills the time.
  */
 import { createHmac, randomBytes } from 'node:crypto';
@@ -14,6 +14,7 @@ import { FairQueue } from './fair-queue.ts';
 import {
   type Bcrypt,
   type Credentials,
+  PASSWORD_BYTES_MAX,
   PASSWORDS_WAITING_MAX,
   type Passwords,
 } from './passwords.ts';
@@ -28,7 +29,7 @@ interface Attempt extends Credentials {
   readonly result: Promise<boolean>;
   readonly resolve: (result: boolean | Promise<never>) => void;
   /** Its own run of bcrypt, once that has started. */
-  run?: Promise<boolean>;
+  run?: Promise<void>;
 }
 
 export class PasswordChecks implements Passwords {
@@ -85,34 +86,29 @@ export class PasswordChecks implements Passwords {
     for (;;) {
       const attempt = this.#take(this.#rejections);
       if (attempt === undefined) break;
-      if (this.#unchecked.remove(attempt)) attempt.run = this.#run(attempt);
-      else await this.#runUntilFailure();
+      const checked = this.#unchecked.remove(attempt) ? attempt : this.#take(this.#unchecked);
+      if (checked !== undefined) checked.run = this.#run(checked);
+      await (checked?.run ?? this.#runWithoutHash());
       await attempt.run;
       if (this.#remove(attempt)) attempt.resolve(false);
     }
     this.#workers--;
   }
 
-  async #runUntilFailure(): Promise<void> {
-    for (;;) {
-      const attempt = this.#take(this.#unchecked);
-      if (attempt === undefined) break;
-      attempt.run = this.#run(attempt);
-      if (!(await attempt.run)) return;
-    }
+  async #runWithoutHash(): Promise<void> {
     await this.#bcrypt.matches('', undefined).catch((error: unknown) => this.#failAll(error));
   }
 
   /** Checks the password, and completes the attempt if it is right. */
-  async #run(attempt: Attempt): Promise<boolean> {
+  async #run(attempt: Attempt): Promise<void> {
+    // bcrypt ignores the rest, but the time to copy it would show that the user exists.
+    const password = attempt.password.slice(0, PASSWORD_BYTES_MAX + 1);
     try {
-      const isRight = await this.#bcrypt.matches(attempt.password, attempt.hash);
+      const isRight = await this.#bcrypt.matches(password, attempt.hash);
       remember(isRight ? this.#right : this.#wrong, attempt.digest);
       if (isRight && this.#remove(attempt)) attempt.resolve(true);
-      return isRight;
     } catch (error) {
       this.#failAll(error);
-      return false;
     }
   }
 

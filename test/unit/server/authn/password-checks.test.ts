@@ -105,6 +105,16 @@ describe('password checks: failing logins', () => {
     await fc.assert(property, { numRuns: 300 });
   });
 
+  it('API-I21: valid logins after it do not delay a rejection, whether or not its user exists', async () => {
+    for (const stored of ['right', undefined]) {
+      const { bcrypt, login } = setUp();
+      void login('first', 'a', 'a');
+      const rejection = login('u', 'wrong', stored).then(() => bcrypt.runs);
+      await times(50, (name) => login(name, 'a', 'a'));
+      assert.equal(await rejection, 2);
+    }
+  });
+
   it('API-I22: no run for logins whose callers have all cancelled', async () => {
     const { bcrypt, login } = setUp();
     const caller = { cancelled: false };
