@@ -89,8 +89,7 @@ export class CatchUpPass {
         state = next instanceof Promise ? await next : next;
       }
     } catch (error) {
-      for (const reader of this.#plan.readers)
-        if (reader.state === 'reading') this.#groups.stopReading(reader);
+      for (const reader of this.#plan.readers) this.#groups.stopReading(reader);
       throw error;
     }
   }

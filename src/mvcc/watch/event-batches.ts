@@ -28,17 +28,14 @@ export class EventBatches {
     this.#index = index;
   }
 
-  /** Adds an event on `key`, in order; returns how many watchers the key has. */
-  add(key: string, event: WatchEvent): number {
-    let watchers = 0;
+  /** Adds an event on `key`, in order. */
+  add(key: string, event: WatchEvent): void {
     this.#index.visit(key, (watcherSet) => {
-      watchers += watcherSet.watchers.size;
       let batch = this.#batches.get(watcherSet);
       if (batch === undefined) this.#batches.set(watcherSet, (batch = new EventBatch()));
       batch.add(event);
       this.revisionsMax = Math.max(this.revisionsMax, batch.revisions);
     });
-    return watchers;
   }
 
   /**

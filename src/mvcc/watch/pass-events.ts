@@ -24,6 +24,25 @@ export interface Match {
   readonly key: Uint8Array;
   readonly text: string;
   readonly needsPrevKv: boolean;
+  /** The number of readers that receive it. */
+  readonly readers: number;
+}
+
+/** The readers among the unsynced watchers of the same keys. */
+class Readers extends WatcherSet {
+  /** The next revision of each, ascending. */
+  readonly starts: Revision[] = [];
+
+  /** How many of them start at or before `revision`. */
+  countAt(revision: Revision): number {
+    let low = 0;
+    for (let high = this.starts.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if ((this.starts[middle] as Revision) <= revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
 }
 
 /**
@@ -33,8 +52,8 @@ export interface Match {
 export class PassEvents {
   readonly #unsynced: WatcherIndex;
   readonly #bytesMax: number;
-  /** The readers among the unsynced watchers of the same keys. Filled at their first event. */
-  readonly #readersAmong = new Map<WatcherSet, WatcherSet>();
+  /** Filled at the first change to the keys of each set. */
+  readonly #readersAmong = new Map<WatcherSet, Readers>();
   readonly #setOf = new Map<Watcher, WatcherSet>();
   readonly #batches: EventBatches = new EventBatches({
     visit: (key, visit) =>
@@ -72,10 +91,10 @@ export class PassEvents {
   /** Finds the matches among one step's rows from `start` on. `end` is the first row not examined. */
   match(rows: readonly HistoryRow[], start: number): { matches: Match[]; end: number } {
     const matches: Match[] = [];
-    let [readers, prevKvWanted] = [0, 0];
+    let [revision, readers, prevKvWanted] = [0, 0, 0];
     const count = (unsynced: WatcherSet): void => {
       const found = this.#findReaders(unsynced);
-      readers += found.watchers.size;
+      readers += found.countAt(revision);
       prevKvWanted += found.prevKvWanted;
     };
     const end = Math.min(rows.length, start + STEP_EVENTS_MAX);
@@ -84,12 +103,13 @@ export class PassEvents {
       const row = rows[at] as HistoryRow;
       const key = storedKey(row.kv);
       const text = latin1(key);
+      revision = row.main;
       readers = prevKvWanted = 0;
       this.#unsynced.visit(text, count);
       if (readers === 0) continue;
       bytes += readers * row.kv.length;
       const needsPrevKv = prevKvWanted > 0 && KeyValue.decode(row.kv).createRevision !== row.main;
-      matches.push({ row, at, key, text, needsPrevKv });
+      matches.push({ row, at, key, text, needsPrevKv, readers });
     }
     return { matches, end: at };
   }
@@ -99,7 +119,7 @@ export class PassEvents {
     return revision === this.#last.main || !this.isFull;
   }
 
-  add({ row, key, text }: Match, prevKv: Uint8Array | undefined): void {
+  add({ row, key, text, readers }: Match, prevKv: Uint8Array | undefined): void {
     const last = this.#last;
     const isLater = row.main > last.main || (row.main === last.main && row.sub > last.sub);
     assert(isLater, 'watch: history is out of order');
@@ -107,7 +127,8 @@ export class PassEvents {
     last.sub = row.sub;
     const event = WatchEvent.fromHistory(row, key, prevKv);
     this.#bytes.held += event.bytes;
-    this.#bytes.sent += event.bytes * this.#batches.add(text, event);
+    this.#bytes.sent += event.bytes * readers;
+    this.#batches.add(text, event);
   }
 
   /** Encodes the events collected so far. Once begun, it must also follow every later `add`. */
@@ -124,15 +145,17 @@ export class PassEvents {
     return events?.count === 0 ? undefined : events;
   }
 
-  #findReaders(unsynced: WatcherSet): WatcherSet {
+  #findReaders(unsynced: WatcherSet): Readers {
     let readers = this.#readersAmong.get(unsynced);
     if (readers !== undefined) return readers;
-    this.#readersAmong.set(unsynced, (readers = new WatcherSet()));
+    this.#readersAmong.set(unsynced, (readers = new Readers()));
     for (const watcher of unsynced.watchers) {
       if (watcher.state !== 'reading') continue;
       readers.add(watcher);
+      readers.starts.push(watcher.next);
       this.#setOf.set(watcher, readers);
     }
+    readers.starts.sort((a, b) => a - b);
     return readers;
   }
 }

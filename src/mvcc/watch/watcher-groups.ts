@@ -84,6 +84,8 @@ export class WatcherGroups {
 
   /** Takes a reader back from its pass, which has sent it all events before revision `end`. */
   stopReading(reader: Watcher, end: Revision = reader.next): void {
+    // A response that is too large for gRPC closes its stream while it is sent.
+    if (reader.state !== 'reading') return;
     reader.next = Math.max(reader.next, end);
     reader.state = 'queued';
     if (reader.next <= this.revision) return;

@@ -82,6 +82,27 @@ describe('watch catch-up: planning', () => {
     assert.equal(patient.take().length, 2);
   });
 
+  it('WATCH-I7 watchers that start later do not shorten the passes of one that starts earlier', async () => {
+    const bench = new WatchBench();
+    for (let at = 0; at < 500; at++) bench.put('k', 'v'.repeat(4000));
+    const client = bench.client();
+    for (let at = 0; at < 1000; at++)
+      client.create({ key: 'k', startRevision: at === 0 ? 2 : 501 });
+    assert.equal(await bench.catchUp(), 1);
+  });
+
+  it('a stream that closes while it receives its events is not requeued', async () => {
+    const bench = new WatchBench(undefined, 3);
+    const client = bench.client();
+    client.create({ key: 'old', startRevision: 2 });
+    client.sink.send = () => {
+      client.stream.close();
+      return false;
+    };
+    await bench.catchUp();
+    assert.equal(bench.hub.interest(Buffer.from('old')), 'none');
+  });
+
   it('watchers at scattered compacted revisions are cancelled in one pass', async () => {
     const bench = longHistory();
     bench.compact(REVISIONS + 1);
