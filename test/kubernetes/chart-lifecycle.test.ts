@@ -165,17 +165,21 @@ describe('a cluster of the Helm chart', { skip }, () => {
     assert.match(page.stdout, /<title>etcd-ts/);
   });
 
-  it("the clients' certificate -> rejected on the peer port", async () => {
+  /** Requests `/version` with the clients' certificate. Undefined if there is no response. */
+  async function versionStatus({ address }: Pod, port: number): Promise<number | undefined> {
     const secret = await set.read('secrets', 'etcd-client-tls');
     const tls = { ca: secret['ca.crt'], cert: secret['tls.crt'], key: secret['tls.key'] };
-    const options = { ...tls, host: set.pod(0).address, servername: 'localhost', agent: false };
-    const statusAt = (port: number): Promise<number | undefined> =>
-      new Promise((resolve) => {
-        get({ ...options, port, path: '/version' }, (response) =>
-          resolve(response.resume().statusCode),
-        ).on('error', () => resolve(undefined));
-      });
-    assert.deepEqual([await statusAt(2379), await statusAt(2380)], [200, undefined]);
+    const options = { ...tls, host: address, servername: 'localhost', agent: false };
+    return new Promise((resolve) => {
+      get({ ...options, port, path: '/version' }, (response) =>
+        resolve(response.resume().statusCode),
+      ).on('error', () => resolve(undefined));
+    });
+  }
+
+  it("the clients' certificate -> rejected on the peer port", async () => {
+    assert.equal(await versionStatus(set.pod(0), 2379), 200);
+    assert.equal(await versionStatus(set.pod(0), 2380), undefined);
   });
 
   it("the leader's container is killed -> it returns as the same member", async () => {
@@ -260,6 +264,13 @@ describe('a cluster of the Helm chart', { skip }, () => {
       await one.start();
     }
     await until('the pods wait', () => set.pod(0).log.includes('no member has data, and'));
+    for (const one of set.pods) {
+      await until(
+        'the client port waits for the bootstrap',
+        async () => (await versionStatus(one, 2379)) === 503,
+      );
+      assert.equal((await fetch(`http://${one.address}:2381/livez`)).status, 200);
+    }
     await set.dispose();
 
     values = { ...values, restore: { url: backupUrl } };

@@ -134,6 +134,34 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.equal(status, 201, body);
   });
 
+  it('helm template and kubectl apply -> a new Job only if its pod is corrected', async () => {
+    const apply = async (repository: string): Promise<number> => {
+      const items = await render({
+        bootstrap: true,
+        fullnameOverride: 'n'.repeat(50),
+        tls: { source: 'none' },
+        image: { repository },
+      });
+      await tools.run('kubectl', ['apply', '-f-'], { apiVersion: 'v1', kind: 'List', items });
+      return (await pendingJobs(api, 'db')).length;
+    };
+    assert.deepEqual([await apply('wrong'), await apply('right'), await apply('right')], [1, 2, 2]);
+  });
+
+  it('reclaims space beside periodic compaction, unless a variable decides that', async () => {
+    const flags = async (name: string, value: string) => {
+      const resources = await render({ tls: { source: 'none' }, extraEnv: [{ name, value }] });
+      const { command } = find(resources, 'StatefulSet').spec.template.spec.containers[0];
+      return command.filter((flag) => /reclaim|compaction/.test(flag));
+    };
+    const periodic = '--auto-compaction-retention=1h';
+    assert.deepEqual(await flags('ETCD_AUTO_RECLAIM_RETENTION', '1m'), [
+      periodic,
+      '--auto-reclaim-space',
+    ]);
+    assert.deepEqual(await flags('ETCD_AUTO_RECLAIM_SPACE', 'false'), [periodic]);
+  });
+
   it('a pod that may run as root -> rejected, so the level is enforced', async () => {
     const values = { tls: { source: 'none' }, podSecurityContext: { runAsNonRoot: false } };
     const { status, body } = await createPod(
@@ -267,6 +295,29 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
         assert.equal(await deploy('etcd-f'), '');
         assert.deepEqual(await pendingJobs(api, 'etcd-f'), [], `revision ${revision}`);
       }
+    });
+
+    const TYPO = 'tolerations[0].operator=Exits';
+    const jobNames = async (release: string): Promise<string[]> =>
+      (await pendingJobs(api, release)).map(({ metadata }) => metadata.name);
+
+    it('after revisions whose Job was rejected -> creates it, but not once it has been deleted', async () => {
+      for (const job of ['etcd-h-init-2', 'etcd-h-init-4']) {
+        assert.match(await deploy('etcd-h', TYPO), /Exits/);
+        assert.equal(await deploy('etcd-h'), '');
+        assert.deepEqual(await jobNames('etcd-h'), [job]);
+      }
+      await tools.run('kubectl', ['delete', 'job', 'etcd-h-init-4']);
+      assert.match(await deploy('etcd-h', 'networkPolicy.clients[0].ipBlock.cidr=typo'), /typo/);
+      assert.equal(await deploy('etcd-h'), '');
+      assert.deepEqual(await jobNames('etcd-h'), []);
+    });
+
+    it('after a failed install whose pods have run, without its Job -> does not bootstrap', async () => {
+      assert.match(await deploy('etcd-i', TYPO), /Exits/);
+      await addReadyPod('etcd-i-0');
+      assert.equal(await deploy('etcd-i'), '');
+      assert.deepEqual(await jobNames('etcd-i'), []);
     });
 
     it('that would start the volumes of another cluster -> rejected', async () => {

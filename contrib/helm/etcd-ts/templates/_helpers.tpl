@@ -64,23 +64,55 @@ that scaling changes no certificate. A wildcard would make peers depend on rever
 kubectl --namespace {{ .Release.Namespace }} exec -it {{ include "etcd-ts.fullname" . }}-0 -- etcdctl{{ if .Values.auth.enabled }} --user root{{ end }}
 {{- end }}
 
-{{/* Not empty if the previous revision's bootstrap Job exists and has not succeeded. */}}
+{{/* Not empty if the previous revision was to create the cluster, and has not. */}}
 {{- define "etcd-ts.isBootstrapping" -}}
 {{- $settings := lookup "v1" "ConfigMap" .Release.Namespace (include "etcd-ts.fullname" .) -}}
-{{- with dig "metadata" "annotations" "etcd-ts/bootstrap" "" $settings -}}
-  {{- with lookup "batch/v1" "Job" $.Release.Namespace . -}}
-    {{- if not (dig "status" "succeeded" 0 .) }}true{{ end -}}
-  {{- end -}}
+{{- $name := dig "metadata" "annotations" "etcd-ts/bootstrap" "" $settings -}}
+{{- $job := dict -}}
+{{- if $name }}{{ $job = lookup "batch/v1" "Job" .Release.Namespace $name }}{{ end -}}
+{{- if $job -}}
+  {{- if not (dig "status" "succeeded" 0 $job) }}true{{ end -}}
+{{- else if or $name (not $settings) -}}
+  {{- include "etcd-ts.failedBeforeJob" . -}}
 {{- end -}}
 {{- end }}
 
 {{/*
-The suffix of the bootstrap Job's name, or nothing if this revision must not create a cluster.
-`helm template` takes every run for an install; there, even the lookup of a list is empty.
+Not empty if the Job is missing because the previous revision failed before creating it. A Job may also
+have been deleted after its success, so this needs evidence: an earlier Job that is still pending, or
+a release without a pod that has only ever failed.
+*/}}
+{{- define "etcd-ts.failedBeforeJob" -}}
+{{- $namespace := .Release.Namespace -}}
+{{- $name := include "etcd-ts.fullname" . -}}
+{{- $statuses := list -}}
+{{- range untilStep 1 .Release.Revision 1 -}}
+  {{- with lookup "v1" "Secret" $namespace (printf "sh.helm.release.v1.%s.v%d" $.Release.Name .) -}}
+    {{- $statuses = append $statuses .metadata.labels.status -}}
+  {{- end -}}
+{{- end -}}
+{{- if eq (last $statuses | toString) "failed" -}}
+  {{- $arePending := list -}}
+  {{- range (lookup "batch/v1" "Job" $namespace "").items -}}
+    {{- if hasPrefix (print $name "-init-") .metadata.name -}}
+      {{- $arePending = append $arePending (not (dig "status" "succeeded" 0 .)) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $mayHaveRun := or (without $statuses "failed") (lookup "v1" "Pod" $namespace (print $name "-0")) -}}
+  {{- if and (not (has false $arePending)) (or $arePending (not $mayHaveRun)) }}true{{ end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+The suffix of the bootstrap Job's name, or nothing if this revision must not create a cluster. A Job is
+immutable, so a corrected one needs another name. `helm template` takes every run for the install of
+revision 1; there, even the lookup of a list is empty.
 */}}
 {{- define "etcd-ts.bootstrapSuffix" -}}
-{{- $isInstall := and .Release.IsInstall (lookup "apps/v1" "StatefulSet" .Release.Namespace "") -}}
-{{- if and (not .Values.restore.url) (or .Values.bootstrap $isInstall (include "etcd-ts.isBootstrapping" .)) -}}
+{{- if .Values.restore.url -}}
+{{- else if not (lookup "apps/v1" "StatefulSet" .Release.Namespace "") -}}
+  {{- if .Values.bootstrap }}-init-{{ include "etcd-ts.bootstrapPod" . | sha256sum | trunc 7 }}{{ end -}}
+{{- else if or .Values.bootstrap .Release.IsInstall (include "etcd-ts.isBootstrapping" .) -}}
 -init-{{ .Release.Revision }}
 {{- end -}}
 {{- end }}

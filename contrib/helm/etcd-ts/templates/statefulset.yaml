@@ -143,6 +143,9 @@ spec:
             {{- if not (regexMatch "(?i)auto.compaction" $overrides) }}
             - --auto-compaction-retention=1h
             {{- end }}
+            {{- if not (regexMatch "(?i)auto.reclaim.space" $overrides) }}
+            - --auto-reclaim-space
+            {{- end }}
             - --absent-member-time=5m
             {{- if $hasTls }}
             - --client-cert-auth
