@@ -27,6 +27,26 @@ async function startIn(t: TestContext, folder: string, ...flags: string[]) {
   return member;
 }
 
+/** Unpacks the backup of a release, and restores each revision that was recorded with it. */
+async function checkedArchive(t: TestContext, archive: string) {
+  const { folder, url, restore } = location(t);
+  await run('tar', ['-xzf', join(ROOT, 'test/golden/own-backups', archive), '-C', folder]);
+  const moments = JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as Record<
+    string,
+    number
+  >[];
+  assert.equal(moments.length, 6);
+  for (const { revision, keys, hash } of moments) {
+    assert.match(
+      await restore('--trial', `--to-revision=${revision}`),
+      new RegExp(
+        `^0 The state of revision ${revision} .* has ${keys} keys and the hash ${hash}\\.`,
+      ),
+    );
+  }
+  return { folder, url, restore };
+}
+
 describe('the histories of a backup', { skip }, () => {
   it('BACKUP-I11: all members stop at once, twice -> every write is there, in one history', async (t) => {
     const { url, restore } = location(t);
@@ -172,21 +192,7 @@ describe('the histories of a backup', { skip }, () => {
   });
 
   it('BACKUP-I12: format 1 -> each recorded moment has its hash; a restored member takes its place, and deletes none of it', async (t) => {
-    const { folder, url, restore } = location(t);
-    await run('tar', ['-xzf', join(ROOT, 'test/golden/own-backups/format-1.tar.gz'), '-C', folder]);
-    const moments = JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as Record<
-      string,
-      number
-    >[];
-    assert.equal(moments.length, 6);
-    for (const { revision, keys, hash } of moments) {
-      assert.match(
-        await restore('--trial', `--to-revision=${revision}`),
-        new RegExp(
-          `^0 The state of revision ${revision} .* has ${keys} keys and the hash ${hash}\\.`,
-        ),
-      );
-    }
+    const { folder, url, restore } = await checkedArchive(t, 'format-1.tar.gz');
     await restore('--to-revision=41', `--data-dir=${join(folder, 'new', 'data')}`);
     const member = await startIn(
       t,
@@ -201,4 +207,22 @@ describe('the histories of a backup', { skip }, () => {
     assert.match(await restore('--trial'), /^0 The state of revision 42 /);
     assert.match(await restore('--list'), /-0001-\S+ from revision 3 .* to revision 80 /);
   });
+
+  for (const archive of readdirSync(join(ROOT, 'test/golden/own-backups')).filter((name) =>
+    /^format-\d+-/.test(name),
+  )) {
+    it(`${archive} -> each recorded revision has its hash; a restored member continues the backup`, async (t) => {
+      const { folder, url, restore } = await checkedArchive(t, archive);
+      assert.match(
+        await restore('--to-revision=41', `--data-dir=${join(folder, 'new', 'data')}`),
+        /^0 /,
+      );
+      const member = await startIn(t, join(folder, 'new'), url);
+      await ctl(member, 'put', 'k', 'v');
+      await member.stop();
+      // By name, since this machine's clock may be behind the archive's.
+      const series = readdirSync(join(folder, 'backups')).find((name) => name.includes('-0003-'));
+      assert.match(await restore('--trial', `--series=${series}`), /^0 The state of revision 42 /);
+    });
+  }
 });
