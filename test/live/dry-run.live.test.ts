@@ -1,11 +1,13 @@
 /** `etcd-ts dry-run` beside a running etcd. `procedures.live.test.ts` runs it in a cluster with mTLS. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { directoryDigests } from '../support/directory-digests.ts';
 import { call, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
+import { skipWithout } from '../support/prerequisites.ts';
 import { etcdLine, liveSkipReason, MemberProcess, ownCommand, run } from '../support/processes.ts';
+import { Authority } from '../support/tls/certificates.ts';
 
 describe('dry run', { skip: liveSkipReason('etcd') }, () => {
   let etcd: MemberProcess;
@@ -65,6 +67,8 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     ['--no-such-flag', /settings: .*no-such-flag/],
     ['--experimental-enable-v2v3=x', /settings: refused to start/],
     ['--peer-cert-file=/no/crt --peer-key-file=/no/key', /peer certificate.*\/no\/crt/],
+    ['--listen-metrics-urls=http://0.0.0.0:2379', /listen URLs: .* need the same port/],
+    ['--listen-metrics-urls=unix:///no/directory/socket', /listen URLs: .*\/no\/directory/],
     ['--wal-dir=/no/wal', /data: .* there is no WAL/],
     ['--log-outputs=/no/directory/log', /permissions: .*\/no\/directory/],
     ['--root-password-file=/no/file', /settings: --root-password-file/],
@@ -75,4 +79,40 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
       assert.match(output, error);
     });
   }
+
+  it('only expired CAs -> exits with 1; beside a valid one -> with 0', async () => {
+    const ca = await Authority.make('ca');
+    const { certificate, key } = await ca.signServer();
+    const expired = (await ca.sign({ commonName: 'old', validDays: [-2, -1] })).certificate;
+    const withCas = (cas: string): Promise<string> => {
+      const flags = Object.entries({ cert: certificate, key, 'trusted-ca': cas }).map(
+        ([name, pem]) => {
+          writeFileSync(join(etcd.folder, name), pem);
+          return `--${name}-file=${join(etcd.folder, name)}`;
+        },
+      );
+      return dryRun(...flags, '--listen-metrics-urls=https://127.0.0.1:0');
+    };
+    assert.match(await withCas(expired), /^1\n.*every CA in .* has expired/s);
+    assert.match(await withCas(`${expired}\n${ca.certificate}`), /^0\n/);
+  });
+
+  const skip = process.getuid?.() !== 0 && skipWithout('root', 'needs root, for chown');
+  it('a backend of another user -> exits with 1', { skip }, async (t) => {
+    const backend = join(etcd.dataDir, 'member/kv');
+    mkdirSync(join(backend, '1'), { recursive: true });
+    t.after(() => rmSync(backend, { recursive: true }));
+    chownSync(join(backend, '1'), 1234, 1234);
+    const command = [...ownCommand('etcd-ts'), 'dry-run', `--data-dir=${etcd.dataDir}`];
+    const { code, stdout } = await run('setpriv', ['--bounding-set=-dac_override', ...command]);
+    assert.match(`${code} ${stdout}`, /^1 .*permissions: EACCES.*member\/kv\/1/s);
+  });
+
+  it("as root on another user's data -> the dry run and migrate warn", { skip }, async () => {
+    chownSync(join(etcd.dataDir, 'member'), 1234, 1234);
+    assert.match(await dryRun(), /^0\n.*the data belongs to user 1234/s);
+    const [command, ...args] = ownCommand('etcdutl-ts');
+    const flags = [`--data-dir=${etcd.dataDir}`, `--target-version=${etcdLine()}`];
+    assert.match((await run(command, [...args, 'migrate', ...flags])).stderr, /chown -R 1234 /);
+  });
 });

@@ -1,6 +1,6 @@
 /** Checks the files that the flags name, other than the member's data. */
 import { X509Certificate } from 'node:crypto';
-import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { JOURNAL } from '../config/log-options.ts';
@@ -9,11 +9,13 @@ import { openClientTls, openMetricsTls } from '../net/member-listeners.ts';
 import { existingSelfSigned } from '../net/tls/self-signed.ts';
 import type { ServerTls } from '../net/tls/server-tls.ts';
 import { dnsResolver } from '../platform/dns-resolver.ts';
+import { otherOwner } from '../platform/other-owner.ts';
 import { type Prepared, prepare } from '../start/prepare.ts';
 import { walDirectory } from '../start/storage.ts';
 import type { Report } from './report.ts';
 
 const EXPIRY_WARNING_MS = 30 * 24 * 3600 * 1000;
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** Reads certificates, token keys and rate limits as a start does. */
 export async function checkFiles(given: Config, report: Report): Promise<Prepared | undefined> {
@@ -26,7 +28,7 @@ export async function checkFiles(given: Config, report: Report): Promise<Prepare
     const tls = await openClientTls(config, report.logger);
     checkCertificate(tls ?? (await openMetricsTls(config, report.logger)), 'client', report);
   });
-  return report.check('peer certificate, token keys or rate limits', async () => {
+  return report.check('peer certificate, keys or rate limits', async () => {
     const prepared = await prepare(config, report.logger, dnsResolver);
     checkCertificate(prepared.peerTls.accepting, 'peer', report);
     return prepared;
@@ -43,6 +45,7 @@ function unlessGenerated(tls: TlsConfig | undefined): TlsConfig | undefined {
 function checkCertificate(tls: ServerTls | undefined, port: string, report: Report): void {
   if (tls === undefined) return;
   tls.revoked();
+  if (tls.config.requiresClientCert) checkCas(tls.config.trustedCaFile, port, report);
   const { validFrom, validTo } = new X509Certificate(tls.credentials().cert);
   const text = `${port} certificate: ${tls.files.certFile} is valid from ${validFrom} to ${validTo}`;
   const remainingMs = Date.parse(validTo) - Date.now();
@@ -53,8 +56,22 @@ function checkCertificate(tls: ServerTls | undefined, port: string, report: Repo
   else report.ok(text);
 }
 
+/** A bundle may keep an expired CA beside its successor. */
+function checkCas(path: string, port: string, report: Report): void {
+  if (path === '') return;
+  const cas = readFileSync(path, 'utf8').match(PEM_CERTIFICATE);
+  if (cas?.every((pem) => Date.parse(new X509Certificate(pem).validTo) < Date.now()) === true)
+    report.error(`${port} certificate: every CA in ${path} has expired`);
+}
+
 /** Throws unless this user may write, or create, everything that a start writes. */
-export function checkPermissions(config: Config): void {
+export function checkPermissions(config: Config, report: Report): void {
+  const owner = otherOwner(resolve(config.dataDir, 'member'));
+  if (owner !== undefined)
+    report.warn(
+      `permissions: checked for root, but the data belongs to user ${owner}; run this as the member's user`,
+    );
+  checkBackendPermissions(resolve(config.dataDir, 'member/kv'));
   const wal = walDirectory(config);
   const segments = existsSync(wal) ? readdirSync(wal).filter((name) => name.endsWith('.wal')) : [];
   const directories = ['member', 'member/snap'].map((name) => resolve(config.dataDir, name));
@@ -74,4 +91,20 @@ export function checkPermissions(config: Config): void {
     (output) => !['default', 'stderr', 'stdout', JOURNAL].includes(output),
   ))
     accessSync(existsSync(path) ? path : dirname(path), constants.W_OK);
+}
+
+/** An earlier start or an offline command may have run as another user. */
+function checkBackendPermissions(directory: string): void {
+  if (!existsSync(directory)) return;
+  accessSync(directory, constants.W_OK);
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = resolve(directory, entry.name);
+    try {
+      if (entry.isDirectory()) checkBackendPermissions(path);
+      else accessSync(path, constants.R_OK);
+    } catch (error) {
+      // A running member deletes files at any time.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+  }
 }

@@ -2,6 +2,7 @@
 import type { CommandHost, Ending } from '../cli/command-host.ts';
 import { checkDataDir } from '../cli/member-or-proxy.ts';
 import { loadConfig, type RunInvocation } from '../config/load-config.ts';
+import { checkAddresses } from './check-addresses.ts';
 import { checkClusterWideSettings, checkPeers, checkVersion } from './check-cluster.ts';
 import { checkData } from './check-data.ts';
 import { checkFiles, checkPermissions } from './check-files.ts';
@@ -36,7 +37,8 @@ async function checkMember({ config, notices }: RunInvocation, report: Report): 
   for (const { level, message, fields } of notices)
     if (level === 'warn') report.warn(`settings: ${message}`, fields);
   const prepared = await checkFiles(config, report);
-  await report.check('permissions', () => checkPermissions(config));
+  await report.check('permissions', () => checkPermissions(config, report));
+  await report.check('listen URLs', () => checkAddresses(config, report));
   const data = await report.check('data', () => {
     checkDataDir(config.dataDir, new ReadOnlyFiles());
     return config.v2Proxy.mode === 'off' ? checkData(config, report) : undefined;

@@ -1,7 +1,9 @@
 /** The flags that say where a stopped member's data lies, for all commands that work on it. */
 
 import { resolve } from 'node:path';
+import type { Logger } from '../../../base/ports/logger.ts';
 import { type DataDirPaths, dataDirPaths } from '../../offline/open-data-dir.ts';
+import { otherOwner } from '../../platform/other-owner.ts';
 import type { CommandFlag, CommandFlagValues } from '../cobra/flag.ts';
 
 export const DATA_DIR_FLAG: CommandFlag = {
@@ -20,4 +22,14 @@ export const WAL_DIR_FLAG: CommandFlag = {
 export function pathsOf(flags: CommandFlagValues): DataDirPaths {
   const walDir = flags.text('wal-dir');
   return dataDirPaths(resolve(flags.text('data-dir')), walDir === '' ? undefined : resolve(walDir));
+}
+
+/** Only warns: root cannot safely change the owner of paths that another user controls. */
+export function warnOfOwner(flags: CommandFlagValues, logger: Logger): void {
+  const directory = resolve(flags.text('data-dir'), 'member');
+  const owner = otherOwner(directory);
+  if (owner === undefined) return;
+  logger.warn(
+    `new files will belong to root; before you start the member, run chown -R ${owner} ${directory}`,
+  );
 }

@@ -3,7 +3,7 @@ import { defragment } from '../../offline/defragment.ts';
 import { dataDirPaths } from '../../offline/open-data-dir.ts';
 import { CommandError } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
-import { DATA_DIR_FLAG } from './data-dir-flags.ts';
+import { DATA_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 import { errorText } from './file-errors.ts';
 
 export const defragCommand: Command = {
@@ -16,6 +16,7 @@ export const defragCommand: Command = {
 };
 
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
+  warnOfOwner(flags, logger);
   const dataDir = flags.text('data-dir');
   try {
     await defragment(dataDirPaths(dataDir), { ...ports, logger });

@@ -11,7 +11,7 @@ import {
 import { layoutOf } from '../../offline/open-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
-import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
+import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 
 export const migrateCommand: Command = {
   name: 'migrate',
@@ -42,6 +42,7 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
   checkMigration(options, { ...ports, logger });
+  warnOfOwner(flags, logger);
   const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : convertOwn;
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {

@@ -144,7 +144,12 @@ async function start(scene: Scene) {
 describe('Rejoin: an empty member with auto-rejoin', () => {
   it('CARE-I5: every peer is empty -> it repeats the proposed ID, and waits for the creator', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
-    const report = { member: hexId(OLD_ID), cluster: hexId(DRAWN), nonce: '' };
+    const report = {
+      member: hexId(OLD_ID),
+      cluster: hexId(DRAWN),
+      nonce: '',
+      permitsBootstrap: false,
+    };
     assert.deepEqual([outcome, rejoin.report()], ['waits', JSON.stringify(report)]);
     assert.match(log, /waiting for a to create the cluster/);
   });
