@@ -31,6 +31,23 @@ describe('examples', { concurrency: 2 }, () => {
     rmSync(folder, { recursive: true });
   });
 
+  it('grpc-client', async () => {
+    const env = { ETCD_ENDPOINTS: member.endpoint };
+    const { code, stdout, stderr } = await run(
+      process.execPath,
+      [join(ROOT, 'examples/grpc-client.js')],
+      { env },
+    );
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(stdout.trimEnd().split('\n'), [
+      'swapped: true, version: 2, value: hello again',
+      'has its lease of 60 s: true',
+      'PUT "hello", was ""',
+      'PUT "hello again", was "hello"',
+      'DELETE "", was "hello again"',
+    ]);
+  });
+
   for (const [name, shown] of Object.entries(SHOWN)) {
     it(name, async () => {
       const { code, stdout, stderr } = await run(
