@@ -43,6 +43,7 @@ import { RecordingLogger } from '../support/recording-logger.ts';
 import { written } from '../support/server/requests.ts';
 import { START_PORTS } from '../support/server/start-ports.ts';
 import { PATHS } from '../support/server/stopped-members.ts';
+import { stubMemberPorts } from '../support/server/stub-member-ports.ts';
 
 const files = new NodeFileSystem({ unsafeNoFsync: true });
 const ROUNDS = 3;
@@ -149,8 +150,8 @@ export async function served(dataDir: string): Promise<string> {
   const storage = opened.isNew ? await bootstrap(opened, PLAN, log) : opened;
   const ports = { ...common, ...time, former: opened.former, log, fatal };
   const member = await Member.start(OPTIONS_DEFAULT, storage, {
+    ...stubMemberPorts(opened, realScheduler),
     ...ports,
-    callPeer: () => Promise.reject(new Error('it has no peers')),
   });
   try {
     return await Promise.race([stateOf(member), failed]);

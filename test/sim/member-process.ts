@@ -20,6 +20,7 @@ import {
 import { type LogCommand, LogSession, type LogWriter, type WalBatch } from '../../src/wal/index.ts';
 import { simServices } from '../support/server/sim-services.ts';
 import { START_PORTS } from '../support/server/start-ports.ts';
+import { stubMemberPorts } from '../support/server/stub-member-ports.ts';
 import { HeldCommits } from './held-commits.ts';
 import type { MemoryBackend } from './memory-backend.ts';
 import { LifeTime, type ProcessTime } from './process-time.ts';
@@ -171,7 +172,7 @@ export class MemberProcess {
     const common = { logger, clock: time, scheduler: time, random };
     const member = await Member.start(this.#options, storage, {
       ...common,
-      callPeer: () => Promise.reject(new Error('no peer serves this request')),
+      ...stubMemberPorts(opened, time),
       ...cluster,
       former: opened.former,
       log,

@@ -35,7 +35,6 @@ import { UnappliedLeases } from './node/unapplied-leases.ts';
 import { Waiters } from './node/waiters.ts';
 import { Leadership } from './peers/leadership.ts';
 import { MemberPeers, peerEnds } from './peers/member-peers.ts';
-import { NO_TRANSPORT } from './peers/peer-links.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
 import { StallDetector } from './stall/stall-detector.ts';
@@ -185,7 +184,7 @@ function logParts(
   });
   const removal = new Removal(times, { scheduler, end: (error) => member.end(error) });
   const { exchange, installer } = state.snapshots;
-  const transport = ports.connect?.(peerEnds(member, exchange)) ?? NO_TRANSPORT;
+  const transport = ports.connect(peerEnds(member, exchange));
   const raft = new MemberNode(
     { ...times, heartbeatIntervalMs: options.heartbeatIntervalMs },
     {
@@ -211,7 +210,7 @@ function logParts(
 function memberRaft(
   { electionTicks, preVote, replication, memory }: MemberOptions,
   storage: OpenedStorage,
-  { random, logger, snapshotStorage }: Pick<MemberPorts, 'random' | 'logger' | 'snapshotStorage'>,
+  { random, logger }: Pick<MemberPorts, 'random' | 'logger'>,
 ): Raft {
   // Names the applied state. When a member is sent it, a moment later, it may be newer still.
   const source: SnapshotSource = {
@@ -233,7 +232,7 @@ function memberRaft(
       preVote,
     },
     { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
-    { random, logger, ...(snapshotStorage === undefined ? {} : { snapshots: source }) },
+    { random, logger, snapshots: source },
   );
   return raft;
 }

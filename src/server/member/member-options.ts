@@ -10,7 +10,7 @@ import type {
 } from '../../base/ports/peer-transport.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import type { WatchHub } from '../../mvcc/index.ts';
+import type { ResponseRoom, WatchHub } from '../../mvcc/index.ts';
 import type { Message } from '../../pb/index.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
@@ -26,7 +26,7 @@ import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
-import type { ClientBuffers, Spooling } from './response-gate.ts';
+import type { Spooling } from './response-gate.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
 import type { RestoreState } from './state/state-restorer.ts';
@@ -74,44 +74,38 @@ export interface MemberOptions extends ConfiguredOptions, StateSettings {
   readonly checkpointIntervalMs?: number;
 }
 
+/** All are required, so that a forgotten one is a compile error, not a disabled feature. */
 export interface MemberPorts {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  /** The log on disk; new entries go behind those that `storage` was read from. */
+  /** The WAL. New entries are appended after those that `storage` has read. */
   readonly log: LogWriter;
-  /** Connects the member to the others; without it the member is alone. */
-  readonly connect?: (ends: PeerEnds) => PeerTransport<Message>;
+  /** Creates the transport for raft messages and snapshots. */
+  readonly connect: (ends: PeerEnds) => PeerTransport<Message>;
   /** Members to connect to at the start, when the log may not name them yet. */
-  readonly others?: readonly ClusterMember[];
-  /** Carries a follower's questions to the leader; without it they wait until this member leads. */
-  readonly atLeader?: LeaderRequests;
+  readonly others: readonly ClusterMember[];
+  /** Forwards a follower's lease and promotion requests to the leader. */
+  readonly atLeader: LeaderRequests;
   readonly callPeer: CallPeer;
-  /** Keeps snapshots on their way between members; without it none is sent or taken in. */
-  readonly snapshotStorage?: SnapshotStorage;
-  /**
-   * Makes snapshots in another thread; without it the member makes them here, a few rows a turn.
-   */
-  readonly takeSnapshot?: TakeSnapshot;
-  /**
-   * Files of a real etcd that used this data directory before; removed once their data is taken
-   * over.
-   */
-  readonly former?: EtcdDbFiles | undefined;
-  /** The file that the state is written to for a real etcd; without it none is written. */
-  readonly databaseFile?: DatabaseFile;
-  /** Asks other members for the versions of their servers; without it those stay unknown. */
-  readonly askVersions?: AskVersions;
-  /** Asks other members for the hashes of their states; without it states are never compared. */
-  readonly remoteHashes?: RemoteHashes;
-  /** What client connections hold; without it no response waits for room. */
-  readonly clientBuffers?: ClientBuffers | undefined;
-  /** Without it, all responses stay in memory. */
-  readonly spooling?: Spooling;
-  /** Checks the state before the member takes part with it; the start fails if this rejects. */
-  readonly inspect?: (state: MemberState) => Promise<void>;
-  /** Hears that the member cannot go on, and why. Called once. */
+  readonly snapshotStorage: SnapshotStorage;
+  readonly takeSnapshot: TakeSnapshot;
+  /** The database files that etcd left in the data directory, if any. Removed after takeover. */
+  readonly former: EtcdDbFiles | undefined;
+  /** Writes `member/snap/db`, from which etcd can start. */
+  readonly databaseFile: Pick<DatabaseFile, 'write' | 'writtenBytes'>;
+  /** Fetches the server versions of the peers. */
+  readonly askVersions: AskVersions;
+  /** Fetches the KV hashes of the peers, for the corruption checks. */
+  readonly remoteHashes: RemoteHashes;
+  /** Spools or delays large responses while the client buffers are full. */
+  readonly responses: ResponseRoom;
+  /** The files that `responses` spools to. The member closes them when it stops. */
+  readonly spooling: Pick<Spooling, 'files'>;
+  /** Checks the restored state before raft starts. The start fails if this rejects. */
+  readonly inspect: (state: MemberState) => Promise<void>;
+  /** Called once, with the cause, when the member cannot continue. */
   readonly fatal: (error: unknown) => void;
 }
 

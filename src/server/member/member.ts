@@ -36,7 +36,6 @@ import type { Leadership } from './peers/leadership.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
-import { ResponseGate } from './response-gate.ts';
 import type { StallDetector } from './stall/stall-detector.ts';
 import type { StalledLeader } from './stall/stalled-leader.ts';
 import { CompactionLog } from './state/compaction-report.ts';
@@ -106,23 +105,20 @@ export class Member implements MemberView {
     const slowApplies = new BoundedLog(ports.logger, ports);
     const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
     const meters = new MemberMeters({ ...options, ...ports, onSlowApply });
-    const responses =
-      ports.clientBuffers && new ResponseGate(ports.clientBuffers, ports, ports.spooling);
     const hub = watchHubOf(options, storage, {
-      responses,
+      responses: ports.responses,
       term: () => started?.raft.term ?? 0,
       observer: meters.watches,
     });
     const restore = stateRestorer(options, storage, {
       ...ports,
       hub,
-      responses,
       compactions: new CompactionLog({ ...ports, meters: meters.compactions }),
       fatal: (error) => (started ?? ports).fatal(error),
     });
     try {
       const state = await restore(storage);
-      await ports.inspect?.(state).catch(async (error: unknown) => {
+      await ports.inspect(state).catch(async (error: unknown) => {
         await state.store.close();
         throw error;
       });
@@ -324,12 +320,12 @@ export class Member implements MemberView {
       this.raft.writeCommit();
       this.#halt();
     }
-    this.spooling?.files.closeAll();
+    this.spooling.files.closeAll();
     this.#stopping ??= this.#state.close({ flushes: !this.#hasFailed, writeDbAtStopTimeoutMs });
     return this.#stopping;
   }
 
-  #run(options: MemberOptions, { scheduler, others = [] }: MemberPorts): void {
+  #run(options: MemberOptions, { scheduler, others }: MemberPorts): void {
     const guarded = guardedScheduler(scheduler, (error) => this.fatal(error));
     this.#tickAdvance = startTimers(this, options, { ...this.#parts, scheduler: guarded });
     this.peers.connect(others);

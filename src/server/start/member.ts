@@ -6,6 +6,7 @@ import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
 import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
+import { ResponseGate } from '../member/response-gate.ts';
 import { askVersionsOf } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
@@ -35,17 +36,18 @@ export async function startMember(stored: Stored): Promise<Joined> {
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
   let connected: HttpPeerTransport | undefined;
+  const disk = diskPorts(stored);
+  const time = { clock: realClock, scheduler: realScheduler };
   const ports = {
-    ...diskPorts(stored),
+    ...disk,
+    ...time,
     ...peerClients,
     logger: logger.named('member'),
-    clock: realClock,
-    scheduler: realScheduler,
     random: realRandom,
     others: stored.others,
     callPeer: peerClients.extensionRpc.askText,
     askVersions: askVersionsOf(peerClients.remoteCluster, requestTimeoutMs(config)),
-    clientBuffers: stored.listeners.clientBuffers,
+    responses: new ResponseGate(stored.listeners.clientBuffers, time, disk.spooling),
     fatal: attempt.fail,
   };
   stored.takeOwnership();

@@ -18,7 +18,6 @@ import { clusterId } from '../../../src/server/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions, PeerEnds } from '../../../src/server/member/member-options.ts';
-import { NO_TRANSPORT } from '../../../src/server/member/peers/peer-links.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { openStorage } from '../../../src/server/storage/open-storage.ts';
 import { LogSession } from '../../../src/wal/index.ts';
@@ -33,6 +32,7 @@ import { FakeBidiCall, FakeUnaryCall } from './fake-calls.ts';
 import { simServices } from './sim-services.ts';
 import { memoryGrowingFiles } from './snapshots.ts';
 import { START_PORTS } from './start-ports.ts';
+import { NO_TRANSPORT, stubMemberPorts } from './stub-member-ports.ts';
 
 const DATA_DIR = '/data';
 const KV_DIR = `${DATA_DIR}/member/kv`;
@@ -212,7 +212,7 @@ export class PairMember {
         { ...OPTIONS, ...this.#pair.options, attributes: { name, clientURLs } },
         storage,
         {
-          callPeer: () => Promise.reject(new Error('no peer serves this request')),
+          ...stubMemberPorts(opened, life),
           logger,
           clock: life,
           scheduler: life,

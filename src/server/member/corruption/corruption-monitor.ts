@@ -21,8 +21,7 @@ export interface CorruptionMonitorOptions {
 export interface CorruptionMonitorPorts {
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
-  /** Asks other members for their hashes; without it nothing is checked. */
-  readonly remoteHashes?: RemoteHashes;
+  readonly remoteHashes: RemoteHashes;
 }
 
 export type MonitoredMember = Pick<
@@ -47,7 +46,6 @@ export class CorruptionMonitor {
 
   start(): void {
     const { remoteHashes, logger } = this.#ports;
-    if (remoteHashes === undefined) return;
     const { corruptCheckTimeMs, compactHashCheckTimeMs, requestTimeoutMs } = this.#options;
     const checks = this.#checkPorts(askPeersOver(remoteHashes, logger));
     if (corruptCheckTimeMs > 0) {

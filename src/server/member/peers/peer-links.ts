@@ -5,20 +5,6 @@ import type { Message } from '../../../pb/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 
-/** The transport of a member that is alone: it connects to nobody. */
-export const NO_TRANSPORT: PeerTransport<Message> = {
-  send: () => undefined,
-  addPeer: () => undefined,
-  addRemote: () => undefined,
-  updatePeer: () => undefined,
-  removePeer: () => undefined,
-  removeAllPeers: () => undefined,
-  activeSince: () => undefined,
-  supportsFailover: () => false,
-  activePeers: 0,
-  stop: () => Promise.resolve(),
-};
-
 export class PeerLinks {
   readonly #member: { readonly cluster: Cluster };
   readonly #transport: PeerTransport<Message>;

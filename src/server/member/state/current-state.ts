@@ -33,9 +33,9 @@ import { WatchCatchUp } from './watch-catch-up.ts';
 export interface CurrentStatePorts
   extends Omit<StateMachinePorts, 'state'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
-  readonly former?: EtcdDbFiles | undefined;
+  readonly former: EtcdDbFiles | undefined;
   readonly clock: Clock;
-  readonly snapshotStorage?: SnapshotStorage | undefined;
+  readonly snapshotStorage: SnapshotStorage;
   /**
    * Called when a snapshot of another member has taken the place of the state, in the same turn.
    */
@@ -48,11 +48,8 @@ export interface CurrentStatePorts
 export interface StateTransfer {
   /** Gives snapshots to members that lag behind, and saves those that come. */
   readonly exchange: SnapshotExchange<Message>;
-  /**
-   * Puts a snapshot that has come in the place of the state; undefined for a member that takes
-   * none.
-   */
-  readonly installer: MemberSnapshotInstaller | undefined;
+  /** Replaces the state with a received snapshot. */
+  readonly installer: MemberSnapshotInstaller;
   /** Resolves when no snapshot is being imported or installed any more. */
   stop(): Promise<unknown>;
 }
@@ -187,13 +184,7 @@ interface StateTransferPorts extends Pick<SnapshotInstallerPorts, 'restore' | 'r
   readonly meters: MemberMeters;
 }
 
-function stateTransfer(
-  snapshotStorage: SnapshotStorage | undefined,
-  ports: StateTransferPorts,
-): StateTransfer {
-  if (snapshotStorage === undefined) {
-    return { exchange: NO_SNAPSHOTS, installer: undefined, stop: () => Promise.resolve() };
-  }
+function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPorts): StateTransfer {
   const { scheduler, meters } = ports;
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   const createFile = measuredSyncs(snapshotStorage.createFile, meters.receivedSnapshotSyncs);
@@ -211,9 +202,6 @@ function stateTransfer(
     stop: () => Promise.all([exchange.stop(), installer.stop()]),
   };
 }
-
-/** For a member without storage for snapshots: it neither sends any nor takes any in. */
-const NO_SNAPSHOTS: SnapshotExchange<Message> = { open: refuse, save: refuse };
 
 function refuse(): Promise<never> {
   return Promise.reject(

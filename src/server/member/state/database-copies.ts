@@ -12,8 +12,7 @@ import type { MemberState } from './member-state.ts';
 import { isTooLarge, PACE_CHECK_MS, WritePace } from './write-pace.ts';
 
 export interface DatabaseCopiesPorts {
-  /** Undefined for a member that never writes one. */
-  readonly databaseFile?: DatabaseFile | undefined;
+  readonly databaseFile: Pick<DatabaseFile, 'write' | 'writtenBytes'>;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -36,10 +35,9 @@ export class DatabaseCopies {
 
   /** Writes a copy now, and another one every so often; none if `intervalMs` is 0. */
   start(intervalMs: number): void {
-    const { databaseFile, scheduler } = this.#ports;
-    if (databaseFile === undefined || intervalMs <= 0 || this.#stop.signal.aborted) return;
-    this.#refresh(databaseFile);
-    this.#timer = scheduler.every(intervalMs, () => this.#refresh(databaseFile));
+    if (intervalMs <= 0 || this.#stop.signal.aborted) return;
+    this.#refresh();
+    this.#timer = this.#ports.scheduler.every(intervalMs, () => this.#refresh());
   }
 
   /** Gives up the copy that is being written, and resolves when nothing of it is left. */
@@ -56,7 +54,7 @@ export class DatabaseCopies {
    */
   async leave(msMax: number): Promise<void> {
     const { databaseFile, scheduler, clock, logger, state } = this.#ports;
-    if (databaseFile === undefined || msMax <= 0) return;
+    if (msMax <= 0) return;
     const stop = new AbortController();
     const timer = scheduler.after(msMax, () => stop.abort());
     const { inUseBytes } = state().size;
@@ -83,9 +81,9 @@ export class DatabaseCopies {
     }
   }
 
-  #refresh(databaseFile: DatabaseFile): void {
+  #refresh(): void {
     if (this.#running !== undefined) return;
-    const { logger, state, onCorruption } = this.#ports;
+    const { databaseFile, logger, state, onCorruption } = this.#ports;
     const { signal } = this.#stop;
     const copied = state();
     this.#running = databaseFile

@@ -15,7 +15,6 @@ import { Applier, type ApplyEvents } from '../../apply/applier.ts';
 import { predictReads } from '../../apply/predict-reads.ts';
 import type { LoggedRequest } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
-import { BackendSnapshot } from '../../snapshot/backend-snapshot.ts';
 import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.ts';
 import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
@@ -44,7 +43,7 @@ export interface StateMachinePorts {
   /** Called after each applied entry, which may have left watchers behind. */
   readonly onApplied: (entry: Entry) => void;
   /** Makes snapshots in another thread; without it they are made here, a few rows a turn. */
-  readonly takeSnapshot?: TakeSnapshot | undefined;
+  readonly takeSnapshot: TakeSnapshot;
   /** Called when a snapshot or another copy of the state meets corrupt data. */
   readonly onCorruption: (error: unknown) => void;
   /** Called when the disk fails or there is a bug; never after {@link StateMachine.halt}. */
@@ -180,12 +179,9 @@ export class StateMachine implements EntrySink {
   /** A snapshot with everything that is applied by now. The caller must close it. */
   async snapshot(format: SnapshotFormat): Promise<StateSnapshot> {
     const { backend, buffer } = this.state;
-    const { scheduler, takeSnapshot, onCorruption } = this.#ports;
+    const { takeSnapshot, onCorruption } = this.#ports;
     await buffer.flush();
-    const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
-    const opening =
-      takeSnapshot?.(backend, format) ?? BackendSnapshot.open({ backend, yieldTurn }, format);
-    return checkSnapshot(opening, (error) => {
+    return checkSnapshot(takeSnapshot(backend, format), (error) => {
       // Corruption in a state that has been replaced does no harm.
       if (!this.#isHalted) onCorruption(error);
     });

@@ -17,13 +17,13 @@ import {
 import type { MemberView } from '../member-view.ts';
 import { DowngradeMonitor } from './downgrade-monitor.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
-import { type AskVersions, NO_VERSIONS, VersionMonitor } from './version-monitor.ts';
+import { type AskVersions, VersionMonitor } from './version-monitor.ts';
 
 export interface MemberVersioningPorts {
   readonly scheduler: Scheduler;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
-  readonly askVersions?: AskVersions;
+  readonly askVersions: AskVersions;
   /** Called when the version of the cluster is up to date; see {@link VersionMonitorPorts}. */
   readonly onSettled: () => void;
   /** Makes a log snapshot, so that no server is sent entries that it does not know. */
@@ -47,7 +47,7 @@ export class MemberVersioning {
   ) {
     this.#owner = owner;
     this.#ports = ports;
-    const monitored = { askVersions: NO_VERSIONS, ...ports, member: owner };
+    const monitored = { ...ports, member: owner };
     this.#monitor = new VersionMonitor(monitored, options.maxClusterVersion);
     this.#maxClusterVersion = options.maxClusterVersion;
     this.#downgrades = new DowngradeMonitor(options.downgradeCheckTimeMs, monitored);

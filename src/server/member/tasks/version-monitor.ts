@@ -21,9 +21,6 @@ export type AskVersions = (
   done: (servers: readonly (string | undefined)[]) => void,
 ) => void;
 
-/** For a member that cannot ask others: all versions are unknown. */
-export const NO_VERSIONS: AskVersions = (members, done) => done(members.map(() => undefined));
-
 /** Asks over the peer port: all members at once, each at its URLs one after the other. */
 export function askVersionsOf(remote: RemoteCluster, timeoutMs: number): AskVersions {
   return (members, done) => {

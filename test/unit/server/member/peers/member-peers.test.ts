@@ -10,10 +10,10 @@ import {
   type PeersOwner,
   peerEnds,
 } from '../../../../../src/server/member/peers/member-peers.ts';
-import { NO_TRANSPORT } from '../../../../../src/server/member/peers/peer-links.ts';
 import type { ReconfigurationDone } from '../../../../../src/server/member/peers/reconfiguration.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { NO_TRANSPORT } from '../../../../support/server/stub-member-ports.ts';
 
 const member = (id: bigint, isLearner = false) => ({
   id,

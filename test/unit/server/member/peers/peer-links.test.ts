@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
-import { NO_TRANSPORT, PeerLinks } from '../../../../../src/server/member/peers/peer-links.ts';
+import { PeerLinks } from '../../../../../src/server/member/peers/peer-links.ts';
+import { NO_TRANSPORT } from '../../../../support/server/stub-member-ports.ts';
 
 const member = (id: bigint, ...peerURLs: string[]): ClusterMember => ({
   id,

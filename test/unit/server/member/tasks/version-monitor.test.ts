@@ -6,7 +6,6 @@ import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
   type AskVersions,
   askVersionsOf,
-  NO_VERSIONS,
   VersionMonitor,
   type VersionMonitorPorts,
 } from '../../../../../src/server/member/tasks/version-monitor.ts';
@@ -14,6 +13,7 @@ import type { RemoteCluster } from '../../../../../src/server/storage/remote-clu
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
+import { NO_VERSIONS } from '../../../../support/server/stub-member-ports.ts';
 
 const silent = {
   debug: () => undefined,

@@ -1,0 +1,63 @@
+/** Stand-ins for the dependencies of a member that a test does not exercise. */
+import assert from 'node:assert/strict';
+import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
+import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
+import type { Message } from '../../../src/pb/index.ts';
+import type { MemberPorts } from '../../../src/server/member/member-options.ts';
+import type { AskVersions } from '../../../src/server/member/tasks/version-monitor.ts';
+import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
+import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
+
+/** Connects to no peer, and drops all messages. */
+export const NO_TRANSPORT: PeerTransport<Message> = {
+  send: () => undefined,
+  addPeer: () => undefined,
+  addRemote: () => undefined,
+  updatePeer: () => undefined,
+  removePeer: () => undefined,
+  removeAllPeers: () => undefined,
+  activeSince: () => undefined,
+  supportsFailover: () => false,
+  activePeers: 0,
+  stop: () => Promise.resolve(),
+};
+
+/** Reports the version of every peer as unknown. */
+export const NO_VERSIONS: AskVersions = (members, done) => done(members.map(() => undefined));
+
+/**
+ * A member with these reaches no peer, takes snapshots on the main thread, keeps all responses in
+ * memory, and writes no `member/snap/db`.
+ */
+export function stubMemberPorts(
+  storage: OpenedStorage,
+  scheduler: Scheduler,
+): Omit<MemberPorts, 'logger' | 'clock' | 'scheduler' | 'random' | 'log' | 'fatal'> {
+  const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
+  return {
+    connect: () => NO_TRANSPORT,
+    others: [],
+    atLeader: {
+      renew: rejectPeerRequest,
+      timeToLive: rejectPeerRequest,
+      promote: rejectPeerRequest,
+      abortLeaseRequests: () => undefined,
+    },
+    callPeer: rejectPeerRequest,
+    askVersions: NO_VERSIONS,
+    remoteHashes: { hashAt: rejectPeerRequest },
+    snapshotStorage: { ...storage, createFile: () => assert.fail('unexpected snapshot') },
+    takeSnapshot: (backend, format) => BackendSnapshot.open({ backend, yieldTurn }, format),
+    former: undefined,
+    databaseFile: { writtenBytes: 0, write: () => Promise.resolve() },
+    responses: { hasRoomFor: () => true, wait: () => Promise.resolve() },
+    spooling: {
+      files: { bytes: 0, create: () => assert.fail('unexpected spool'), closeAll: () => undefined },
+    },
+    inspect: () => Promise.resolve(),
+  };
+}
+
+function rejectPeerRequest(): Promise<never> {
+  return Promise.reject(new Error('no peer serves this request'));
+}
