@@ -28,7 +28,7 @@ export interface PendingCall {
   readonly resume: () => void;
 }
 
-/** The state of the main thread that checks use to enforce and to record. */
+/** Main thread services that `enforce` and `record` use. */
 export interface AdmissionPorts {
   readonly status: MemberStatus;
   readonly callers: Pick<Callers, 'admitRoot' | 'admitUser'>;
@@ -37,7 +37,7 @@ export interface AdmissionPorts {
   readonly leaderWait: Pick<LeaderWait, 'add'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
-  /** Is notified of streams that open. A stream that is rejected earlier only has an end. */
+  /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
   readonly streams?: Pick<StreamAudit, 'opened'> | undefined;
 }
 
@@ -78,7 +78,7 @@ const learner: Check = {
     if (!status.isLearner) return true;
     if (method.learner !== 'serializable') return false;
     const range = decoded(RangeRequest, request, 'unary');
-    // The handler rejects a request that cannot be decoded, with the error that etcd has for it.
+    // The handler rejects an undecodable request, with etcd's error text.
     return range instanceof RpcError || range.serializable;
   },
   enforce: rejectWith('API_NOT_FOR_LEARNER'),
@@ -105,7 +105,7 @@ const requireLeader: Check = {
   },
   record: ({ calls, streams }, call, method) => {
     if (!isStream(method)) return;
-    // For a stream the requirement lasts: `LeaderWatch` aborts it when the leader is lost.
+    // A stream needs a leader for its whole life: `LeaderWatch` aborts it if the leader is lost.
     calls.add(call, { leader: requiresLeader(call) });
     streams?.opened(call, method.path);
   },

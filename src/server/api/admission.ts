@@ -16,7 +16,7 @@ import { type Method, methodAt } from './methods.ts';
 
 type Handler = (call: Call, request: Uint8Array) => void;
 
-/** What the main thread adds to a check's verdict: it rejects calls, and runs their handlers. */
+/** Passed only on the main thread, which alone may reject a call or run its handler. */
 interface Enforcer {
   readonly ports: AdmissionPorts;
   readonly handler: Handler;

@@ -1,4 +1,4 @@
-/** The Auth service: logins, and commands about users and roles. All of them go through the log. */
+/** The Auth service: logins, and user and role management. Every request goes through raft. */
 import type { Identity } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
@@ -46,7 +46,7 @@ import { PASSWORD_BYTES_MAX, type Passwords } from '../authn/passwords.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
 import { completeHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
-import { answer, type ServiceEntry, unary } from './decoded-request.ts';
+import { responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { Login } from './login.ts';
 import { unexpectedFailure } from './rpc-errors.ts';
 
@@ -62,14 +62,14 @@ const NAME_TOO_LONG = new RpcError(
   `etcdserver: user or role name is longer than ${KEY_BYTES_MAX} bytes`,
 );
 
-/** A name is a key in etcd's database file: with a longer one, no snapshot could be made. */
+/** Names are keys in etcd's bbolt file, so a longer name would make snapshots impossible. */
 function isNameTooLong({ name }: { readonly name: string }): boolean {
   return utf8Bytes(name).length > KEY_BYTES_MAX;
 }
 
 type Kind = keyof AuthRequestOf;
 
-/** One kind of command: its name in the log, its method, and the codecs of request and response. */
+/** An auth command: its raft request kind, its gRPC method, and its codecs. */
 interface Command<K extends Kind> {
   readonly kind: K;
   readonly method: string;
@@ -79,48 +79,48 @@ interface Command<K extends Kind> {
 
 export function authService(member: MemberView, ports: AuthServicePorts): ServiceEntry[] {
   const service = new AuthService(member, ports);
-  const passed = <K extends Kind>(
+  const proposing = <K extends Kind>(
     kind: K,
     method: string,
     requests: MessageCodec<AuthRequestOf[K]>,
     responses: MessageCodec<AuthResponseOf[K]>,
-  ): ServiceEntry => service.passed({ kind, method, requests, responses });
+  ): ServiceEntry => service.proposing({ kind, method, requests, responses });
   return [
-    passed('authEnable', 'AuthEnable', AuthEnableRequest, AuthEnableResponse),
-    passed('authDisable', 'AuthDisable', AuthDisableRequest, AuthDisableResponse),
-    passed('authStatus', 'AuthStatus', AuthStatusRequest, AuthStatusResponse),
-    passed('authUserGet', 'UserGet', AuthUserGetRequest, AuthUserGetResponse),
-    passed('authUserList', 'UserList', AuthUserListRequest, AuthUserListResponse),
-    passed('authUserDelete', 'UserDelete', AuthUserDeleteRequest, AuthUserDeleteResponse),
-    passed(
+    proposing('authEnable', 'AuthEnable', AuthEnableRequest, AuthEnableResponse),
+    proposing('authDisable', 'AuthDisable', AuthDisableRequest, AuthDisableResponse),
+    proposing('authStatus', 'AuthStatus', AuthStatusRequest, AuthStatusResponse),
+    proposing('authUserGet', 'UserGet', AuthUserGetRequest, AuthUserGetResponse),
+    proposing('authUserList', 'UserList', AuthUserListRequest, AuthUserListResponse),
+    proposing('authUserDelete', 'UserDelete', AuthUserDeleteRequest, AuthUserDeleteResponse),
+    proposing(
       'authUserGrantRole',
       'UserGrantRole',
       AuthUserGrantRoleRequest,
       AuthUserGrantRoleResponse,
     ),
-    passed(
+    proposing(
       'authUserRevokeRole',
       'UserRevokeRole',
       AuthUserRevokeRoleRequest,
       AuthUserRevokeRoleResponse,
     ),
     service.roleAdd(),
-    passed('authRoleGet', 'RoleGet', AuthRoleGetRequest, AuthRoleGetResponse),
-    passed('authRoleList', 'RoleList', AuthRoleListRequest, AuthRoleListResponse),
-    passed('authRoleDelete', 'RoleDelete', AuthRoleDeleteRequest, AuthRoleDeleteResponse),
-    passed(
+    proposing('authRoleGet', 'RoleGet', AuthRoleGetRequest, AuthRoleGetResponse),
+    proposing('authRoleList', 'RoleList', AuthRoleListRequest, AuthRoleListResponse),
+    proposing('authRoleDelete', 'RoleDelete', AuthRoleDeleteRequest, AuthRoleDeleteResponse),
+    proposing(
       'authRoleGrantPermission',
       'RoleGrantPermission',
       AuthRoleGrantPermissionRequest,
       AuthRoleGrantPermissionResponse,
     ),
-    passed(
+    proposing(
       'authRoleRevokePermission',
       'RoleRevokePermission',
       AuthRoleRevokePermissionRequest,
       AuthRoleRevokePermissionResponse,
     ),
-    ...service.withPasswords(),
+    ...service.passwordMethods(),
   ];
 }
 
@@ -133,14 +133,19 @@ class AuthService {
     this.#ports = ports;
   }
 
-  /** The method for a command that goes into the log as it came. */
-  passed<K extends Kind>({ kind, method, requests, responses }: Command<K>): ServiceEntry {
+  /** Builds a method that proposes its request unchanged. */
+  proposing<K extends Kind>({ kind, method, requests, responses }: Command<K>): ServiceEntry {
     return unary(pathOf(method), requests, (call, request) =>
       this.#ports.callers.identify(call, (identity) =>
-        this.#member.propose<K>(kind, request as RequestOf[K], this.#answer<K>(call, responses), {
-          identity,
-          call,
-        }),
+        this.#member.propose<K>(
+          kind,
+          request as RequestOf[K],
+          this.#responder<K>(call, responses),
+          {
+            identity,
+            call,
+          },
+        ),
       ),
     );
   }
@@ -149,53 +154,56 @@ class AuthService {
     return unary(pathOf('RoleAdd'), AuthRoleAddRequest, (call, request) =>
       this.#ports.callers.identify(call, (identity) => {
         if (isNameTooLong(request)) return call.fail(NAME_TOO_LONG);
-        const done = this.#answer<'authRoleAdd'>(call, AuthRoleAddResponse);
+        const done = this.#responder<'authRoleAdd'>(call, AuthRoleAddResponse);
         this.#member.propose('authRoleAdd', request, done, { identity, call });
       }),
     );
   }
 
-  /** The methods whose requests have a password; only its hash goes into the log. */
-  withPasswords(): ServiceEntry[] {
+  /** The methods whose requests carry a password. Only its hash is written to the raft log. */
+  passwordMethods(): ServiceEntry[] {
     const { callers } = this.#ports;
     const login = new Login(this.#member, this.#ports);
     return [
       unary(pathOf('Authenticate'), AuthenticateRequest, (call, request) =>
-        login.run(call, request, this.#answer<'authenticate'>(call, AuthenticateResponse)),
+        login.run(call, request, this.#responder<'authenticate'>(call, AuthenticateResponse)),
       ),
       unary(pathOf('UserAdd'), AuthUserAddRequest, (call, request) => {
         const propose = (hashed: AuthUserAddRequest, identity: Identity): void => {
-          const done = this.#answer<'authUserAdd'>(call, AuthUserAddResponse);
+          const done = this.#responder<'authUserAdd'>(call, AuthUserAddResponse);
           this.#member.propose('authUserAdd', hashed, done, { identity, call });
         };
-        callers.admit(call, this.#adminRefusal, (identity) => {
+        callers.admit(call, this.#checkAdmin, (identity) => {
           if (isNameTooLong(request)) call.fail(NAME_TOO_LONG);
           else if (request.options?.noPassword === true)
             propose({ ...request, password: '' }, identity);
-          else this.#hashed(call, request, (hashed) => propose(hashed, identity));
+          else this.#hashPassword(call, request, (hashed) => propose(hashed, identity));
         });
       }),
       unary(pathOf('UserChangePassword'), AuthUserChangePasswordRequest, (call, request) => {
         const propose = (hashed: AuthUserChangePasswordRequest, identity: Identity): void => {
-          const done = this.#answer<'authUserChangePassword'>(call, AuthUserChangePasswordResponse);
+          const done = this.#responder<'authUserChangePassword'>(
+            call,
+            AuthUserChangePasswordResponse,
+          );
           this.#member.propose('authUserChangePassword', hashed, done, { identity, call });
         };
-        callers.admit(call, this.#adminRefusal, (identity) => {
+        callers.admit(call, this.#checkAdmin, (identity) => {
           if (request.password === '') propose(request, identity);
-          else this.#hashed(call, request, (hashed) => propose(hashed, identity));
+          else this.#hashPassword(call, request, (hashed) => propose(hashed, identity));
         });
       }),
     ];
   }
 
-  readonly #adminRefusal = (identity: Identity): ReturnType<MemberView['auth']['adminRefusal']> =>
+  readonly #checkAdmin = (identity: Identity): ReturnType<MemberView['auth']['adminRefusal']> =>
     this.#member.auth.adminRefusal(identity);
 
-  /** Calls `goOn` with the request, in which a hash has replaced the password. */
-  #hashed<Request extends { readonly password: string }>(
+  /** Calls `next` with a copy of the request in which the password is replaced by its hash. */
+  #hashPassword<Request extends { readonly password: string }>(
     call: UnaryCall,
     request: Request,
-    goOn: (hashed: Request & { hashedPassword: string }) => void,
+    next: (hashed: Request & { hashedPassword: string }) => void,
   ): void {
     if (utf8Bytes(request.password).length > PASSWORD_BYTES_MAX) {
       const text = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
@@ -203,15 +211,15 @@ class AuthService {
     }
     this.#ports.passwords
       .hash(request.password, call)
-      .then((hashedPassword) => goOn({ ...request, password: '', hashedPassword }))
+      .then((hashedPassword) => next({ ...request, password: '', hashedPassword }))
       .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
   }
 
-  #answer<K extends Kind>(
+  #responder<K extends Kind>(
     call: UnaryCall,
     codec: MessageCodec<AuthResponseOf[K]>,
-  ): ReturnType<typeof answer<K>> {
-    return answer<K>(call, (response) => {
+  ): ReturnType<typeof responder<K>> {
+    return responder<K>(call, (response) => {
       const applied = response as AuthResponseOf[K];
       return codec.encode({ ...applied, header: completeHeader(this.#member, applied.header) });
     });

@@ -1,7 +1,7 @@
 /**
- * Finds out who makes a call, by token or certificate, and whether they may, while auth is on. A
- * request that goes through the log is checked again when it is applied, for the name that was
- * found here, and fails if users or roles have changed since.
+ * Authenticates callers, by token or client certificate, and authorizes them, while auth is
+ * enabled. A request that goes through raft is authorized again when it is applied, for the user
+ * found here, and fails if users or roles have changed in between.
  */
 import {
   AuthError,
@@ -17,16 +17,14 @@ import type { MemberView } from '../member/member-view.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface CallerOptions {
-  /** Whether the name in a verified certificate is the name of a user. */
+  /** Whether the common name of a verified client certificate is used as the user name. */
   readonly trustsCommonNames: boolean;
-  /**
-   * The JSON web tokens of `--auth-token=jwt`; undefined for simple tokens, which members remember.
-   */
+  /** The JWT provider of `--auth-token=jwt`; undefined for simple tokens. */
   readonly signedTokens?: SignedTokens | undefined;
 }
 
-/** The error for a caller who may not; undefined for one who may. */
-export type AuthRefusal = AuthError | undefined;
+/** The result of a permission check: the error if access is denied, otherwise undefined. */
+export type AuthDenial = AuthError | undefined;
 
 const BEARER = 'Bearer ';
 
@@ -40,62 +38,63 @@ export class Callers {
   }
 
   /**
-   * Calls `goOn` with the identity of the caller, which is NOBODY without a token or certificate.
-   * An unknown token fails the call. Waits only for a token of a login that this member has yet to
-   * apply.
+   * Calls `next` with the caller's identity, which is NOBODY without a token or certificate. An
+   * invalid token fails the call. May be asynchronous: to verify a JWT, or for a simple token whose
+   * login this member has not applied yet.
    */
-  identify(call: Call, goOn: (identity: Identity) => void): void {
-    if (!this.#member.auth.isEnabled) return goOn(NOBODY);
+  identify(call: Call, next: (identity: Identity) => void): void {
+    if (!this.#member.auth.isEnabled) return next(NOBODY);
     this.find(call, (identity) => {
       if (identity instanceof CodedError) call.fail(rpcFailure(identity));
-      else goOn(identity);
+      else next(identity);
     });
   }
 
-  /** As {@link identify}, but `done` gets the error of an unknown token, and the call goes on. */
+  /** Like {@link identify}, but passes an error to `done` instead of failing the call. */
   find(call: Call, done: (identity: Identity | CodedError<string>) => void): void {
     const { auth, raft } = this.#member;
     if (!auth.isEnabled) return done(NOBODY);
     const token = tokenOf(call);
-    if (token === undefined) return done(noted(call, this.#certified(call)));
+    if (token === undefined) return done(recordUser(call, this.#certificateIdentity(call)));
     const { signedTokens } = this.#options;
     if (signedTokens !== undefined) {
-      return signedTokens.find(token, (identity) => done(noted(call, identity)));
+      return signedTokens.find(token, (identity) => done(recordUser(call, identity)));
     }
     const index = indexOfToken(token);
-    // A simple token names the log entry of its login. If that is still to come, it may be known
-    // once this member has caught up with the others.
-    if (index === undefined || index <= raft.appliedIndex) return done(this.#holder(call, token));
+    // A simple token contains the raft index of its login. If that entry is not applied yet, wait
+    // for a ReadIndex before looking the token up.
+    if (index === undefined || index <= raft.appliedIndex)
+      return done(this.#tokenIdentity(call, token));
     this.#member.linearizable({
-      run: () => done(this.#holder(call, token)),
+      run: () => done(this.#tokenIdentity(call, token)),
       fail: done,
     });
   }
 
-  /** Calls `goOn` if the caller is any user; fails the call otherwise. */
-  admitUser(call: Call, goOn: (identity: Identity) => void): void {
-    this.#admit(call, (identity) => anonymousRefusal(identity, this.#member.auth), goOn);
+  /** Calls `next` if the caller is authenticated; fails the call otherwise. */
+  admitUser(call: Call, next: (identity: Identity) => void): void {
+    this.#admit(call, (identity) => checkAuthenticated(identity, this.#member.auth), next);
   }
 
-  /** Calls `goOn` if the caller has the role root; fails the call otherwise. */
-  admitRoot(call: Call, goOn: (identity: Identity) => void): void {
-    this.#admit(call, (identity) => this.#member.auth.adminRefusal(identity), goOn);
+  /** Calls `next` if the caller has the root role; fails the call otherwise. */
+  admitRoot(call: Call, next: (identity: Identity) => void): void {
+    this.#admit(call, (identity) => this.#member.auth.adminRefusal(identity), next);
   }
 
   /**
-   * Calls `goOn` unless `refusalOf` has a reason against the caller. Users and roles may be out of
-   * date on this member, so it catches up with the others before it refuses anybody.
+   * Calls `next` unless `authorize` returns an error. This member's users and roles may be stale,
+   * so it waits for a ReadIndex and checks again before it denies the call.
    */
   admit(
     call: Call,
-    refusalOf: (identity: Identity) => AuthRefusal,
-    goOn: (identity: Identity) => void,
+    authorize: (identity: Identity) => AuthDenial,
+    next: (identity: Identity) => void,
   ): void {
-    if (!this.#member.auth.isEnabled) return goOn(NOBODY);
+    if (!this.#member.auth.isEnabled) return next(NOBODY);
     this.identify(call, (identity) => {
-      if (refusalOf(identity) === undefined) return goOn(identity);
+      if (authorize(identity) === undefined) return next(identity);
       this.#member.linearizable({
-        run: () => this.#admit(call, refusalOf, goOn),
+        run: () => this.#admit(call, authorize, next),
         fail: (error) => call.fail(rpcFailure(error)),
       });
     });
@@ -103,55 +102,49 @@ export class Callers {
 
   #admit(
     call: Call,
-    refusalOf: (identity: Identity) => AuthRefusal,
-    goOn: (identity: Identity) => void,
+    authorize: (identity: Identity) => AuthDenial,
+    next: (identity: Identity) => void,
   ): void {
     this.identify(call, (identity) => {
-      const refusal = refusalOf(identity);
-      if (refusal === undefined) goOn(identity);
-      else call.fail(rpcFailure(refusal));
+      const denial = authorize(identity);
+      if (denial === undefined) next(identity);
+      else call.fail(rpcFailure(denial));
     });
   }
 
-  #holder(call: Call, token: string): Identity | AuthError {
-    return noted(call, this.#member.auth.identityOf(token));
+  #tokenIdentity(call: Call, token: string): Identity | AuthError {
+    return recordUser(call, this.#member.auth.identityOf(token));
   }
 
-  #certified(call: Call): Identity {
+  #certificateIdentity(call: Call): Identity {
     const username = this.#options.trustsCommonNames ? certifiedName(call) : undefined;
     if (username === undefined) return NOBODY;
     return { username, revision: this.#member.auth.revision };
   }
 }
 
-/** The name in the caller's certificate. A JSON gateway shows its own, not that of its client. */
+/** The client certificate's common name. Ignored for a gRPC gateway, which presents its own. */
 export function certifiedName(call: Call): string | undefined {
   return call.metadata('grpcgateway-accept') === undefined ? call.clientCommonName : undefined;
 }
 
-/** The refusal for a caller without an identity, while auth is on. */
-export function anonymousRefusal(
+/** Returns AUTH_USER_EMPTY for an anonymous caller while auth is enabled. */
+export function checkAuthenticated(
   { revision }: Identity,
   auth: Pick<AuthStore, 'isEnabled'>,
-): AuthRefusal {
+): AuthDenial {
   if (revision > 0 || !auth.isEnabled) return undefined;
   return new AuthError('AUTH_USER_EMPTY', 'user name is empty');
 }
 
-/**
- * The token in a call's metadata, as clients of etcd send it or, behind `Bearer`, as web
- * applications do.
- */
+/** The auth token in the `token` or `authorization` metadata, without a `Bearer` prefix. */
 export function tokenOf(call: Call): string | undefined {
   const token = call.metadata('token') ?? call.metadata('authorization');
   return token?.startsWith(BEARER) === true ? token.slice(BEARER.length) : token;
 }
 
-/**
- * Sets the user of the call, for the audit log, and returns the identity; an error if there is
- * none.
- */
-function noted(call: Call, identity: Identity | undefined): Identity | AuthError {
+/** Sets `call.user` for the audit log. Returns the identity, or AUTH_INVALID_TOKEN without one. */
+function recordUser(call: Call, identity: Identity | undefined): Identity | AuthError {
   if (identity === undefined) return new AuthError('AUTH_INVALID_TOKEN', 'invalid auth token');
   if (identity.username !== '') call.user = identity.username;
   return identity;

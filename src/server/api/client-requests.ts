@@ -1,9 +1,9 @@
-/** Counts calls by the API version that their clients say they speak. */
+/** Counts calls by their `client-api-version` metadata. */
 import { utf8Text } from '../../base/utf8.ts';
 
 export type CallKind = 'unary' | 'stream';
 
-/** Versions that have a count of their own, for each kind of call; all others count as `other`. */
+/** Limit for distinct version labels per kind of call. Further versions are counted as `other`. */
 export const CLIENT_VERSIONS_MAX = 256;
 
 const UNKNOWN = 'unknown';
@@ -17,8 +17,8 @@ export class ClientRequests {
   };
 
   /**
-   * Counts calls. `header` is the version as it came, one character for each byte, or undefined.
-   * Calls whose version is not valid UTF-8 are not counted.
+   * `header` is the raw `client-api-version` value, one character per byte. Calls whose version is
+   * not valid UTF-8 are not counted.
    */
   count(kind: CallKind, header: string | undefined, calls = 1): void {
     const version = versionOf(header);
@@ -36,7 +36,7 @@ export class ClientRequests {
 /** Matches the versions that clients send in practice; their bytes need no decoding. */
 const PRINTABLE_ASCII = /^[ -~]*$/;
 
-/** The version that a header names; undefined if it is not valid UTF-8. */
+/** Decodes a `client-api-version` value; undefined if it is not valid UTF-8. */
 export function versionOf(header: string | undefined): string | undefined {
   if (header === undefined) return UNKNOWN;
   if (PRINTABLE_ASCII.test(header)) return header;

@@ -1,4 +1,4 @@
-/** The Cluster service: lists the members, and adds, removes, changes and promotes them. */
+/** The Cluster service: lists, adds, removes, updates and promotes members. */
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
   MemberAddRequest,
@@ -33,25 +33,25 @@ export function clusterService(member: MemberView): ServiceEntry[] {
       memberAdd(call, request, member),
     ),
     unary('/etcdserverpb.Cluster/MemberRemove', MemberRemoveRequest, (call, { ID }) =>
-      reconfiguration.remove(ID, answer(call, member, MemberRemoveResponse), call),
+      reconfiguration.remove(ID, responder(call, member, MemberRemoveResponse), call),
     ),
     unary('/etcdserverpb.Cluster/MemberUpdate', MemberUpdateRequest, (call, request) => {
-      const done = answer(call, member, MemberUpdateResponse);
+      const done = responder(call, member, MemberUpdateResponse);
       const urls = readUrls(call, request.peerURLs);
-      // The URLs must be valid, but are passed on as given. etcd does not check them, and its other
-      // members then crash at a bad one.
+      // The URLs are validated, but proposed as given. etcd does not validate them, and its other
+      // members then crash on an invalid URL.
       if (urls !== undefined)
         reconfiguration.updatePeerURLs(request.ID, request.peerURLs, done, call);
     }),
     unary('/etcdserverpb.Cluster/MemberPromote', MemberPromoteRequest, (call, { ID }) =>
-      reconfiguration.promote(ID, answer(call, member, MemberPromoteResponse), tokenOf(call)),
+      reconfiguration.promote(ID, responder(call, member, MemberPromoteResponse), tokenOf(call)),
     ),
   ];
 }
 
 function memberList(call: UnaryCall, request: MemberListRequest, member: MemberView): void {
   const run = (): void => {
-    const members = member.cluster.members.map(message);
+    const members = member.cluster.members.map(toMessage);
     call.reply(MemberListResponse.encode({ header: header(member), members }));
   };
   if (request.linearizable) {
@@ -66,14 +66,12 @@ function memberAdd(call: UnaryCall, request: MemberAddRequest, member: MemberVie
   if (urls === undefined) return;
   const { reconfiguration } = member;
   const added = reconfiguration.newMember(urls, request.isLearner);
-  const encode = (response: Answer): Uint8Array =>
-    MemberAddResponse.encode({ ...response, member: message(added) });
-  reconfiguration.add(added, answer(call, member, { encode }), call);
+  const encode = (response: MembershipResponse): Uint8Array =>
+    MemberAddResponse.encode({ ...response, member: toMessage(added) });
+  reconfiguration.add(added, responder(call, member, { encode }), call);
 }
 
-/**
- * Checks peer URLs and returns their texts; fails the call and returns undefined for invalid ones.
- */
+/** Validates and normalizes peer URLs. If one is invalid, fails the call and returns undefined. */
 function readUrls(call: UnaryCall, peerURLs: readonly string[]): string[] | undefined {
   try {
     return memberUrlTexts(peerURLs);
@@ -84,22 +82,22 @@ function readUrls(call: UnaryCall, peerURLs: readonly string[]): string[] | unde
   }
 }
 
-/** The fields that the responses to all changes have. */
-interface Answer {
+/** The fields that all responses to membership changes share. */
+interface MembershipResponse {
   header: ResponseHeader;
   members: MemberMessage[];
 }
 
-function answer(
+function responder(
   call: UnaryCall,
   member: MemberView,
-  codec: { encode(response: Answer): Uint8Array },
+  codec: { encode(response: MembershipResponse): Uint8Array },
 ): ReconfigurationDone {
   return (outcome) => {
     if (outcome.error !== undefined) {
       call.fail(rpcFailure(outcome.error));
     } else {
-      const members = outcome.members.map(message);
+      const members = outcome.members.map(toMessage);
       call.reply(codec.encode({ header: header(member), members }));
     }
   };
@@ -111,7 +109,7 @@ function header({ cluster, raft }: MemberView): ResponseHeader {
   return ResponseHeader.create({ clusterId, memberId, raftTerm: raft.term });
 }
 
-function message(member: ClusterMember): MemberMessage {
+function toMessage(member: ClusterMember): MemberMessage {
   return MemberMessage.create({
     ID: member.id,
     name: member.name,

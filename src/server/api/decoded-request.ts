@@ -1,4 +1,4 @@
-/** Helps to write methods: decodes their requests, and answers with the outcomes of proposals. */
+/** Helpers for gRPC handlers: decode a request, and respond with the outcome of a proposal. */
 import { isInMemory, type SpoolableMessage } from '../../base/spool.ts';
 import { RpcError, type ServiceMethod, SpooledSender, type UnaryCall } from '../../grpc/index.ts';
 import { type MessageCodec, WireError, type WireErrorCode } from '../../pb/index.ts';
@@ -10,7 +10,7 @@ import { rpcFailure } from './rpc-errors.ts';
 /** A row of a service table. */
 export type ServiceEntry = readonly [path: string, method: ServiceMethod];
 
-/** A unary method: `handle` is called with the decoded request and answers through `call`, once. */
+/** Builds a unary method. `handle` gets the decoded request, and must complete `call` once. */
 export function unary<Request>(
   path: string,
   codec: MessageCodec<Request>,
@@ -24,31 +24,31 @@ export function unary<Request>(
   return [path, { kind: 'unary', handler }];
 }
 
-/** The beginnings of grpc-go's errors for bytes that are not the expected message. */
-const UNREADABLE = {
+/** The prefixes of grpc-go's errors for an undecodable request. */
+const DECODE_ERROR_PREFIXES = {
   unary: 'grpc: error unmarshalling request',
   stream: 'grpc: failed to unmarshal the received message',
 } as const;
 
-/** Go's words for the most common mistakes; other mistakes have the words of our decoder. */
-const GO_WORDS: Partial<Record<WireErrorCode, string>> = {
+/** Go's error texts for the most common decoding errors. The others keep our decoder's text. */
+const GO_ERROR_TEXTS: Partial<Record<WireErrorCode, string>> = {
   WIRE_TRUNCATED: 'unexpected EOF',
   WIRE_VARINT: 'proto: integer overflow',
   WIRE_UTF8: 'string field contains invalid UTF-8',
 };
 
-/** Decodes a request, or returns the error that grpc-go has for such bytes in this kind of call. */
+/** Decodes a request, or returns the error that grpc-go would send for this kind of call. */
 export function decoded<Request>(
   codec: MessageCodec<Request>,
   bytes: Uint8Array,
-  kind: keyof typeof UNREADABLE,
+  kind: keyof typeof DECODE_ERROR_PREFIXES,
 ): Request | RpcError {
   try {
     return codec.decode(bytes);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const reason = GO_WORDS[error.code] ?? `proto: ${error.message}`;
-    return new RpcError('Internal', `${UNREADABLE[kind]}: ${reason}`);
+    const reason = GO_ERROR_TEXTS[error.code] ?? `proto: ${error.message}`;
+    return new RpcError('Internal', `${DECODE_ERROR_PREFIXES[kind]}: ${reason}`);
   }
 }
 
@@ -61,11 +61,8 @@ export function operationOf(method: Method, bytes: Uint8Array): KeyRequest | und
     : ({ kind: method.operation, request } as KeyRequest);
 }
 
-/**
- * Makes the callback of a proposal that answers a call with its outcome; `encode` gets the
- * response.
- */
-export function answer<K extends RequestKind>(
+/** Returns a proposal callback that completes `call` with the encoded response or the error. */
+export function responder<K extends RequestKind>(
   call: UnaryCall,
   encode: (response: ResponseOf[K]) => SpoolableMessage,
 ): (outcome: Outcome<K>) => void {

@@ -1,6 +1,6 @@
 /**
- * Maintenance.Downgrade: checks whether the cluster can go to an older version, takes it there, or
- * cancels that. At the older version, its members can be replaced by servers of that version.
+ * Maintenance.Downgrade: validates, enables or cancels a downgrade of the cluster version. Once the
+ * cluster is at the older version, its members can be replaced by servers of that version.
  */
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
@@ -38,7 +38,7 @@ export function downgrade(call: UnaryCall, request: DowngradeRequest, member: Me
 }
 
 function validate(call: UnaryCall, request: DowngradeRequest, member: MemberView): void {
-  // The version of this moment: the answer only waits for the check of the target.
+  // The response reports the cluster version from before the ReadIndex in `whenAllowed`.
   const version = clusterVersion(member);
   whenAllowed(call, { request, member }, () => reply(call, member, version));
 }
@@ -53,19 +53,21 @@ function enable(call: UnaryCall, request: DowngradeRequest, member: MemberView):
   });
 }
 
-/** Cancels a downgrade. The answer is the same if there was none, or if it failed, as in etcd. */
+/**
+ * Cancels a downgrade. As in etcd, the call succeeds even if there was none or cancelling failed.
+ */
 function cancel(call: UnaryCall, member: MemberView): void {
-  const answer = (): void => reply(call, member, clusterVersion(member));
+  const respond = (): void => reply(call, member, clusterVersion(member));
   member.linearizable({
     run: () => {
-      if (member.cluster.downgradeTarget === undefined) answer();
-      else member.propose('downgradeInfoSet', DowngradeInfoSetRequest.create({}), answer);
+      if (member.cluster.downgradeTarget === undefined) respond();
+      else member.propose('downgradeInfoSet', DowngradeInfoSetRequest.create({}), respond);
     },
-    fail: answer,
+    fail: respond,
   });
 }
 
-/** Calls `next` with the target if the cluster may go there, and fails the call otherwise. */
+/** Calls `next` with the target version if the downgrade is allowed; fails the call otherwise. */
 function whenAllowed(
   call: UnaryCall,
   { request, member }: { readonly request: DowngradeRequest; readonly member: MemberView },
@@ -78,33 +80,36 @@ function whenAllowed(
   }
   member.linearizable({
     run: () => {
-      const refusal = refusalOf(target, member);
-      if (refusal === undefined) next(versionText(target));
-      else call.fail(failureOf(refusal));
+      const errorCode = checkTarget(target, member);
+      if (errorCode === undefined) next(versionText(target));
+      else call.fail(failureOf(errorCode));
     },
     fail: (error) => call.fail(rpcFailure(error)),
   });
 }
 
-function refusalOf(target: Version, { cluster }: MemberView): ApiErrorCode | undefined {
+function checkTarget(target: Version, { cluster }: MemberView): ApiErrorCode | undefined {
   const current = parseVersion(cluster.version ?? '');
   if (current === undefined) return 'API_NO_CLUSTER_VERSION';
   if (!isOneBelow(target, current)) return 'API_BAD_DOWNGRADE_TARGET';
-  const isFree = cluster.downgradeTarget === undefined || mayGoOn(cluster, target);
-  return isFree ? undefined : 'API_DOWNGRADING';
+  const isAllowed = cluster.downgradeTarget === undefined || canDowngradeFurther(cluster, target);
+  return isAllowed ? undefined : 'API_DOWNGRADING';
 }
 
 /**
- * Whether a downgrade that has come to its target may go on to the next one. In etcd all servers
- * have to be of the version between first; ours can be at each, so that one who goes back by two
- * versions needs no third kind of server.
+ * Whether a downgrade that has reached its target may continue to the next lower version. etcd
+ * requires all servers to run the intermediate version first. etcd-ts can run at each cluster
+ * version, so a downgrade by two versions needs no etcd binary of the version in between.
  */
-function mayGoOn({ version, downgradeTarget }: MemberView['cluster'], target: Version): boolean {
-  const isThere = isSameMinor(version, downgradeTarget);
-  return isThere && !isLower(versionText(target), CLUSTER_VERSION_MIN);
+function canDowngradeFurther(
+  { version, downgradeTarget }: MemberView['cluster'],
+  target: Version,
+): boolean {
+  const hasReachedTarget = isSameMinor(version, downgradeTarget);
+  return hasReachedTarget && !isLower(versionText(target), CLUSTER_VERSION_MIN);
 }
 
-/** The version that a client names; `3.5` means `3.5.0`. */
+/** Parses the requested target version; `3.5` means `3.5.0`. */
 function targetOf(text: string): Version | undefined {
   return parseVersion(text) ?? parseVersion(`${text}.0`);
 }
@@ -113,9 +118,7 @@ function reply(call: UnaryCall, member: MemberView, version: string): void {
   call.reply(DowngradeResponse.encode({ header: fullHeader(member), version }));
 }
 
-/**
- * The version of the cluster as the answer has it, for example `3.7`; empty if it is not decided.
- */
+/** The cluster version as major.minor, for example `3.7`; empty if it is not decided yet. */
 function clusterVersion({ cluster }: MemberView): string {
   const version = parseVersion(cluster.version ?? '');
   return version === undefined ? '' : `${version.major}.${version.minor}`;

@@ -1,6 +1,4 @@
-/**
- * The Election service: the first key of the contest for a name is the leader's, and has its value.
- */
+/** The Election service. The key at the head of a name's `LockQueue` holds the leader's value. */
 import { equalBytes } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
 import {
@@ -30,11 +28,11 @@ export function electionService(ports: LocalServicePorts): ServiceEntry[] {
       CampaignResponse.encode(await campaign(client, request)),
     ),
     localUnary(path('Proclaim'), ProclaimRequest, ports, async (client, { leader, value }) => {
-      const header = await proclaim(client, await resumed(client, leader), value);
+      const header = await proclaim(client, await resumeElection(client, leader), value);
       return ProclaimResponse.encode({ header });
     }),
     localUnary(path('Resign'), ResignRequest, ports, async (client, { leader }) => {
-      const header = await resign(client, await resumed(client, leader));
+      const header = await resign(client, await resumeElection(client, leader));
       return ResignResponse.encode({ header });
     }),
     localUnary(path('Leader'), LeaderRequest, ports, async (client, { name }) =>
@@ -44,18 +42,16 @@ export function electionService(ports: LocalServicePorts): ServiceEntry[] {
   ];
 }
 
-/**
- * Waits until the candidate leads. A client that goes away while it waits withdraws its candidate.
- */
+/** Waits until the candidate is elected. If the call is cancelled first, the candidate resigns. */
 async function campaign(
   client: LocalClient,
-  { name, lease: asked, value }: CampaignRequest,
+  { name, lease: requestedLease, value }: CampaignRequest,
 ): Promise<CampaignResponse> {
   const queue = new LockQueue(client, name);
-  const lease = await sessionLease(client, asked);
-  const { header, key, createRevision: rev, former } = await queue.enter(lease, value);
+  const lease = await sessionLease(client, requestedLease);
+  const { header, key, createRevision: rev, existing } = await queue.enter(lease, value);
   const leader = LeaderKey.create({ name, key, rev, lease });
-  if (former !== undefined && !equalBytes(former.value, value)) {
+  if (existing !== undefined && !equalBytes(existing.value, value)) {
     try {
       await proclaim(client, leader, value);
     } catch (error) {
@@ -73,8 +69,11 @@ async function campaign(
   return { header, leader };
 }
 
-/** The leader named in a request, which must be there; without a lease, it gets a new one. */
-async function resumed(client: LocalClient, leader: LeaderKey | undefined): Promise<LeaderKey> {
+/** Validates the request's required `leader` field, and grants a lease if it has none. */
+async function resumeElection(
+  client: LocalClient,
+  leader: LeaderKey | undefined,
+): Promise<LeaderKey> {
   if (leader === undefined) throw new RpcError('Unknown', '"leader" field must be provided');
   return { ...leader, lease: await sessionLease(client, leader.lease) };
 }

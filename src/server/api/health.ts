@@ -1,4 +1,4 @@
-/** gRPC's standard health service, which load balancers and probes ask whether a server works. */
+/** The standard gRPC health service, for load balancers and probes. */
 import { RpcError, type ServerStreamCall } from '../../grpc/index.ts';
 import {
   HealthCheckRequest,
@@ -13,12 +13,12 @@ import { decoded, type ServiceEntry, unary } from './decoded-request.ts';
 /** The service name that stands for the whole server, the only one that etcd reports on. */
 const WHOLE_SERVER = '';
 
-/** The status is always SERVING: the ports open only when the member can serve. */
+/** The status is always SERVING, since the client listeners open only when the member can serve. */
 export function healthService(): ServiceEntry[] {
   const path = (method: string): string => `/grpc.health.v1.Health/${method}`;
   return [
     unary(path('Check'), HealthCheckRequest, (call, { service }) => {
-      if (service === WHOLE_SERVER) call.reply(encoded(ServingStatus.SERVING));
+      if (service === WHOLE_SERVER) call.reply(encodeStatus(ServingStatus.SERVING));
       else call.fail({ code: 'NotFound', message: 'unknown service' });
     }),
     unary(path('List'), HealthListRequest, (call) => {
@@ -30,7 +30,7 @@ export function healthService(): ServiceEntry[] {
   ];
 }
 
-/** Sends the status, and stays open for changes, of which there are none. */
+/** Sends the status once and keeps the stream open; the status never changes. */
 function watch(call: ServerStreamCall, bytes: Uint8Array): void {
   const request = decoded(HealthCheckRequest, bytes, 'stream');
   if (request instanceof RpcError) {
@@ -38,9 +38,9 @@ function watch(call: ServerStreamCall, bytes: Uint8Array): void {
     return;
   }
   const isKnown = request.service === WHOLE_SERVER;
-  call.send(encoded(isKnown ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
+  call.send(encodeStatus(isKnown ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
 }
 
-function encoded(status: ServingStatus): Uint8Array {
+function encodeStatus(status: ServingStatus): Uint8Array {
   return HealthCheckResponse.encode({ status });
 }

@@ -1,6 +1,4 @@
-/**
- * The KV service: checks a request, reads or sends it through raft, and answers with the result.
- */
+/** The KV service: validates requests, serves reads from the store, and proposes writes to raft. */
 
 import type { AuthError, Identity } from '../../auth/index.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
@@ -40,7 +38,7 @@ import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
 import type { Outcome } from '../apply/requests.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
-import { answer, reply, type ServiceEntry, unary } from './decoded-request.ts';
+import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
@@ -66,7 +64,7 @@ interface WithHeader {
   header: ResponseHeader | undefined;
 }
 
-/** The result of a read: at once, or as a promise if it has to go to the disk. */
+/** The result of a read; a promise if it needs disk I/O. */
 type ReadResult<Response> = OrMvccError<Response> | Promise<OrMvccError<Response>>;
 
 class KvService {
@@ -81,75 +79,75 @@ class KvService {
   }
 
   range(call: UnaryCall, request: RangeRequest): void {
-    if (refused(call, checkRangeRequest(request))) return;
+    if (rejectIfInvalid(call, checkRangeRequest(request))) return;
     call.reads = 'range';
     this.#whenReadable(call, request.serializable, (identity) => {
-      const wanted = { kind: 'range', request } as const;
-      if (this.#isDenied(call, wanted, identity)) return;
+      const operation = { kind: 'range', request } as const;
+      if (this.#rejectIfDenied(call, operation, identity)) return;
       if (isPlainGet(request) && this.#getFromCache(call, request.key)) return;
       this.#respond(call, measuredRange(request, this.#member, call), {
-        isDenied: () => this.#isDenied(call, wanted, identity),
-        encode: (answer) => answer.encode(),
+        rejectIfDenied: () => this.#rejectIfDenied(call, operation, identity),
+        encode: (response) => response.encode(),
       });
     });
   }
 
   put(call: UnaryCall, request: PutRequest): void {
-    const wanted = { kind: 'put', request } as const;
-    if (refused(call, checkPutRequest(request))) return;
-    const done = answer<'put'>(call, (response) => this.#encoded(PutResponse, response));
-    this.#write(call, wanted, (identity) =>
+    const operation = { kind: 'put', request } as const;
+    if (rejectIfInvalid(call, checkPutRequest(request))) return;
+    const done = responder<'put'>(call, (response) => this.#encode(PutResponse, response));
+    this.#authorizeWrite(call, operation, (identity) =>
       this.#member.propose('put', request, done, { identity, call }),
     );
   }
 
   deleteRange(call: UnaryCall, request: DeleteRangeRequest): void {
-    if (refused(call, checkDeleteRangeRequest(request))) return;
-    const done = answer<'deleteRange'>(call, (response) => {
+    if (rejectIfInvalid(call, checkDeleteRangeRequest(request))) return;
+    const done = responder<'deleteRange'>(call, (response) => {
       call.changedKeys = response.deleted > 0;
-      return this.#encoded(DeleteRangeResponse, response);
+      return this.#encode(DeleteRangeResponse, response);
     });
-    this.#write(call, { kind: 'deleteRange', request }, (identity) =>
+    this.#authorizeWrite(call, { kind: 'deleteRange', request }, (identity) =>
       this.#member.propose('deleteRange', request, done, { identity, call }),
     );
   }
 
   txn(call: UnaryCall, request: TxnRequest): void {
-    const wanted = { kind: 'txn', request } as const;
-    if (refused(call, checkTxnRequest(request, this.#maxTxnOps))) return;
+    const operation = { kind: 'txn', request } as const;
+    if (rejectIfInvalid(call, checkTxnRequest(request, this.#maxTxnOps))) return;
     if (isReadTxn(request)) {
       call.reads = 'txn';
       this.#whenReadable(call, isSerializableTxn(request), (identity) => {
-        const isDenied = (): boolean => this.#isDenied(call, wanted, identity);
-        if (isDenied()) return;
+        const rejectIfDenied = (): boolean => this.#rejectIfDenied(call, operation, identity);
+        if (rejectIfDenied()) return;
         this.#respond(call, this.#member.store.readTxn(request, call), {
-          isDenied,
+          rejectIfDenied,
           encode: (response) => encodeResponse(TxnResponse, response),
         });
       });
       return;
     }
-    const done = answer<'txn'>(call, (response) => {
+    const done = responder<'txn'>(call, (response) => {
       call.changedKeys = hasWritten(response);
-      return this.#encoded(TxnResponse, response);
+      return this.#encode(TxnResponse, response);
     });
-    this.#write(call, wanted, (identity) =>
+    this.#authorizeWrite(call, operation, (identity) =>
       this.#member.propose('txn', request, done, { identity, call }),
     );
   }
 
   compact(call: UnaryCall, request: CompactionRequest): void {
     const done = (outcome: Outcome<'compaction'>): void => {
-      const respond = answer<'compaction'>(call, (response) =>
-        this.#encoded(CompactionResponse, response),
+      const respond = responder<'compaction'>(call, (response) =>
+        this.#encode(CompactionResponse, response),
       );
       const isCompacted = outcome.error === undefined || outcome.error.code === 'MVCC_COMPACTED';
       if (!request.physical || !isCompacted) {
         respond(outcome);
         return;
       }
-      // With `physical`, the answer waits until the old revisions are off the disk, even if another
-      // client has asked for this compaction before.
+      // With `physical`, respond only after the old revisions are removed from disk, even if
+      // another client requested this compaction first.
       this.#member.store
         .compactionsSettled()
         .then(() => respond(outcome))
@@ -159,13 +157,17 @@ class KvService {
   }
 
   /** Calls `propose` if the caller may write these keys, and fails the call otherwise. */
-  #write(call: UnaryCall, request: KeyRequest, propose: (identity: Identity) => void): void {
-    const refusalOf = (identity: Identity): AuthError | undefined =>
+  #authorizeWrite(
+    call: UnaryCall,
+    request: KeyRequest,
+    propose: (identity: Identity) => void,
+  ): void {
+    const authorize = (identity: Identity): AuthError | undefined =>
       keyRefusal(request, identity, this.#member);
-    this.#callers.admit(call, refusalOf, propose);
+    this.#callers.admit(call, authorize, propose);
   }
 
-  /** Runs a serializable read at once, and any other when this member has caught up. */
+  /** Runs a serializable read immediately, and a linearizable read after a ReadIndex. */
   #whenReadable(call: UnaryCall, serializable: boolean, read: (identity: Identity) => void): void {
     const run = (): void => {
       // A client that cancels reads as fast as it sends them must not keep the member busy.
@@ -176,7 +178,7 @@ class KvService {
   }
 
   /** Fails the call if the caller lacks a permission for `request`. */
-  #isDenied(call: UnaryCall, request: KeyRequest, identity: Identity): boolean {
+  #rejectIfDenied(call: UnaryCall, request: KeyRequest, identity: Identity): boolean {
     const denial = keyRefusal(request, identity, this.#member);
     if (denial !== undefined) call.fail(rpcFailure(denial));
     return denial !== undefined;
@@ -201,28 +203,28 @@ class KvService {
   #respond<Response extends WithHeader>(
     call: UnaryCall,
     result: ReadResult<Response>,
-    how: { isDenied: () => boolean; encode: (response: Response) => SpoolableMessage },
+    hooks: { rejectIfDenied: () => boolean; encode: (response: Response) => SpoolableMessage },
   ): void {
     if (result instanceof Promise) {
       result
         .then((found) => {
           // Permissions may have changed while the disk was read.
-          if (!call.cancelled && !how.isDenied()) this.#respond(call, found, how);
+          if (!call.cancelled && !hooks.rejectIfDenied()) this.#respond(call, found, hooks);
         })
         .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
     } else if (result instanceof MvccError) call.fail(rpcFailure(result));
-    else replyToRead(call, how.encode(this.#complete(result)));
+    else replyToRead(call, hooks.encode(this.#fillHeader(result)));
   }
 
   /** Completes the header of a response, and encodes it. */
-  #encoded<Response extends WithHeader>(
+  #encode<Response extends WithHeader>(
     codec: MessageCodec<Response>,
     response: Response,
   ): SpoolableMessage {
-    return encodeResponse(codec, this.#complete(response));
+    return encodeResponse(codec, this.#fillHeader(response));
   }
 
-  #complete<Response extends WithHeader>(response: Response): Response {
+  #fillHeader<Response extends WithHeader>(response: Response): Response {
     response.header = completeHeader(this.#member, response.header);
     return response;
   }
@@ -242,9 +244,9 @@ function hasWritten({ responses }: TxnResponse): boolean {
   );
 }
 
-function refused(call: UnaryCall, mistake: MvccError | undefined): boolean {
-  if (mistake === undefined) return false;
-  call.fail(rpcFailure(mistake));
+function rejectIfInvalid(call: UnaryCall, error: MvccError | undefined): boolean {
+  if (error === undefined) return false;
+  call.fail(rpcFailure(error));
   return true;
 }
 
@@ -256,16 +258,16 @@ export function measuredRange(
   part?: RangePart,
 ): RangeResult {
   const startMs = clock.monotonicMs();
-  const ended = (isSuccess: boolean): void =>
+  const record = (isSuccess: boolean): void =>
     meters.ranges.ended(isSuccess, clock.monotonicMs() - startMs);
   const result = store.range(request, part, caller);
   if (result instanceof Promise) {
     result.then(
-      (found) => ended(!(found instanceof MvccError)),
-      () => ended(false),
+      (found) => record(!(found instanceof MvccError)),
+      () => record(false),
     );
   } else {
-    ended(!(result instanceof MvccError));
+    record(!(result instanceof MvccError));
   }
   return result;
 }

@@ -50,11 +50,11 @@ export function decodeInternalResponse(bytes: Uint8Array): LeaseInfo | undefined
   return lease;
 }
 
-/** The values of all length-delimited fields of `message` that have the tag `wanted`. */
-function* fieldsOf(message: Uint8Array, wanted: number): Iterable<Uint8Array> {
+/** The values of all length-delimited fields of `message` with the tag `fieldTag`. */
+function* fieldsOf(message: Uint8Array, fieldTag: number): Iterable<Uint8Array> {
   for (const reader = new Reader(message); !reader.done; ) {
     const tag = reader.tag();
-    if (tag === wanted) yield reader.bytes();
+    if (tag === fieldTag) yield reader.bytes();
     else reader.skipUnknown(tag, []);
   }
 }

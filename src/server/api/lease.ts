@@ -23,17 +23,15 @@ import {
 import { keyRefusal, leaseRefusal } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { LeaderRequest } from '../member/peers/leader-requests.ts';
-import { anonymousRefusal, type Callers } from './callers.ts';
-import { answer, decoded, type ServiceEntry, unary } from './decoded-request.ts';
+import { type Callers, checkAuthenticated } from './callers.ts';
+import { decoded, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { encodeTimeToLive } from './lease-keys.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
-/**
- * Keep-alives of one stream that can wait for their answers; at so many, its client is held back.
- */
+/** Limit for pending keep-alives per stream. At the limit, the stream stops reading requests. */
 export const KEEP_ALIVES_WAITING_MAX = 1024;
 
-/** Leases of a list that are checked and encoded in one turn. */
+/** Number of leases that LeaseLeases authorizes and encodes per event loop turn. */
 export const SLICE_LEASES = 4096;
 
 /** What etcd reports for an unknown lease. */
@@ -79,7 +77,7 @@ interface Service {
 
 function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }: Service): void {
   const ID = request.ID === 0n ? member.newLeaseId() : request.ID;
-  const done = answer<'leaseGrant'>(call, (response) => {
+  const done = responder<'leaseGrant'>(call, (response) => {
     response.header = completeHeader(member, response.header);
     return LeaseGrantResponse.encode(response);
   });
@@ -90,7 +88,7 @@ function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }:
 
 function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service): void {
   const { member } = service;
-  const done = answer<'leaseRevoke'>(call, (response) => {
+  const done = responder<'leaseRevoke'>(call, (response) => {
     response.header = completeHeader(member, response.header);
     return LeaseRevokeResponse.encode(response);
   });
@@ -99,59 +97,59 @@ function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service):
     if (outcome.error !== undefined && !isNotFound(outcome.error)) done(outcome);
     else member.leadership.afterPredecessors(() => done(outcome));
   };
-  admitHolder(call, request.ID, service, (identity) =>
+  authorizeLease(call, request.ID, service, (identity) =>
     member.propose('leaseRevoke', request, respond, { identity, call }),
   );
 }
 
-/** Calls `goOn` if the caller may write all keys of the lease, and fails the call otherwise. */
-function admitHolder(
+/** Calls `next` if the caller may write all keys of the lease; fails the call otherwise. */
+function authorizeLease(
   call: Call,
   ID: LeaseId,
   { member, callers }: Service,
-  goOn: (identity: Identity) => void,
+  next: (identity: Identity) => void,
 ): void {
-  const refusalOf = (identity: Identity): AuthError | undefined =>
-    anonymousRefusal(identity, member.auth) ??
+  const authorize = (identity: Identity): AuthError | undefined =>
+    checkAuthenticated(identity, member.auth) ??
     keyRefusal({ kind: 'leaseRevoke', request: { ID } }, identity, member);
-  callers.admit(call, refusalOf, goOn);
+  callers.admit(call, authorize, next);
 }
 
 function timeToLive(call: UnaryCall, request: LeaseTimeToLiveRequest, service: Service): void {
   const { member, callers } = service;
   callers.admitUser(call, (identity) => {
-    const mayShow = (): boolean => {
+    const checkAccess = (): boolean => {
       if (!request.keys) return true;
-      const refusal =
+      const denial =
         leaseRefusal([request.ID], identity, member) ?? member.auth.staleness(identity);
-      if (refusal !== undefined) call.fail(rpcFailure(refusal));
-      return refusal === undefined;
+      if (denial !== undefined) call.fail(rpcFailure(denial));
+      return denial === undefined;
     };
-    // Checked again after the leader's answer, since permissions may have changed.
-    if (mayShow()) askTimeToLive(call, request, member, { identity, mayShow });
+    // Checked again after the leader responds, since permissions may have changed.
+    if (checkAccess()) fetchTimeToLive(call, request, member, { identity, checkAccess });
   });
 }
 
-function askTimeToLive(
+function fetchTimeToLive(
   call: UnaryCall,
   { ID, keys }: LeaseTimeToLiveRequest,
   member: MemberView,
-  { identity, mayShow }: { readonly identity: Identity; readonly mayShow: () => boolean },
+  { identity, checkAccess }: { readonly identity: Identity; readonly checkAccess: () => boolean },
 ): void {
   const { clock, atLeader } = member;
-  const question: LeaderRequest<LeaseInfo | undefined> = {
+  const leaderRequest: LeaderRequest<LeaseInfo | undefined> = {
     caller: call,
     here: () => member.lessor.timeToLive(ID, clock.monotonicMs(), keys),
     isReady: () => !keys && !member.unappliedLeases.has(ID),
     there: (leader, peerURLs) => leader.timeToLive(peerURLs, ID, keys),
   };
-  atLeader.ask(question, (answer) => {
-    if (answer.error !== undefined) {
-      call.fail(unexpectedFailure(answer.error, member));
+  atLeader.ask(leaderRequest, (result) => {
+    if (result.error !== undefined) {
+      call.fail(unexpectedFailure(result.error, member));
       return;
     }
-    if (call.cancelled || !mayShow()) return;
-    const lease = answer.value ?? NO_LEASE;
+    if (call.cancelled || !checkAccess()) return;
+    const lease = result.value ?? NO_LEASE;
     // The leader may know keys of the lease that this member has not applied yet.
     const access = member.auth.keyAccess(identity);
     let denial: AuthError | undefined;
@@ -197,11 +195,11 @@ function* encodeLeases(identity: Identity, member: MemberView): Steps<MaybeChunk
   return ids.length > SLICE_LEASES ? chunks : joined(chunks);
 }
 
-/** A request of a keep-alive stream that waits for its answer. */
+/** A keep-alive request whose response has not been sent yet. */
 interface KeepAlive {
   readonly ID: bigint;
   readonly header: LeaseKeepAliveResponse['header'];
-  /** The new TTL, 0 if there is no such lease; undefined until the leader has answered. */
+  /** The new TTL, 0 if there is no such lease; undefined until the leader has responded. */
   ttlS: number | undefined;
 }
 
@@ -210,9 +208,9 @@ class KeepAliveStream {
   readonly #call: BidiCall;
   readonly #service: Service;
   readonly #member: MemberView;
-  /** The requests without an answer, in the order in which they came. */
+  /** Pending requests, in arrival order. */
   readonly #waiting: KeepAlive[] = [];
-  #isHeldBack = false;
+  #isPaused = false;
   #isHalfClosed = false;
 
   constructor(call: BidiCall, service: Service) {
@@ -227,7 +225,7 @@ class KeepAliveStream {
       this.#isHalfClosed = true;
       this.#endWhenDone();
     });
-    this.#call.onDrain(() => this.#letOn());
+    this.#call.onDrain(() => this.#resume());
   }
 
   #accept(bytes: Uint8Array): void {
@@ -236,60 +234,60 @@ class KeepAliveStream {
       this.#call.fail(request);
       return;
     }
-    // The header is made before the renewal. One made after it could have the revision of the
-    // lease's own revocation.
+    // Build the header before the renewal. Afterwards, its revision could already include the
+    // revocation of this lease.
     const header = fullHeader(this.#member);
     const keepAlive: KeepAlive = { ID: request.ID, header, ttlS: undefined };
     this.#waiting.push(keepAlive);
-    if (this.#waiting.length >= KEEP_ALIVES_WAITING_MAX) this.#holdBack();
-    admitHolder(this.#call, request.ID, this.#service, () => this.#renew(keepAlive));
+    if (this.#waiting.length >= KEEP_ALIVES_WAITING_MAX) this.#pause();
+    authorizeLease(this.#call, request.ID, this.#service, () => this.#renew(keepAlive));
   }
 
   #renew(keepAlive: KeepAlive): void {
     const { ID } = keepAlive;
     const { clock, atLeader } = this.#member;
     const { fastLeaseKeepAlive } = this.#service.options;
-    const question: LeaderRequest<number> = {
+    const leaderRequest: LeaderRequest<number> = {
       caller: this.#call,
       before: (done) => this.#member.leaseCheckpoints.reset(ID, done),
       here: () => this.#member.lessor.renew(ID, clock.monotonicMs()),
       isReady: () => fastLeaseKeepAlive && !this.#member.unappliedLeases.has(ID),
       there: (leader, peerURLs) => leader.renew(peerURLs, ID),
     };
-    atLeader.ask(question, ({ value, error }) => {
+    atLeader.ask(leaderRequest, ({ value, error }) => {
       if (error !== undefined && !isNotFound(error)) {
         this.#call.fail(unexpectedFailure(error, this.#member));
         return;
       }
       keepAlive.ttlS = value ?? 0;
-      this.#answerInOrder();
+      this.#respondInOrder();
     });
     if (keepAlive.ttlS === undefined) this.#member.lessor.extend(ID, clock.monotonicMs());
   }
 
-  #answerInOrder(): void {
-    let hasRoom = true;
+  #respondInOrder(): void {
+    let isWritable = true;
     for (;;) {
       const [next] = this.#waiting;
       if (next?.ttlS === undefined) break;
       this.#waiting.shift();
       const { header, ID, ttlS: TTL } = next;
-      hasRoom = this.#call.send(LeaseKeepAliveResponse.encode({ header, ID, TTL }));
+      isWritable = this.#call.send(LeaseKeepAliveResponse.encode({ header, ID, TTL }));
     }
-    if (!hasRoom) this.#holdBack();
-    else if (this.#waiting.length < KEEP_ALIVES_WAITING_MAX) this.#letOn();
+    if (!isWritable) this.#pause();
+    else if (this.#waiting.length < KEEP_ALIVES_WAITING_MAX) this.#resume();
     this.#endWhenDone();
   }
 
-  #holdBack(): void {
-    if (this.#isHeldBack) return;
-    this.#isHeldBack = true;
+  #pause(): void {
+    if (this.#isPaused) return;
+    this.#isPaused = true;
     this.#call.pause();
   }
 
-  #letOn(): void {
-    if (!this.#isHeldBack) return;
-    this.#isHeldBack = false;
+  #resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
     this.#call.resume();
   }
 

@@ -1,10 +1,10 @@
-/** Calls that the server makes to its own services, as a part of a client's call. */
+/** In-process calls that the server makes to its own services on behalf of a client's call. */
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
 import { isCallOver } from '../member/node/local-proposals.ts';
 import { mappedFailures } from './rpc-errors.ts';
 
-/** A call of the server to itself: a handler sees the client's token and name, but no deadline. */
+/** The handler sees the metadata and certificate of the client's call, but no deadline. */
 export abstract class LocalCall implements Call {
   readonly timeoutMs: number | undefined = undefined;
   readonly #caller: Call;
@@ -17,7 +17,10 @@ export abstract class LocalCall implements Call {
     this.#caller = caller;
   }
 
-  /** Also for the cleanup of a cancelled Lock: repeated late, it could delete a newer call's key. */
+  /**
+   * Prevents proposal retries once the client's call is over. That includes the cleanup of a
+   * cancelled Lock, where a late retry could delete the key of a newer call.
+   */
   get isAbandoned(): boolean {
     return isCallOver(this.#caller);
   }
@@ -54,24 +57,24 @@ export abstract class LocalCall implements Call {
   onEnd(): void {}
 
   fail(failure: RpcFailure): void {
-    if (this.leaveOpen()) this.failed(failure);
+    if (this.markOver()) this.onFailure(failure);
   }
 
   abort(failure: RpcFailure): void {
-    if (!this.leaveOpen()) return;
+    if (!this.markOver()) return;
     this.cancelled = true;
-    this.failed(failure);
+    this.onFailure(failure);
     this.#cancelListener?.();
   }
 
-  protected abstract failed(failure: RpcFailure): void;
+  protected abstract onFailure(failure: RpcFailure): void;
 
   protected get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** Ends the call; false if it had ended before. */
-  protected leaveOpen(): boolean {
+  /** Marks the call as completed. Returns false if it already was. */
+  protected markOver(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;
     return true;
@@ -87,29 +90,27 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   }
 
   reply(response: MaybeChunked): void {
-    if (!this.leaveOpen()) return;
+    if (!this.markOver()) return;
     this.#done(joined(response));
   }
 
-  protected override failed(failure: RpcFailure): void {
+  protected override onFailure(failure: RpcFailure): void {
     this.#done(failure);
   }
 }
 
-/**
- * The error texts that etcd's Go client knows: all but those of Go's contexts and of the lessor.
- */
-const KNOWN: ReadonlySet<string> = new Set(
+/** The error texts that etcd's Go client recognizes: all except context and lessor errors. */
+const GO_CLIENT_ERRORS: ReadonlySet<string> = new Set(
   [...mappedFailures().values()]
     .map(({ message }) => message)
     .filter((message) => message.startsWith('etcdserver: ')),
 );
 
 /**
- * The error for the client when a call inside of its call has failed. In etcd, locks and elections
- * use the Go client, which turns the errors that it knows into its own; these reach the client as
- * Unknown.
+ * Converts the failure of a local call into the error for the client. etcd builds locks and
+ * elections on its Go client, which converts the errors that it recognizes into its own type, so
+ * they reach the caller with the code Unknown.
  */
 export function localError({ code, message }: RpcFailure): RpcError {
-  return new RpcError(KNOWN.has(message) ? 'Unknown' : code, message);
+  return new RpcError(GO_CLIENT_ERRORS.has(message) ? 'Unknown' : code, message);
 }

@@ -1,6 +1,6 @@
 /**
- * A client inside the server, with which locks and elections are made. It calls the handlers of the
- * other services, so its requests pass the same checks as those of any client.
+ * The in-process client that locks and elections are built on. It calls the handlers of the other
+ * services, so its requests pass the same checks as those of an external client.
  */
 import { assert } from '../../base/assert.ts';
 import { type Call, RpcError, type ServiceTable } from '../../grpc/index.ts';
@@ -24,15 +24,15 @@ import type { OpenCalls } from './open-calls.ts';
 import { unexpectedFailure } from './rpc-errors.ts';
 
 /**
- * Serves one call of a client, with that client's identity. When the call is cancelled, its watch
- * ends, but further requests still work, so that keys can be removed.
+ * Acts for one client call, with that client's identity. Cancelling the call closes the watch, but
+ * unary requests still work, so that keys can be cleaned up.
  */
 export class LocalClient {
   readonly #table: ServiceTable;
   readonly #caller: Call;
   #watch: LocalWatch | undefined;
 
-  /** Takes the place of the `onCancel` listener of `caller`. */
+  /** Replaces the `onCancel` listener of `caller`. */
   constructor(table: ServiceTable, caller: Call) {
     this.#table = table;
     this.#caller = caller;
@@ -52,7 +52,7 @@ export class LocalClient {
     return this.#unary(path, DeleteRangeRequest, DeleteRangeResponse, { key });
   }
 
-  /** Grants a lease with a new id, which it returns. */
+  /** Grants a new lease and returns its ID. */
   async grantLease(ttlS: number): Promise<bigint> {
     const path = '/etcdserverpb.Lease/LeaseGrant';
     const request = { TTL: ttlS };
@@ -73,7 +73,6 @@ export class LocalClient {
     return this.#caller.cancelled;
   }
 
-  /** Throws if the client's call was cancelled, so that nothing is done for nobody. */
   throwIfCancelled(): void {
     if (this.isCancelled) throw new RpcError('Canceled', 'context canceled');
   }
@@ -96,12 +95,12 @@ export class LocalClient {
   }
 }
 
-/** The ports of services whose methods use a {@link LocalClient}. */
+/** The dependencies of services that use a {@link LocalClient}. */
 export interface LocalServicePorts {
-  /** The services that it calls. */
+  /** The services that the local client calls. */
   readonly table: ServiceTable;
   readonly member: Pick<MemberView, 'requestFailed'>;
-  /** Takes the calls of these services: they may wait for other clients until the server stops. */
+  /** Tracks the calls so that shutdown can abort them: they may wait indefinitely for a lock. */
   readonly calls: OpenCalls;
 }
 

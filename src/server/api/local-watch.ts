@@ -1,4 +1,4 @@
-/** A watch of the server on its own Watch service, for locks and elections. */
+/** An in-process client of the Watch service, for locks and elections. */
 
 import { defined } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
@@ -8,10 +8,7 @@ import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../pb/index.
 import { LocalCall, localError } from './local-call.ts';
 import { failureOf } from './rpc-errors.ts';
 
-/**
- * Responses that can wait to be read. At so many, further events wait in the store until there is
- * room.
- */
+/** Limit for buffered responses. At the limit, backpressure leaves further events in the store. */
 export const LOCAL_RESPONSES_MAX = 8;
 
 const CANCELED: RpcFailure = { code: 'Canceled', message: 'context canceled' };
@@ -22,7 +19,7 @@ export class LocalWatch extends LocalCall implements BidiCall {
   #wake: (() => void) | undefined;
   #messageListener: ((message: Uint8Array) => void) | undefined;
   #drainListener: (() => void) | undefined;
-  #drainOwed = false;
+  #needsDrain = false;
 
   /** Opens a watch with the handler of the Watch service. */
   static open(
@@ -46,17 +43,17 @@ export class LocalWatch extends LocalCall implements BidiCall {
     for (;;) {
       const bytes = this.#responses.shift();
       if (bytes === undefined) {
-        await this.#arrival();
+        await this.#waitForResponse();
         continue;
       }
-      this.#madeRoom();
+      this.#emitDrain();
       const response = WatchResponse.decode(bytes);
       if (response.canceled) throw localError(cancellation(response));
       if (response.events.length > 0) return response;
     }
   }
 
-  /** Ends the watch; a `next` that is waiting rejects. */
+  /** Closes the watch; a pending `next` rejects. */
   close(): void {
     this.abort(CANCELED);
   }
@@ -65,8 +62,8 @@ export class LocalWatch extends LocalCall implements BidiCall {
     if (this.isOver) return true;
     this.#responses.push(copyBytes(joined(response)));
     this.#wake?.();
-    this.#drainOwed = this.#responses.length >= LOCAL_RESPONSES_MAX;
-    return !this.#drainOwed;
+    this.#needsDrain = this.#responses.length >= LOCAL_RESPONSES_MAX;
+    return !this.#needsDrain;
   }
 
   end(): void {
@@ -83,17 +80,17 @@ export class LocalWatch extends LocalCall implements BidiCall {
 
   onHalfClose(): void {}
 
-  /** Does nothing: the watch sends a single message, so there is nothing to hold back. */
+  /** Does nothing: the watch sends only one request, so there is nothing to pause. */
   pause(): void {}
 
   resume(): void {}
 
-  protected override failed(failure: RpcFailure): void {
+  protected override onFailure(failure: RpcFailure): void {
     this.#failure = failure;
     this.#wake?.();
   }
 
-  async #arrival(): Promise<void> {
+  async #waitForResponse(): Promise<void> {
     if (this.#failure !== undefined) throw localError(this.#failure);
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
@@ -101,14 +98,14 @@ export class LocalWatch extends LocalCall implements BidiCall {
     this.#wake = undefined;
   }
 
-  #madeRoom(): void {
-    if (!this.#drainOwed || this.isOver) return;
-    this.#drainOwed = false;
+  #emitDrain(): void {
+    if (!this.#needsDrain || this.isOver) return;
+    this.#needsDrain = false;
     this.#drainListener?.();
   }
 }
 
-/** The error for a watch that the server has cancelled, in the words of etcd's Go client. */
+/** The error that etcd's Go client reports for a watch that the server has cancelled. */
 function cancellation({ compactRevision, cancelReason }: WatchResponse): RpcFailure {
   if (compactRevision !== 0) return failureOf('MVCC_COMPACTED');
   if (cancelReason !== '') return { code: 'FailedPrecondition', message: cancelReason };

@@ -38,7 +38,7 @@ export interface Contender {
   readonly key: Uint8Array;
   readonly createRevision: Revision;
   /** The existing key, if this lease was already in the queue. */
-  readonly former: KeyValue | undefined;
+  readonly existing: KeyValue | undefined;
   /** The head of the queue at that revision: the lock holder or leader. */
   readonly first: KeyValue | undefined;
 }
@@ -82,9 +82,9 @@ export class LockQueue {
     // The key of a cancelled call would block the queue until its lease expires.
     if (succeeded && this.#client.isCancelled) await this.#client.deleteKey(key);
     this.#client.throwIfCancelled();
-    const former = succeeded ? undefined : rangedKey(responses[0]);
-    const createRevision = former?.createRevision ?? header?.revision ?? 0;
-    return { header, key, createRevision, former, first: rangedKey(responses[1]) };
+    const existing = succeeded ? undefined : rangedKey(responses[0]);
+    const createRevision = existing?.createRevision ?? header?.revision ?? 0;
+    return { header, key, createRevision, existing, first: rangedKey(responses[1]) };
   }
 
   /** Resolves when all keys of the queue that were created before `revision` are deleted. */

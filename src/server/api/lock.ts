@@ -1,4 +1,4 @@
-/** The Lock service: the first key of the contest for a name holds its lock. */
+/** The Lock service. The key at the head of a name's `LockQueue` holds the lock. */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from '../../pb/index.ts';
@@ -18,9 +18,7 @@ export function lockService(ports: LocalServicePorts): ServiceEntry[] {
   ];
 }
 
-/**
- * Waits for the lock, however long. The key of a client that goes away while it waits is deleted.
- */
+/** Waits for the lock without a timeout. If the call is cancelled first, its key is deleted. */
 async function lock(client: LocalClient, { name, lease }: LockRequest): Promise<LockResponse> {
   const queue = new LockQueue(client, name);
   const session = await sessionLease(client, lease);

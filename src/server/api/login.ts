@@ -1,6 +1,6 @@
 /**
- * Logs users in. The member that is asked checks the password. A simple token then goes through the
- * log, so that all members know it; a JSON web token is signed here.
+ * Auth.Authenticate. The member that receives the call checks the password. A simple token is then
+ * replicated through raft, so that all members accept it; a JWT is signed locally.
  */
 import { AuthError } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
@@ -45,8 +45,8 @@ export class Login {
     const { revision } = auth;
     try {
       const hash = auth.passwordHash(request.name);
-      const isRight = await this.#ports.passwords.check({ ...request, hash }, call);
-      if (!isRight) throw new AuthError('AUTH_FAILED', 'authentication failed');
+      const isValid = await this.#ports.passwords.check({ ...request, hash }, call);
+      if (!isValid) throw new AuthError('AUTH_FAILED', 'authentication failed');
     } catch (error) {
       call.fail(unexpectedFailure(error, this.#member));
       return;
@@ -61,10 +61,10 @@ export class Login {
   ): void {
     const { name } = request;
     const { signedTokens } = this.#ports;
-    const simpleToken = signedTokens === undefined ? this.#letters() : '';
+    const simpleToken = signedTokens === undefined ? this.#randomToken() : '';
     const entry = InternalAuthenticateRequest.create({ name, simpleToken });
-    const applied: Done = (outcome) => {
-      // Users or roles have changed since the check, perhaps this password: it is checked again.
+    const onApplied: Done = (outcome) => {
+      // If users or roles changed since the check, the password may have too, so check it again.
       const isStale = outcome.error === undefined && this.#member.auth.revision !== revision;
       if (isStale) {
         if (!call.cancelled) this.run(call, request, done);
@@ -77,10 +77,10 @@ export class Login {
         );
       }
     };
-    this.#member.propose('authenticate', entry, applied, { call });
+    this.#member.propose('authenticate', entry, onApplied, { call });
   }
 
-  #letters(): string {
+  #randomToken(): string {
     const { random } = this.#ports;
     const letter = (): string => LETTERS.charAt(random.below(LETTERS.length));
     return Array.from({ length: TOKEN_LETTERS }, letter).join('');

@@ -1,6 +1,4 @@
-/**
- * The Maintenance service: status, hashes, defragmentation and leadership of a member, and alarms.
- */
+/** The Maintenance service: status, alarms, hashes, defragmentation and leadership transfer. */
 
 import type { Identity } from '../../auth/index.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
@@ -29,7 +27,7 @@ import { ServerError } from '../cluster/server-error.ts';
 import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
-import { answer, type ServiceEntry, unary } from './decoded-request.ts';
+import { responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { downgrade } from './downgrade.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
@@ -81,7 +79,7 @@ export function maintenanceService(member: MemberView, callers: Callers): Servic
   ];
 }
 
-/** Runs `read` again if a snapshot replaces the store meanwhile, which ends the store's reads. */
+/** Runs `read`, and retries it if it was aborted because a snapshot replaced the store. */
 export async function onNewestStore<T>(
   member: Pick<MemberView, 'store'>,
   read: (store: MemberView['store']) => Promise<OrMvccError<T>>,
@@ -94,7 +92,7 @@ export async function onNewestStore<T>(
   }
 }
 
-/** Answers a call when its work in the background has ended. */
+/** Completes the call with the result or error of `work`. */
 function settle<T>(
   { call, member }: { call: UnaryCall; member: MemberView },
   work: Promise<OrMvccError<T>>,
@@ -118,14 +116,14 @@ function alarm(
     response.header = completeHeader(member, response.header);
     return AlarmResponse.encode(response);
   };
-  // A member of etcd crashes at an entry with an unknown action, so none is proposed.
+  // An etcd member crashes on an entry with an unknown action, so never propose one.
   const isKnown = Object.values<number>(AlarmAction).includes(request.action);
-  // As in etcd, a request that only lists alarms goes through the log, too.
-  if (isKnown) member.propose('alarm', request, answer(call, encode), { identity, call });
+  // As in etcd, even a request that only lists alarms goes through raft.
+  if (isKnown) member.propose('alarm', request, responder(call, encode), { identity, call });
   else call.reply(encode(AlarmResponse.create({})));
 }
 
-/** Hands leadership to another member, and answers when that one leads. */
+/** Transfers leadership, and responds once `target` is the leader. */
 function moveLeader(call: UnaryCall, target: bigint, member: MemberView): void {
   const { raft, cluster } = member;
   if (!raft.isLeader) {
@@ -144,7 +142,6 @@ function moveLeader(call: UnaryCall, target: bigint, member: MemberView): void {
   });
 }
 
-/** The answer to `Status`. */
 function status(member: MemberView): StatusResponse {
   const { raft, alarms, cluster, size, quota } = member;
   const noLeader = raft.leader === 0n ? ['etcdserver: no leader'] : [];

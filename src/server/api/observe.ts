@@ -25,7 +25,7 @@ export function observeMethod({ table, member }: LocalServicePorts): ServiceMeth
     }
     const observer = new Observer(call, new LocalClient(table, call), request.name);
     observer.run().catch((error: unknown) => {
-      // As in etcd, a stream that cannot go on ends without an error.
+      // As in etcd, a failed read or watch closes the stream with status OK.
       if (error instanceof RpcError) call.end();
       else call.fail(unexpectedFailure(error, member));
     });
@@ -37,20 +37,18 @@ class Observer {
   readonly #call: ServerStreamCall;
   readonly #client: LocalClient;
   readonly #queue: LockQueue;
-  /** Resolves when the client has room for another message. */
-  #room: Promise<void> = Promise.resolve();
-  #hasRoom: () => void = () => undefined;
+  /** Pending while the stream applies backpressure. */
+  #writable: Promise<void> = Promise.resolve();
+  #resolveWritable: () => void = () => undefined;
 
   constructor(call: ServerStreamCall, client: LocalClient, name: Uint8Array) {
     this.#call = call;
     this.#client = client;
     this.#queue = new LockQueue(client, name);
-    call.onDrain(() => this.#hasRoom());
+    call.onDrain(() => this.#resolveWritable());
   }
 
-  /**
-   * Follows one leader after the other, until a call fails: it rejects with the error of that call.
-   */
+  /** Follows each successive leader. Runs until a local call fails, and rejects with its error. */
   async run(): Promise<never> {
     for (;;) {
       const leader = await this.#nextLeader();
@@ -101,14 +99,14 @@ class Observer {
     }
   }
 
-  /** Sends a message, and waits until there is room for the next one. */
+  /** Sends a message, and waits for the stream to drain if its buffer is full. */
   async #send(leader: Leader): Promise<void> {
     if (!this.#call.send(LeaderResponse.encode(leader))) {
-      this.#room = new Promise((resolve) => {
-        this.#hasRoom = resolve;
+      this.#writable = new Promise((resolve) => {
+        this.#resolveWritable = resolve;
       });
     }
-    await this.#room;
+    await this.#writable;
   }
 }
 

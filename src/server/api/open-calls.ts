@@ -1,7 +1,6 @@
 /**
- * Keeps the calls that may go on for ever, such as watches, so that they can be ended from outside:
- * when the server stops, so that their clients go elsewhere at once, and when there is no leader
- * for long.
+ * Tracks long-lived calls, such as watches, so that the server can abort them: at shutdown, so that
+ * clients fail over immediately, and after a long time without a leader.
  */
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Call, RpcFailure } from '../../grpc/index.ts';
@@ -10,19 +9,19 @@ import { NO_MEMBER } from '../../raft/index.ts';
 import type { RaftStatus } from '../member/member-view.ts';
 import { failureOf } from './rpc-errors.ts';
 
-/** Tells the audit log about streams while they are open. */
+/** Reports events of open streams to the audit log. */
 export interface StreamAudit {
   opened(call: Call, path: string): void;
-  /** A client has asked for a watcher. `refusal` is set if it may not read these keys. */
-  watched(call: Call, request: WatchCreateRequest, refusal: string | undefined): void;
+  /** A client has requested a watcher. `denial` is the error if it may not read these keys. */
+  watched(call: Call, request: WatchCreateRequest, denial: string | undefined): void;
 }
 
 export class OpenCalls {
   readonly #all = new Set<Call>();
-  /** The calls whose clients want them ended when there is no leader (metadata `hasleader`). */
+  /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
 
-  /** Keeps a call until it ends. */
+  /** Tracks a call until it completes. */
   add(call: Call, needs: { readonly leader: boolean }): void {
     this.#all.add(call);
     if (needs.leader) this.#needingLeader.add(call);
@@ -36,22 +35,22 @@ export class OpenCalls {
     return this.#all.size;
   }
 
-  /** Ends all calls; called when the server stops. */
+  /** Aborts all calls, at shutdown. */
   endAll(): void {
     this.endThose(() => true, failureOf('SERVER_STOPPED'));
   }
 
-  endThose(isMeant: (call: Call) => boolean, failure: RpcFailure): void {
-    for (const call of this.#all) if (isMeant(call)) call.abort(failure);
+  endThose(matches: (call: Call) => boolean, failure: RpcFailure): void {
+    for (const call of this.#all) if (matches(call)) call.abort(failure);
   }
 
-  /** Ends the calls that need a leader; called when there has been none for too long. */
-  endThoseNeedingLeader(): void {
+  /** Aborts the calls that require a leader, after too long without one. */
+  abortRequiringLeader(): void {
     for (const call of this.#needingLeader) call.abort(failureOf('SERVER_NO_LEADER'));
   }
 }
 
-/** Streams are ended after so many election timeouts in a row without a leader. */
+/** Consecutive election timeouts without a leader after which `hasleader` streams are aborted. */
 const TIMEOUTS_WITHOUT_LEADER = 3;
 
 export interface LeaderWatchPorts {
@@ -62,13 +61,13 @@ export interface LeaderWatchPorts {
 }
 
 /**
- * Ends the streams that need a leader when there has been none for a while. New calls are rejected
- * sooner, since it costs much to open all streams again.
+ * Aborts the streams that require a leader when there has been none for a while. New calls are
+ * rejected sooner; open streams get more time, because reopening them all is expensive.
  */
 export class LeaderWatch {
   readonly #ports: LeaderWatchPorts;
   readonly #timer: Timer;
-  #timeoutsWithout = 0;
+  #leaderlessTimeouts = 0;
 
   constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWatchPorts) {
     this.#ports = ports;
@@ -83,9 +82,10 @@ export class LeaderWatch {
 
   #check(electionTimeoutMs: number): void {
     const { raft, calls, leaderWait } = this.#ports;
-    // A leader that was forgotten early counts for as long as a silent one would.
-    const isMissed = raft.leader === NO_MEMBER && leaderWait.remainingMs <= electionTimeoutMs;
-    this.#timeoutsWithout = isMissed ? this.#timeoutsWithout + 1 : 0;
-    if (this.#timeoutsWithout >= TIMEOUTS_WITHOUT_LEADER) calls.endThoseNeedingLeader();
+    // If the leader's failure was detected early, start counting only when an election timeout
+    // would have detected it, so that early detection does not abort streams sooner.
+    const isLeaderless = raft.leader === NO_MEMBER && leaderWait.remainingMs <= electionTimeoutMs;
+    this.#leaderlessTimeouts = isLeaderless ? this.#leaderlessTimeouts + 1 : 0;
+    if (this.#leaderlessTimeouts >= TIMEOUTS_WITHOUT_LEADER) calls.abortRequiringLeader();
   }
 }

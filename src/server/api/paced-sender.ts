@@ -1,26 +1,23 @@
-/**
- * Sends messages of a stream as fast as the client takes them, so that only one of them is in
- * memory.
- */
+/** Sends stream messages with backpressure, so that only one is buffered at a time. */
 import type { ServerStreamCall } from '../../grpc/index.ts';
 
 export class PacedSender {
   readonly #call: ServerStreamCall;
-  /** Ends the wait for the client; undefined while nothing waits. */
-  #goOn: (() => void) | undefined;
+  /** Resolves the pending `send`, if there is one. */
+  #wake: (() => void) | undefined;
 
   constructor(call: ServerStreamCall) {
     this.#call = call;
-    call.onDrain(() => this.#goOn?.());
-    call.onCancel(() => this.#goOn?.());
+    call.onDrain(() => this.#wake?.());
+    call.onCancel(() => this.#wake?.());
   }
 
-  /** Sends a message; resolves when the client has room for the next one, or is gone. */
-  async send(pieces: readonly Uint8Array[]): Promise<void> {
-    if (this.#call.sendChunks(pieces) || this.#call.cancelled) return;
+  /** Sends a message. Resolves when the stream can take the next one, or is cancelled. */
+  async send(chunks: readonly Uint8Array[]): Promise<void> {
+    if (this.#call.sendChunks(chunks) || this.#call.cancelled) return;
     await new Promise<void>((resolve) => {
-      this.#goOn = resolve;
+      this.#wake = resolve;
     });
-    this.#goOn = undefined;
+    this.#wake = undefined;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * KV.RangeStream of etcd 3.7: a range in chunks, the last of which has the header and counts, too.
- * Each chunk is read when the client has room for it, all of them at the revision that the stream
- * began with. Nothing is held in between, so a compaction above that revision ends the stream.
+ * KV.RangeStream of etcd 3.7: sends a range in chunks; the last one also has the header and count.
+ * Each chunk is read only when the stream is writable, at the revision at which the stream started.
+ * That revision is not pinned, so a compaction above it fails the stream.
  *
- * A range with a sort target other than the key has no first row until all rows are known. It is read
- * at once, as a Range is, and only sent in chunks.
+ * A range that is sorted by anything but the key needs all rows before it can send the first. It is
+ * read whole, like a Range, and only sent in chunks.
  */
 import type { Identity } from '../../auth/index.ts';
 import { defined } from '../../base/assert.ts';
@@ -32,7 +32,7 @@ import { measuredRange } from './kv.ts';
 import { PacedSender } from './paced-sender.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
-/** Rows of the first chunk, as in etcd; later chunks grow to the size that is wanted. */
+/** Rows in the first chunk, as in etcd. Later chunks grow towards `chunkBytes`. */
 const FIRST_CHUNK_ROWS = 10;
 
 export function rangeStreamMethod(
@@ -43,8 +43,8 @@ export function rangeStreamMethod(
   const handler = (call: ServerStreamCall, bytes: Uint8Array): void => {
     const request = decoded(RangeRequest, bytes, 'stream');
     if (request instanceof RpcError) return call.fail(request);
-    const mistake = checkRangeStreamRequest(request);
-    if (mistake !== undefined) return call.fail(rpcFailure(mistake));
+    const invalid = checkRangeStreamRequest(request);
+    if (invalid !== undefined) return call.fail(rpcFailure(invalid));
     const serve = (identity: Identity): void => {
       const caller = {
         readsRows: true,
@@ -69,7 +69,7 @@ export function rangeStreamMethod(
 async function send(call: ServerStreamCall, chunks: RangeChunks): Promise<void> {
   const sender = new PacedSender(call);
   await chunks.begin();
-  while (!chunks.areOver && !call.cancelled) {
+  while (!chunks.isDone && !call.cancelled) {
     const chunk = await chunks.next();
     call.charge?.(chunk.length);
     await sender.send([chunk]);
@@ -81,26 +81,24 @@ interface ChunkSource {
   readonly member: MemberView;
   readonly call: Caller;
   readonly identity: Identity;
-  /** The size that chunks should have, about. */
+  /** The approximate target size of a chunk. */
   readonly chunkBytes: number;
 }
 
-/**
- * Reads a range in chunks, one after the other. Its methods reject with the error of a failed read.
- */
+/** Reads a range chunk by chunk. Its methods reject if a read fails. */
 class RangeChunks {
   readonly #request: RangeRequest;
   readonly #source: ChunkSource;
-  areOver = false;
+  isDone = false;
   /** The revision of the store when the stream began. */
-  #current: Revision = 0;
+  #startRevision: Revision = 0;
   #count = 0;
   #rowsLeft = 0;
   #hasMore = false;
   #rowsMax = FIRST_CHUNK_ROWS;
-  /** The request for the rest of the range, of which the next chunk reads the beginning. */
+  /** The request for the part of the range that has not been read yet. */
   #rest: RangeRequest;
-  /** The rows that are not sent yet, of a range that is not in key order. */
+  /** The unsent rows, if the range is not sorted by key. */
   #sorted: Uint8Array[] | undefined;
 
   constructor(request: RangeRequest, source: ChunkSource) {
@@ -116,8 +114,8 @@ class RangeChunks {
     const isSorted = this.#request.sortTarget !== SortTarget.KEY && !countOnly;
     const { header, count, kvs } = await this.#read({ ...this.#request, countOnly: !isSorted });
     if (isSorted) this.#sorted = kvs;
-    this.#current = defined(header, 'a range has its header').revision;
-    this.#rest = { ...this.#request, revision: revision > 0 ? revision : this.#current };
+    this.#startRevision = defined(header, 'a range has its header').revision;
+    this.#rest = { ...this.#request, revision: revision > 0 ? revision : this.#startRevision };
     this.#count = count;
     if (countOnly) return;
     this.#hasMore = limit > 0 && count > limit;
@@ -128,13 +126,13 @@ class RangeChunks {
   async next(): Promise<Uint8Array> {
     const kvs = this.#rowsLeft === 0 ? [] : await this.#readRows();
     this.#rowsLeft -= kvs.length;
-    this.areOver = this.#rowsLeft === 0;
-    if (this.areOver) {
-      const header = fullHeader(this.#source.member, this.#current);
-      return encoded({ header, kvs, more: this.#hasMore, count: this.#count });
+    this.isDone = this.#rowsLeft === 0;
+    if (this.isDone) {
+      const header = fullHeader(this.#source.member, this.#startRevision);
+      return encodeChunk({ header, kvs, more: this.#hasMore, count: this.#count });
     }
-    const chunk = encoded({ header: undefined, kvs, more: false, count: 0 });
-    this.#rowsMax = rowsOfNext(kvs.length, chunk.length / this.#source.chunkBytes);
+    const chunk = encodeChunk({ header: undefined, kvs, more: false, count: 0 });
+    this.#rowsMax = nextChunkRows(kvs.length, chunk.length / this.#source.chunkBytes);
     this.#rest.key = keySuccessor(KeyValue.decode(defined(kvs.at(-1), HAS_ROWS)).key);
     return chunk;
   }
@@ -157,8 +155,8 @@ class RangeChunks {
 
   #checkAccess(): void {
     const { member, identity } = this.#source;
-    const refusal = keyRefusal({ kind: 'range', request: this.#request }, identity, member);
-    if (refusal !== undefined) throw refusal;
+    const denial = keyRefusal({ kind: 'range', request: this.#request }, identity, member);
+    if (denial !== undefined) throw denial;
   }
 }
 
@@ -173,14 +171,12 @@ function takePart(rows: Uint8Array[], { rowsMax, bytesMax }: RangePart): Uint8Ar
 
 const HAS_ROWS = 'the keys that were counted are there';
 
-function encoded(rangeResponse: RangeResponse): Uint8Array {
+function encodeChunk(rangeResponse: RangeResponse): Uint8Array {
   return RangeStreamResponse.encode({ rangeResponse });
 }
 
-/**
- * Goes towards chunks of the size that is wanted, given the rows of one and its share of that size.
- */
-function rowsOfNext(rows: number, share: number): number {
-  if (share < 0.5) return rows * 2;
-  return share > 2 ? Math.max(1, Math.trunc(rows / 2)) : rows;
+/** The row limit of the next chunk. `sizeRatio` is the last chunk's size over the target size. */
+function nextChunkRows(rows: number, sizeRatio: number): number {
+  if (sizeRatio < 0.5) return rows * 2;
+  return sizeRatio > 2 ? Math.max(1, Math.trunc(rows / 2)) : rows;
 }

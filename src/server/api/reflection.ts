@@ -1,6 +1,6 @@
 /**
- * gRPC's reflection service, from which clients such as grpcurl learn the services and messages;
- * etcd does not have it. The schema is public, so it answers everybody.
+ * gRPC server reflection, which lets clients such as grpcurl discover the services and messages.
+ * etcd does not offer it. The schema is public, so no authentication is required.
  */
 import { type BidiCall, RpcError, StatusCode } from '../../grpc/index.ts';
 import {
@@ -21,25 +21,27 @@ export function reflectionService(): ServiceEntry[] {
   ]);
 }
 
-/** Answers one request after the other, as fast as the client takes the answers. */
+/** Responds to requests in order, and stops reading them under backpressure. */
 function serve(call: BidiCall): void {
   call.onMessage((bytes) => {
     const request = decoded(ServerReflectionRequest, bytes, 'stream');
     if (request instanceof RpcError) return call.fail(request);
-    const found = answerTo(request);
+    const found = responseTo(request);
     if (found === undefined) {
       return call.fail({ code: 'InvalidArgument', message: 'invalid MessageRequest: <nil>' });
     }
-    const answer = { validHost: request.host, originalRequest: request, ...found };
-    const response = ServerReflectionResponse.create(answer);
+    const fields = { validHost: request.host, originalRequest: request, ...found };
+    const response = ServerReflectionResponse.create(fields);
     if (!call.send(ServerReflectionResponse.encode(response))) call.pause();
   });
   call.onDrain(() => call.resume());
   call.onHalfClose(() => call.end());
 }
 
-/** The answer to a request; undefined if the request asks nothing. */
-function answerTo(request: ServerReflectionRequest): Partial<ServerReflectionResponse> | undefined {
+/** The response fields for a request; undefined if none of its query fields is set. */
+function responseTo(
+  request: ServerReflectionRequest,
+): Partial<ServerReflectionResponse> | undefined {
   const { fileByFilename: name, fileContainingSymbol: symbol } = request;
   const { fileContainingExtension: extension, allExtensionNumbersOfType: type } = request;
   if (name !== undefined) return filesFrom(fileNamed(name), name);
@@ -58,17 +60,15 @@ function fileNamed(name: string): ProtoFile | undefined {
   return PROTO_FILES.find((file) => file.name === name);
 }
 
-/**
- * The file that declares a type or service, or the one that a field, method or enum value is in.
- */
+/** The file that declares a symbol: a type, service, field, method or enum value. */
 function fileOf(symbol: string): ProtoFile | undefined {
   const owner = symbol.slice(0, Math.max(0, symbol.lastIndexOf('.')));
   return PROTO_FILES.find(({ declares }) => declares.includes(symbol) || declares.includes(owner));
 }
 
-/** An answer with a file and all files that it imports, itself first. */
-function filesFrom(file: ProtoFile | undefined, asked: string): Partial<ServerReflectionResponse> {
-  if (file === undefined) return notFound(asked);
+/** A response with the descriptor of `file`, followed by those of its transitive imports. */
+function filesFrom(file: ProtoFile | undefined, query: string): Partial<ServerReflectionResponse> {
+  if (file === undefined) return notFound(query);
   const files = new Set([file]);
   for (const { imports } of files) {
     for (const imported of imports.map(fileNamed)) if (imported !== undefined) files.add(imported);

@@ -12,7 +12,7 @@ const END = `${ROW_PREFIX.slice(0, -1)}0`;
 
 export function writesReservedKeys(operation: KeyRequest | undefined): boolean {
   if (operation?.kind === 'put') return isReserved(operation.request.key);
-  if (operation?.kind === 'deleteRange') return reaches(operation.request);
+  if (operation?.kind === 'deleteRange') return overlapsReserved(operation.request);
   return operation?.kind === 'txn' && writesReserved(operation.request);
 }
 
@@ -22,7 +22,7 @@ function writesReserved({ success, failure }: TxnRequest): boolean {
 
 function isReservedWrite({ requestPut, requestDeleteRange, requestTxn }: RequestOp): boolean {
   if (requestPut !== undefined) return isReserved(requestPut.key);
-  if (requestDeleteRange !== undefined) return reaches(requestDeleteRange);
+  if (requestDeleteRange !== undefined) return overlapsReserved(requestDeleteRange);
   return requestTxn !== undefined && writesReserved(requestTxn);
 }
 
@@ -32,8 +32,8 @@ function isReserved(key: Uint8Array): boolean {
   return true;
 }
 
-/** Whether a range has reserved keys. */
-function reaches({ key, rangeEnd }: DeleteRangeRequest): boolean {
+/** Whether the range overlaps the reserved prefix. */
+function overlapsReserved({ key, rangeEnd }: DeleteRangeRequest): boolean {
   if (rangeEnd.length === 0) return isReserved(key);
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
   return latin1(key) < END && (isOpen || latin1(rangeEnd) > ROW_PREFIX);

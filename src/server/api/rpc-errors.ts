@@ -1,7 +1,7 @@
 /**
- * The one table from our error codes to the gRPC codes and texts that clients get. The texts are
- * exactly those of etcd (`rpctypes/error.go`), since client libraries recognise errors by them.
- * Every code of the modules below has its row, which the compiler checks.
+ * Maps internal error codes to gRPC status codes and messages. The messages are exactly etcd's
+ * (`rpctypes/error.go`), since client libraries recognise errors by text. The compiler checks that
+ * every `MappedCode` has a row.
  */
 import type { AuthErrorCode } from '../../auth/index.ts';
 import { defined } from '../../base/assert.ts';
@@ -14,7 +14,7 @@ import type { MembershipErrorCode } from '../cluster/membership-error.ts';
 import type { ServerErrorCode } from '../cluster/server-error.ts';
 
 type Row = readonly [RpcFailure['code'], string];
-/** The codes of mistakes that only the services themselves find. */
+/** Codes of errors that the API layer itself detects. */
 export type ApiErrorCode =
   | 'API_NOT_CAPABLE'
   | 'API_NOT_FOR_LEARNER'
@@ -44,7 +44,7 @@ const TABLE: Record<MappedCode, Row> = {
   MVCC_TOO_MANY_OPS: ['InvalidArgument', 'etcdserver: too many operations in txn request'],
   MVCC_DUPLICATE_KEY: ['InvalidArgument', 'etcdserver: duplicate key given in txn request'],
   MVCC_INVALID_SORT_OPTION: ['InvalidArgument', 'etcdserver: invalid sort option'],
-  // At Unimplemented, clients ask again without a stream.
+  // On Unimplemented, clients fall back to a unary Range.
   MVCC_STREAM_SORTED: ['Unimplemented', 'RangeStream does not support custom sort orders'],
   MVCC_STREAM_FILTERED: ['Unimplemented', 'RangeStream does not support revision filters'],
   MVCC_COMPACTED: ['OutOfRange', 'etcdserver: mvcc: required revision has been compacted'],
@@ -54,7 +54,7 @@ const TABLE: Record<MappedCode, Row> = {
   MVCC_TOO_MANY_READS: ['Unknown', 'etcdserver: too many requests'],
   MVCC_CANCELLED: ['Canceled', 'context canceled'],
   MVCC_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
-  // The member stops, or a snapshot of another member has replaced this state.
+  // The member is stopping, or a received snapshot has replaced the backend.
   BACKEND_CLOSED: ['Unavailable', 'etcdserver: server stopped'],
   // etcd passes the error of the operating system on, so clients get Unknown.
   BACKEND_NO_SPACE: ['Unknown', 'etcdserver: no space left on device'],
@@ -65,8 +65,7 @@ const TABLE: Record<MappedCode, Row> = {
   SERVER_CANCELLED: ['Canceled', 'context canceled'],
   SERVER_STOPPED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_TIMEOUT: ['Unavailable', 'etcdserver: request timed out'],
-  // The words of Go's contexts: etcd waits for raft to take the request, and passes on how that
-  // ended.
+  // etcd waits for raft to accept the proposal, and returns Go's context error on a timeout.
   SERVER_NEVER_TAKEN: ['DeadlineExceeded', 'context deadline exceeded'],
   SERVER_TIMEOUT_LEADER_FAILED: [
     'Unavailable',
@@ -177,20 +176,20 @@ const FAILURES: ReadonlyMap<string, RpcFailure> = new Map(
   Object.entries(TABLE).map(([name, [code, message]]) => [name, { code, message }]),
 );
 
-/** The code and text for a code that has a row. */
+/** The gRPC status for an internal error code. */
 export function failureOf(code: MappedCode): RpcFailure {
   return defined(FAILURES.get(code), 'every mapped code has its row');
 }
 
-/** The code and text for any error. One without a row is Internal, and its own text is not sent. */
+/** The gRPC status for any error. An unmapped error becomes Internal, and its text is not sent. */
 export function rpcFailure(error: unknown): RpcFailure {
   if (error instanceof RpcError) return error;
   return (error instanceof CodedError ? FAILURES.get(String(error.code)) : undefined) ?? UNMAPPED;
 }
 
 /**
- * The code and text for an error of work that should not fail. An error without a row is reported
- * to the member, which logs it or exits.
+ * Like {@link rpcFailure}, but also reports an unmapped error to the member, which logs it or
+ * exits.
  */
 export function unexpectedFailure(
   error: unknown,
@@ -201,7 +200,7 @@ export function unexpectedFailure(
   return failure;
 }
 
-/** All rows of the table. */
+/** The gRPC status of every mapped error code. */
 export function mappedFailures(): ReadonlyMap<string, RpcFailure> {
   return FAILURES;
 }

@@ -1,6 +1,4 @@
-/**
- * Puts together all services: every method of etcd's API, by path, behind the checks of its caller.
- */
+/** Builds the table of all gRPC methods by path, each wrapped in its admission checks. */
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
@@ -41,10 +39,10 @@ export interface ServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly passwords: Passwords;
-  /** Keeps the calls that may go on for ever. */
+  /** Tracks long-lived calls, so that they can be aborted. */
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
-  /** Hears of streams that open, and of watchers. */
+  /** Notified of new streams and watchers, for the audit log. */
   readonly streams?: StreamAudit | undefined;
 }
 

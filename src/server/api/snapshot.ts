@@ -1,6 +1,4 @@
-/**
- * Maintenance.Snapshot: sends the state of this member as a database file, and then its SHA-256.
- */
+/** Maintenance.Snapshot: streams the backend as an etcd database file, followed by its SHA-256. */
 import { BackendError } from '../../base/ports/backend.ts';
 import { RpcError, type RpcFailure, type ServerStreamCall } from '../../grpc/index.ts';
 import { SnapshotRequest, SnapshotResponse, Writer } from '../../pb/index.ts';
@@ -10,13 +8,10 @@ import { decoded, type ServiceEntry } from './decoded-request.ts';
 import { PacedSender } from './paced-sender.ts';
 import { failureOf, unexpectedFailure } from './rpc-errors.ts';
 
-/**
- * Snapshots that can be sent to clients at a time; a further call is refused, since each one pins a
- * state.
- */
+/** Limit for concurrent Snapshot calls, since each pins a backend snapshot. More are rejected. */
 export const SNAPSHOT_CALLS_MAX = 8;
 
-const NOTHING: SnapshotResponse = SnapshotResponse.create();
+const EMPTY: SnapshotResponse = SnapshotResponse.create();
 /** The tag of field 3, the blob, with wire type 2. */
 const BLOB_TAG = (3 << 3) | 2;
 
@@ -38,10 +33,10 @@ export function snapshotService(member: SnapshotSource): ServiceEntry[] {
   return [['/etcdserverpb.Maintenance/Snapshot', { kind: 'server-stream', handler }]];
 }
 
-/** The failure for an error. The state may be closed: at a stop, or when a snapshot replaces it. */
-function failureBy(error: unknown, member: SnapshotSource): RpcFailure {
-  const isPutAway = error instanceof BackendError && error.code === 'BACKEND_CLOSED';
-  return isPutAway ? failureOf('SERVER_STOPPED') : unexpectedFailure(error, member);
+/** BACKEND_CLOSED is expected: at shutdown, or when a received snapshot replaces the backend. */
+function snapshotFailure(error: unknown, member: SnapshotSource): RpcFailure {
+  const isClosed = error instanceof BackendError && error.code === 'BACKEND_CLOSED';
+  return isClosed ? failureOf('SERVER_STOPPED') : unexpectedFailure(error, member);
 }
 
 class SnapshotCall {
@@ -65,7 +60,7 @@ class SnapshotCall {
         await snapshot.close();
       }
     } catch (error) {
-      this.#call.fail(failureBy(error, this.#member));
+      this.#call.fail(snapshotFailure(error, this.#member));
     }
   }
 
@@ -75,22 +70,22 @@ class SnapshotCall {
     for await (const blob of snapshot.chunks()) {
       if (this.#call.cancelled) return;
       remainingBytes -= blob.length;
-      await this.#sender.send(this.#pieces({ ...NOTHING, remainingBytes, blob, version }));
+      await this.#sender.send(this.#encode({ ...EMPTY, remainingBytes, blob, version }));
     }
-    await this.#sender.send(this.#pieces({ ...NOTHING, blob: snapshot.digest(), version }));
+    await this.#sender.send(this.#encode({ ...EMPTY, blob: snapshot.digest(), version }));
     this.#call.end();
   }
 
   /**
-   * Encodes a message around its blob. Copying all blobs would make garbage as large as the
-   * database.
+   * Encodes a response as chunks, without copying its blob. Copying every blob would create as much
+   * garbage as the database is large.
    */
-  #pieces({ remainingBytes, blob, version }: SnapshotResponse): Uint8Array[] {
+  #encode({ remainingBytes, blob, version }: SnapshotResponse): Uint8Array[] {
     const writer = this.#writer;
     writer.reset();
     writer.uint32(blob.length);
     writer.tag(BLOB_TAG);
-    SnapshotResponse.write({ ...NOTHING, remainingBytes }, writer);
-    return [writer.finish(), blob, SnapshotResponse.encode({ ...NOTHING, version })];
+    SnapshotResponse.write({ ...EMPTY, remainingBytes }, writer);
+    return [writer.finish(), blob, SnapshotResponse.encode({ ...EMPTY, version })];
   }
 }

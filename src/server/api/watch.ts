@@ -1,4 +1,4 @@
-/** The Watch service: connects the stream of a client with a watch stream of the hub. */
+/** The Watch service: connects each gRPC stream to a `WatchStream` of the `WatchHub`. */
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Random } from '../../base/ports/random.ts';
@@ -14,7 +14,7 @@ import type { StreamAudit } from './open-calls.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
-  /** Time between progress notifications for a watcher that wants them, while it has no events. */
+  /** Interval of progress notifications for an idle watcher with `progress_notify`. */
   readonly watchProgressNotifyIntervalMs: number;
 }
 
@@ -23,10 +23,10 @@ export interface WatchServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly callers: Callers;
-  /** The current users and roles: a snapshot of another member replaces the store. */
+  /** A function, because installing a snapshot replaces the auth store. */
   readonly auth: () => AuthStore;
   readonly streams?: Pick<StreamAudit, 'watched'> | undefined;
-  /** Starts to read history for watchers that are behind. */
+  /** Starts reading history for unsynced watchers. */
   readonly catchUp: () => void;
   readonly meters: WatchMeters;
 }
@@ -39,22 +39,19 @@ export function watchService(
   return [['/etcdserverpb.Watch/Watch', { kind: 'bidi', handler }]];
 }
 
-/**
- * The stream of one client. It goes on after the client's last request, for the sake of its
- * watchers.
- */
+/** One Watch stream. It stays open after the client half-closes, to keep delivering events. */
 class WatchCall {
   readonly #call: BidiCall;
   readonly #ports: WatchServicePorts;
   readonly #stream: WatchStream;
   readonly #progress: Timer;
-  /** A request whose answer has no room. It waits, and no further request is read. */
-  #refused: WatchRequest | undefined;
+  /** A request whose response is blocked by backpressure. No further request is read meanwhile. */
+  #blocked: WatchRequest | undefined;
   #isClosed = false;
   /** Created for the first spooled response. */
   #sender: SpooledSender | undefined;
-  /** Set while the client has no room: tells the meters when it has. */
-  #hasRoom: (() => void) | undefined;
+  /** Set during backpressure. Called on drain, to record the wait in the metrics. */
+  #recordDrain: (() => void) | undefined;
 
   constructor(
     call: BidiCall,
@@ -66,10 +63,10 @@ class WatchCall {
     this.#ports = ports;
     const sendMany = call.sendMany?.bind(call);
     this.#stream = hub.openStream({
-      send: (response) => this.#sent(this.#send(response)),
-      sendMany: sendMany && ((run) => this.#sent(sendMany(run))),
+      send: (response) => this.#trackBackpressure(this.#send(response)),
+      sendMany: sendMany && ((batch) => this.#trackBackpressure(sendMany(batch))),
     });
-    // Up to a tenth longer, so that streams which were opened together do not all report together.
+    // Up to 10% jitter, so that streams opened together do not all send progress at once.
     const jitterMs = random.below(Math.max(1, Math.floor(watchProgressNotifyIntervalMs / 10)));
     const periodMs = watchProgressNotifyIntervalMs + jitterMs;
     this.#progress = scheduler.every(periodMs, () =>
@@ -79,7 +76,7 @@ class WatchCall {
 
   serve(): void {
     this.#call.onMessage((bytes) => this.#accept(bytes));
-    this.#call.onDrain(() => this.#drained());
+    this.#call.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => this.#close());
   }
 
@@ -87,15 +84,15 @@ class WatchCall {
     if (this.#sender?.isBusy !== true && isInMemory(response)) return this.#call.send(response);
     this.#sender ??= new SpooledSender(this.#call, {
       whole: (message) => this.#call.send(message),
-      idle: () => this.#drained(),
+      idle: () => this.#onDrain(),
     });
     this.#sender.add(response);
     return false;
   }
 
-  #sent(hasRoom: boolean): boolean {
-    if (!hasRoom) this.#hasRoom ??= this.#ports.meters.filled();
-    return hasRoom;
+  #trackBackpressure(isWritable: boolean): boolean {
+    if (!isWritable) this.#recordDrain ??= this.#ports.meters.filled();
+    return isWritable;
   }
 
   #close(): void {
@@ -110,65 +107,64 @@ class WatchCall {
       this.#call.fail(request);
       this.#close();
     } else {
-      this.#offer(request);
+      this.#dispatch(request);
     }
   }
 
   /**
-   * Handles a request. For a new watcher it looks up the caller first; further requests wait for
-   * that.
+   * Handles a request. A create request first authenticates the caller; if that is asynchronous,
+   * the stream is paused to keep requests in order.
    */
-  #offer(request: WatchRequest): void {
+  #dispatch(request: WatchRequest): void {
     const { createRequest } = request;
     if (createRequest === undefined) return this.#handle(request, undefined);
-    let isKnown = false;
-    let hasWaited = false;
+    let isIdentified = false;
+    let isPaused = false;
     this.#ports.callers.find(this.#call, (identity) => {
-      isKnown = true;
+      isIdentified = true;
       if (this.#isClosed) return;
-      this.#handle(request, refusalOf(createRequest, identity, this.#ports.auth()));
-      if (hasWaited && this.#refused === undefined) this.#call.resume();
+      this.#handle(request, authorizeWatch(createRequest, identity, this.#ports.auth()));
+      if (isPaused && this.#blocked === undefined) this.#call.resume();
     });
-    if (isKnown) return;
-    hasWaited = true;
+    if (isIdentified) return;
+    isPaused = true;
     this.#call.pause();
   }
 
-  #handle(request: WatchRequest, refusal: string | undefined): void {
+  #handle(request: WatchRequest, denial: string | undefined): void {
     const { meters } = this.#ports;
-    const handle = (): boolean => this.#stream.handle(request, refusal);
-    // An answer about progress is one to watchers, as those that come by themselves.
-    const isAnswered = request.progressRequest === undefined;
-    if (!(isAnswered ? meters.measured(meters.answersS, handle) : handle())) {
-      this.#refused = request;
+    const handle = (): boolean => this.#stream.handle(request, denial);
+    // Only create and cancel are timed as control responses. A requested progress notification is
+    // treated like a periodic one.
+    const isControl = request.progressRequest === undefined;
+    if (!(isControl ? meters.measured(meters.answersS, handle) : handle())) {
+      this.#blocked = request;
       this.#call.pause();
       return;
     }
     const { createRequest } = request;
     const { streams, catchUp } = this.#ports;
-    if (createRequest !== undefined) streams?.watched(this.#call, createRequest, refusal);
+    if (createRequest !== undefined) streams?.watched(this.#call, createRequest, denial);
     catchUp();
   }
 
-  #drained(): void {
+  #onDrain(): void {
     if (this.#isClosed || this.#sender?.isBusy === true) return;
-    this.#hasRoom?.();
-    this.#hasRoom = undefined;
+    this.#recordDrain?.();
+    this.#recordDrain = undefined;
     this.#stream.drained();
-    const refused = this.#refused;
-    this.#refused = undefined;
-    if (refused !== undefined) this.#offer(refused);
-    if (this.#refused === undefined) this.#call.resume();
+    const blocked = this.#blocked;
+    this.#blocked = undefined;
+    if (blocked !== undefined) this.#dispatch(blocked);
+    if (this.#blocked === undefined) this.#call.resume();
     this.#ports.catchUp();
   }
 }
 
 const FIRST_KEY = Uint8Array.of(0);
 
-/**
- * The reason against a watcher for the caller, as grpc-go prints errors; undefined if it gets one.
- */
-function refusalOf(
+/** The cancel reason if the caller may not watch these keys, formatted like a grpc-go error. */
+function authorizeWatch(
   { key, rangeEnd }: WatchCreateRequest,
   identity: Identity | CodedError<string>,
   auth: AuthStore,

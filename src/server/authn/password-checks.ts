@@ -2,9 +2,9 @@
  * Schedules the bcrypt runs of logins, so that failing logins neither delay valid ones nor reveal
  * which users exist.
  *
- * Logins that may succeed are checked first, and a success is reported at once. Rejections are
- * reported in an order that ignores whether a user exists, one after each run, whichever
- * login that run has checked. If none needs a check, a run without a hash fills the time.
+ * Logins that may succeed are checked first, and a success is reported immediately. One rejection
+ * is released after each bcrypt run, whichever login that run checked, in an order that does not
+ * depend on whether a user exists. If no login needs a check, a dummy run takes the same time.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { latin1 } from '../../base/bytes.ts';
@@ -19,7 +19,7 @@ import {
   type Passwords,
 } from './passwords.ts';
 
-/** Number of right credentials that are cached, and of wrong ones. The oldest is evicted first. */
+/** Size of each of the two caches, of valid and of invalid credentials. The oldest is evicted. */
 export const KNOWN_PASSWORDS_MAX = 10_000;
 
 /** All waiting logins with the same credentials. */
@@ -28,16 +28,16 @@ interface Attempt extends Credentials {
   readonly callers: Caller[];
   readonly result: Promise<boolean>;
   readonly resolve: (result: boolean | Promise<never>) => void;
-  /** Its own run of bcrypt, once that has started. */
+  /** The bcrypt run that checks this attempt, once it has started. */
   run?: Promise<void>;
 }
 
 export class PasswordChecks implements Passwords {
   readonly #bcrypt: Bcrypt;
-  /** The caches hold no password, but digests under this key, which never leaves the process. */
+  /** The caches hold HMACs instead of passwords. This HMAC key never leaves the process. */
   readonly #key = randomBytes(32);
-  readonly #right = new Set<string>();
-  readonly #wrong = new Set<string>();
+  readonly #valid = new Set<string>();
+  readonly #invalid = new Set<string>();
   /** By digest, in arrival order. */
   readonly #attempts = new Map<string, Attempt>();
   /** All attempts, in the order in which they would be rejected. */
@@ -58,7 +58,7 @@ export class PasswordChecks implements Passwords {
     const { name, password, hash } = credentials;
     const text = JSON.stringify([name, password, hash && latin1(hash)]);
     const digest = createHmac('sha256', this.#key).update(text).digest('base64');
-    if (this.#right.has(digest)) return Promise.resolve(true);
+    if (this.#valid.has(digest)) return Promise.resolve(true);
     const attempt = this.#attempts.get(digest) ?? this.#add(credentials, digest);
     attempt.callers.push(caller);
     if (this.#workers < this.#bcrypt.concurrency) void this.#work();
@@ -67,7 +67,7 @@ export class PasswordChecks implements Passwords {
 
   #add(credentials: Credentials, digest: string): Attempt {
     if (this.#attempts.size >= PASSWORDS_WAITING_MAX) {
-      // The oldest makes way: valid logins are served first, so it is the least likely to be one.
+      // Evict the oldest attempt. Valid logins are served first, so it is least likely to be valid.
       const [oldest] = this.#attempts.values();
       const error = new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
       this.#fail(oldest as Attempt, error);
@@ -77,7 +77,7 @@ export class PasswordChecks implements Passwords {
     const attempt: Attempt = { ...credentials, digest, callers: [], result, resolve };
     this.#attempts.set(digest, attempt);
     this.#rejections.add(attempt);
-    if (attempt.hash !== undefined && !this.#wrong.has(digest)) this.#unchecked.add(attempt);
+    if (attempt.hash !== undefined && !this.#invalid.has(digest)) this.#unchecked.add(attempt);
     return attempt;
   }
 
@@ -99,20 +99,20 @@ export class PasswordChecks implements Passwords {
     await this.#bcrypt.matches('', undefined).catch((error: unknown) => this.#failAll(error));
   }
 
-  /** Checks the password, and completes the attempt if it is right. */
+  /** Checks the password, and completes the attempt if it matches. */
   async #run(attempt: Attempt): Promise<void> {
-    // bcrypt ignores the rest, but the time to copy it would show that the user exists.
+    // bcrypt ignores further bytes, and the time to copy them would reveal that the user exists.
     const password = attempt.password.slice(0, PASSWORD_BYTES_MAX + 1);
     try {
-      const isRight = await this.#bcrypt.matches(password, attempt.hash);
-      remember(isRight ? this.#right : this.#wrong, attempt.digest);
-      if (isRight && this.#remove(attempt)) attempt.resolve(true);
+      const isValid = await this.#bcrypt.matches(password, attempt.hash);
+      remember(isValid ? this.#valid : this.#invalid, attempt.digest);
+      if (isValid && this.#remove(attempt)) attempt.resolve(true);
     } catch (error) {
       this.#failAll(error);
     }
   }
 
-  /** The next attempt that a caller still waits for. Drops those before it. */
+  /** Dequeues the next attempt, discarding attempts whose callers have all cancelled. */
   #take(queue: FairQueue<Attempt>): Attempt | undefined {
     for (;;) {
       const attempt = queue.take();

@@ -1,8 +1,8 @@
 import type { Caller } from '../../mvcc/index.ts';
 
-/** bcrypt ignores the bytes after these, so etcd rejects longer passwords. */
+/** bcrypt ignores further bytes, so etcd rejects longer passwords. */
 export const PASSWORD_BYTES_MAX = 72;
-/** Limit for the hashes that wait for bcrypt, and for the distinct logins. */
+/** Limit for queued bcrypt jobs, and for pending logins with distinct credentials. */
 export const PASSWORDS_WAITING_MAX = 10_000;
 
 /** Runs bcrypt off the main thread. */
@@ -10,11 +10,13 @@ export interface Bcrypt {
   /** How many passwords it processes at once. */
   readonly concurrency: number;
   /**
-   * The hash, in base64. Rejects with SERVER_TOO_MANY_REQUESTS if too many wait, and with
-   * SERVER_CANCELLED if `caller` cancels before its turn.
+   * Resolves with the hash in base64. Rejects with SERVER_TOO_MANY_REQUESTS if the queue is full,
+   * and with SERVER_CANCELLED if `caller` cancels while the job is queued.
    */
   hash(password: string, caller?: Caller): Promise<string>;
-  /** Whether `hash` is that of `password`. Without a hash: false, after the same time. */
+  /**
+   * Whether `password` matches `hash`. Without a hash, takes just as long and resolves to false.
+   */
   matches(password: string, hash: Uint8Array | undefined): Promise<boolean>;
 }
 
@@ -25,7 +27,7 @@ export interface Credentials {
   readonly hash: Uint8Array | undefined;
 }
 
-/** What the services need of passwords. */
+/** Password hashing and verification for the Auth service. */
 export interface Passwords extends Pick<Bcrypt, 'hash'> {
   /** Whether the password is right. May resolve to false, unchecked, once `caller` has cancelled. */
   check(credentials: Credentials, caller: Caller): Promise<boolean>;

@@ -1,17 +1,17 @@
-/** Tokens that name their user themselves, so that no member has to remember them. */
+/** Stateless auth tokens: each carries its user's identity, so members need not store them. */
 import { AuthError, type Identity } from '../../auth/index.ts';
 
 export interface SignedTokens {
-  /** Calls `done` with the user of the token; with undefined if it is not valid, or no longer. */
+  /** Calls `done` with the token's identity, or with undefined if it is invalid or expired. */
   find(token: string, done: (identity: Identity | undefined) => void): void;
   /**
-   * Makes a token for a user. Rejects with AUTH_VERIFY_ONLY where there is no key to sign with, and
-   * with AUTH_FAILED where there are no logins at all.
+   * Issues a token. Rejects with AUTH_VERIFY_ONLY if there is no signing key, and with AUTH_FAILED
+   * if password authentication is disabled.
    */
   sign(identity: Identity): Promise<string>;
 }
 
-/** For a cluster without logins, whose users are known by their certificates alone. */
+/** For an empty `--auth-token`: users authenticate only with client certificates. */
 export const NO_LOGINS: SignedTokens = {
   find: (_token, done) => done(undefined),
   sign: () =>

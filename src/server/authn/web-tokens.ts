@@ -1,7 +1,6 @@
 /**
- * JSON web tokens, as members of etcd sign and read them. A token holds a user's name, and the auth
- * revision at which the user logged in. Any holder of the key can make one; members share nothing but
- * the key.
+ * JSON web tokens (JWT), compatible with etcd's. A token holds the user name and the auth revision
+ * at login. Any holder of the signing key can issue one; members share only the key.
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
@@ -14,19 +13,19 @@ import { ServerError } from '../cluster/server-error.ts';
 import type { TokenOptions, WebTokenOptions } from '../config/token-options.ts';
 import { NO_LOGINS, type SignedTokens } from './signed-tokens.ts';
 
-/** Number of tokens that are remembered as good, so that their signature is checked only once. */
+/** Size of the cache of verified tokens, which avoids checking a signature on every call. */
 export const TOKENS_SEEN_MAX = 10_000;
 
 type Jose = typeof jose;
 type Key = KeyObject | Uint8Array;
 
 interface Keys {
-  /** The key to sign with; undefined for a member that only reads tokens. */
+  /** Undefined on a member that only verifies tokens. */
   readonly signing: Key | undefined;
-  readonly reading: Key;
+  readonly verifying: Key;
 }
 
-interface SeenToken {
+interface VerifiedToken {
   readonly identity: Identity;
   readonly expiryMs: number;
 }
@@ -34,13 +33,13 @@ interface SeenToken {
 export interface WebTokensPorts {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Reads a file of keys. */
+  /** Reads a key file. */
   readonly readFile: (path: string) => Promise<Buffer>;
 }
 
 /**
- * The tokens that `--auth-token` asks for; undefined for simple ones, which members keep in memory.
- * Rejects with SERVER_START_REFUSED.
+ * Opens the token provider that `--auth-token` selects; undefined for simple tokens. Rejects with
+ * SERVER_START_REFUSED.
  */
 export async function openSignedTokens(
   options: TokenOptions,
@@ -55,12 +54,9 @@ export class WebTokens implements SignedTokens {
   readonly #ports: WebTokensPorts;
   readonly #keys: Keys;
   readonly #jose: Jose;
-  readonly #seen = new Map<string, SeenToken>();
+  readonly #verified = new Map<string, VerifiedToken>();
 
-  /**
-   * Reads the keys. Rejects with SERVER_START_REFUSED for keys that tokens cannot be made or read
-   * with.
-   */
+  /** Loads the keys. Rejects with SERVER_START_REFUSED if they are missing or unusable. */
   static async open(options: WebTokenOptions, ports: WebTokensPorts): Promise<WebTokens> {
     if (options.unknown.length > 0) {
       ports.logger.warn('unknown JWT options', { keys: options.unknown });
@@ -71,7 +67,7 @@ export class WebTokens implements SignedTokens {
       await tokens.#tryKeys();
       return tokens;
     } catch (error) {
-      throw refused(`--auth-token: ${messageOf(error)}`, error);
+      throw startError(`--auth-token: ${messageOf(error)}`, error);
     }
   }
 
@@ -87,9 +83,9 @@ export class WebTokens implements SignedTokens {
   }
 
   find(token: string, done: (identity: Identity | undefined) => void): void {
-    const seen = this.#seen.get(token);
-    if (seen === undefined) void this.#read(token).then(done);
-    else done(seen.expiryMs > this.#ports.clock.wallMs() ? seen.identity : undefined);
+    const cached = this.#verified.get(token);
+    if (cached === undefined) void this.#verify(token).then(done);
+    else done(cached.expiryMs > this.#ports.clock.wallMs() ? cached.identity : undefined);
   }
 
   async sign({ username, revision }: Identity): Promise<string> {
@@ -104,60 +100,63 @@ export class WebTokens implements SignedTokens {
       .sign(signing);
   }
 
-  async #read(token: string): Promise<Identity | undefined> {
+  async #verify(token: string): Promise<Identity | undefined> {
     try {
-      const { payload } = await this.#jose.jwtVerify(token, this.#keys.reading, {
+      const { payload } = await this.#jose.jwtVerify(token, this.#keys.verifying, {
         algorithms: [this.#options.signMethod],
         currentDate: new Date(this.#ports.clock.wallMs()),
       });
       const identity = identityIn(payload);
       if (identity === undefined)
-        return this.#refuse('the token has no valid username and revision claims');
+        return this.#logInvalid('the token has no valid username and revision claims');
       const expiryMs = payload.exp === undefined ? Infinity : payload.exp * 1000;
-      this.#remember(token, { identity, expiryMs });
+      this.#cache(token, { identity, expiryMs });
       return identity;
     } catch (error) {
-      return this.#refuse(error);
+      return this.#logInvalid(error);
     }
   }
 
-  /** Logs a bad token, but below the default level: anybody can send any number of them. */
-  #refuse(error: unknown): undefined {
+  /** Logs at debug level, since unauthenticated clients could otherwise flood the server log. */
+  #logInvalid(error: unknown): undefined {
     this.#ports.logger.debug('failed to parse a JWT token', { error });
   }
 
-  #remember(token: string, seen: SeenToken): void {
-    this.#seen.set(token, seen);
-    if (this.#seen.size <= TOKENS_SEEN_MAX) return;
-    for (const [oldest] of this.#seen) {
-      this.#seen.delete(oldest);
+  #cache(token: string, cached: VerifiedToken): void {
+    this.#verified.set(token, cached);
+    if (this.#verified.size <= TOKENS_SEEN_MAX) return;
+    for (const [oldest] of this.#verified) {
+      this.#verified.delete(oldest);
       return;
     }
   }
 
   /**
-   * Makes and reads one token as a trial. A sound key may still not fit the method: it may be too
-   * short, or of another curve.
+   * Signs and verifies a test token. A well-formed key may still not suit the signing method: it
+   * may be too short, or on the wrong curve.
    */
   async #tryKeys(): Promise<void> {
     if (this.#keys.signing === undefined) return;
-    await this.#jose.jwtVerify(await this.sign({ username: '', revision: 0 }), this.#keys.reading, {
-      currentDate: new Date(0),
-    });
+    await this.#jose.jwtVerify(
+      await this.sign({ username: '', revision: 0 }),
+      this.#keys.verifying,
+      {
+        currentDate: new Date(0),
+      },
+    );
   }
 }
 
-/** The user that the claims of a token name; undefined if they do not name one. */
+/**
+ * The identity in a token's claims; undefined if `username` or `revision` is missing or invalid.
+ */
 function identityIn(claims: Readonly<Record<string, unknown>>): Identity | undefined {
   const { username, revision } = claims;
   if (typeof username !== 'string' || typeof revision !== 'number') return undefined;
   return revision >= 0 ? { username, revision: Math.trunc(revision) } : undefined;
 }
 
-/**
- * Types of key by the first letters of the signature method; there is none for `HS*`, where the key
- * is a secret.
- */
+/** Key types by the prefix of the signing method. `HS*` has none: its key is a shared secret. */
 const KEY_TYPES: Readonly<Record<string, string>> = {
   RS: 'rsa',
   PS: 'rsa',
@@ -179,24 +178,24 @@ async function readKeys(
   const [publicPem, privatePem] = await Promise.all([read(publicKeyPath), read(privateKeyPath)]);
   const type = KEY_TYPES[signMethod.slice(0, 2)];
   if (type === undefined) {
-    if (privatePem === undefined) throw refused('auth: missing key data');
-    return { signing: privatePem, reading: privatePem };
+    if (privatePem === undefined) throw startError('auth: missing key data');
+    return { signing: privatePem, verifying: privatePem };
   }
   const signing = privatePem === undefined ? undefined : createPrivateKey(privatePem);
   const given = publicPem === undefined ? undefined : createPublicKey(publicPem);
-  const reading = signing === undefined ? given : createPublicKey(signing);
-  if (reading === undefined) throw refused('auth: missing key data');
-  if (given !== undefined && !given.equals(reading)) {
-    throw refused("auth: public and private keys don't match");
+  const verifying = signing === undefined ? given : createPublicKey(signing);
+  if (verifying === undefined) throw startError('auth: missing key data');
+  if (given !== undefined && !given.equals(verifying)) {
+    throw startError("auth: public and private keys don't match");
   }
-  if (reading.asymmetricKeyType !== type) {
-    throw refused(
-      `a key of type ${reading.asymmetricKeyType} cannot be used with sign-method ${signMethod}`,
+  if (verifying.asymmetricKeyType !== type) {
+    throw startError(
+      `a key of type ${verifying.asymmetricKeyType} cannot be used with sign-method ${signMethod}`,
     );
   }
-  return { signing, reading };
+  return { signing, verifying };
 }
 
-function refused(reason: string, cause?: unknown): ServerError {
+function startError(reason: string, cause?: unknown): ServerError {
   return new ServerError('SERVER_START_REFUSED', reason, cause);
 }

@@ -1,4 +1,4 @@
-/** The settings that a running member can change, and the files behind them. */
+/** The settings that can be reloaded at run time, and the files that they refer to. */
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
@@ -17,7 +17,7 @@ export interface LiveSettings {
   readonly limits: readonly LimitRule[];
 }
 
-/** Reads the files that a configuration names; rejects when one is of no use. */
+/** Reads the JWT keys and the limits file; rejects if a file is unreadable or invalid. */
 export async function openLiveSettings(config: Config, logger: NamedLogger): Promise<LiveSettings> {
   const ports = { clock: realClock, logger: logger.named('auth'), readFile };
   return {
@@ -35,7 +35,7 @@ export async function limitsOf({ limitsFile }: Config): Promise<LimitRule[]> {
   }
 }
 
-/** The configuration of the start, with all of `next` that can change. */
+/** The startup configuration `first`, with the reloadable settings taken from `next`. */
 export function liveConfig(first: Config, next: Config): Config {
   const { logLevel, quotaBackendBytes, auditLog, limitsFile } = next;
   const tokens = next.tokens.kind === first.tokens.kind ? next.tokens : first.tokens;
@@ -55,7 +55,7 @@ export function changedFlags(before: RunInvocation, next: RunInvocation): FlagNa
 
 export function needsRestart(name: FlagName, first: Config, next: Config): boolean {
   if (name === 'auth-token') return first.tokens.kind !== next.tokens.kind;
-  // The audit log takes it at once, the files of the log do not.
+  // New rotation settings apply to the audit log immediately, but not to the server log.
   if (name === 'log-rotation-config-json') return first.logRotation !== undefined;
   return !['log-level', 'quota-backend-bytes', 'audit-log-path', 'limits-file'].includes(name);
 }

@@ -1,6 +1,7 @@
 /**
- * Reads settings again while the member runs: the limits when their file changes; with `--auto-reload` all
- * that can change, and on SIGHUP too. Either all new settings hold, or all former ones.
+ * Reloads settings at run time. Rate limits are reloaded when their file changes. With
+ * `--auto-reload` all reloadable settings are, also on SIGHUP. A reload is atomic: if it fails, all
+ * previous settings stay in effect.
  */
 
 import type { Timer } from '../../base/ports/scheduler.ts';
@@ -19,13 +20,13 @@ import {
   openLiveSettings,
 } from './live-settings.ts';
 
-/** A file is read when it has been the same at two looks: so a writer has time to finish. */
+/** A changed file is read once it is the same in two polls, so that its writer can finish. */
 const POLL_MS = 500;
 
 export interface Reloadable {
   readonly settings: LiveSettings;
   readonly autoReload: ReloadMeters;
-  /** Has changed nothing when it rejects. */
+  /** Applies the settings. If it rejects, nothing has changed. */
   use(settings: LiveSettings): Promise<void>;
 }
 
@@ -36,7 +37,7 @@ export class Reloader {
   #last: RunInvocation;
   #target: Reloadable | undefined;
   #timer: Timer | undefined;
-  #line: Promise<void> = Promise.resolve();
+  #queue: Promise<void> = Promise.resolve();
   readonly #stamps: { read: string; seen: string };
 
   constructor(first: RunInvocation, load: () => Promise<Invocation>, logger: NamedLogger) {
@@ -61,7 +62,7 @@ export class Reloader {
     const target = this.#target;
     if (target === undefined) return;
     this.#stamps.read = this.#stamp();
-    this.#line = this.#line
+    this.#queue = this.#queue
       .then(() => this.#reload(target, cause))
       .catch((error: unknown) => {
         target.autoReload.results.failed++;
@@ -98,7 +99,7 @@ export class Reloader {
     const next = autoReload ? await this.#load() : first;
     if (next.asks !== 'run') return;
     if (next.config.autoReload !== autoReload) {
-      // So a file that is empty, or half written, does not bring back all defaults.
+      // Keeps an empty or partly written file from resetting every setting to its default.
       throw new ConfigError(
         'CONFIG_FILE',
         'auto-reload is missing from the new configuration; turning it off requires a restart',

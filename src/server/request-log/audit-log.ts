@@ -1,6 +1,6 @@
 /**
- * Makes the lines of the audit log: one JSON object for each call, with the caller, the keys and
- * the outcome. A stream has another one when it opens, and one for each watcher.
+ * Formats the audit log: one JSON line per completed call, with the caller, the keys and the
+ * outcome. A stream also gets a line when it opens, and one for each watcher.
  */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -21,7 +21,7 @@ import type { StreamAudit } from '../api/open-calls.ts';
 
 export interface AuditPorts {
   readonly clock: Pick<Clock, 'wallMs'>;
-  /** Writes whole lines, line ends included. Must not throw. */
+  /** Writes complete lines, including their newlines. Must not throw. */
   readonly write: (lines: string) => void;
 }
 
@@ -34,14 +34,14 @@ export function auditLog({ clock, write }: AuditPorts): AuditLog {
   return {
     record: (calls, endMs) => {
       const ts = time();
-      write(calls.map((call) => line({ ts, ...endOf(call, endMs) })).join(''));
+      write(calls.map((call) => line({ ts, ...completionFields(call, endMs) })).join(''));
     },
     opened: (call, path) => write(line({ ts: time(), call: path, event: 'open', ...caller(call) })),
     watched: (call, request, error) => {
       const { path } = WatchService.methods.Watch;
-      const asked = messageText(WatchCreateRequest, request);
+      const text = messageText(WatchCreateRequest, request);
       const who = caller(call);
-      write(line({ ts: time(), call: path, event: 'watch', ...who, request: asked, error }));
+      write(line({ ts: time(), call: path, event: 'watch', ...who, request: text, error }));
     },
   };
 }
@@ -60,7 +60,7 @@ function caller(call: Pick<Call, 'user' | 'clientCommonName' | 'peer' | 'via'>) 
   };
 }
 
-function endOf(call: EndedCall, endMs: number) {
+function completionFields(call: EndedCall, endMs: number) {
   const { path, kind, request, failure } = call;
   return {
     call: path,
@@ -83,7 +83,7 @@ interface Method {
 
 const METHODS = new Map<string, Method>();
 
-/** Has the lines about calls of a service say what was asked. */
+/** Registers a service's codecs, so that the audit lines of its calls include the request. */
 export function describeInAuditLog({ methods }: ServiceDescriptor): void {
   for (const { path, request, response } of Object.values(methods)) {
     METHODS.set(path, { request, hasHeader: response.fields[0]?.protoName === 'header' });
@@ -92,7 +92,7 @@ export function describeInAuditLog({ methods }: ServiceDescriptor): void {
 
 for (const service of SERVICES) describeInAuditLog(service);
 
-/** Whether the call has made the revision in its answer, by a put or a delete. */
+/** Whether the call itself created the revision in its response, by a put or a delete. */
 function hasChangedKeys({ path, response, changedKeys }: EndedCall): boolean {
   return response !== undefined && (changedKeys === true || path === KVService.methods.Put.path);
 }
@@ -104,7 +104,7 @@ function requestText(path: string, request: Uint8Array): string | undefined {
   return message instanceof RpcError ? undefined : messageText(codec, message);
 }
 
-/** The revision in the header of the answer. The rest, which may be long, is not decoded. */
+/** The revision in the response header. The rest, which may be large, is not decoded. */
 function revisionOf({ path, response }: EndedCall): number | undefined {
   const [head] = response ?? [];
   if (head === undefined || METHODS.get(path)?.hasHeader !== true) return undefined;

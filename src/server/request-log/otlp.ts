@@ -1,20 +1,19 @@
 /**
- * Encodes spans as OpenTelemetry's protocol wants them, in an `ExportTraceServiceRequest`. Nothing
- * reads them here, so there is no generated codec: the numbers below are field numbers of its
- * .proto files.
+ * Encodes spans as an OTLP (OpenTelemetry protocol) `ExportTraceServiceRequest`. The server never
+ * decodes one, so there is no generated codec; the numbers below are OTLP's protobuf field numbers.
  */
 import { Writer } from '../../pb/index.ts';
 
 /** Attributes of a span or a resource, by name. */
 export type Attributes = Readonly<Record<string, string | number>>;
 
-/** The record of one call. */
+/** The trace span of one call. */
 export interface Span {
   /** 16 bytes. */
   readonly traceId: Uint8Array;
   /** 8 bytes, as in `parentId`. */
   readonly spanId: Uint8Array;
-  /** The span of the client, in which this call was made; undefined when the trace begins here. */
+  /** The client's span; undefined for a root span. */
   readonly parentId: Uint8Array | undefined;
   readonly traceState: string;
   readonly name: string;
@@ -22,7 +21,7 @@ export interface Span {
   readonly startMs: number;
   readonly endMs: number;
   readonly attributes: Attributes;
-  /** The text of a failure that is the server's fault. */
+  /** The error message, if the call failed with a server error. */
   readonly error: string | undefined;
 }
 
@@ -32,7 +31,7 @@ const STATUS_ERROR = 2;
 /** Protobuf's wire types. */
 const [VARINT, FIXED64, DELIMITED] = [0, 1, 2];
 
-/** The request with these spans, all of which come from one resource: this member. */
+/** Encodes an export request. All spans belong to one resource: this member. */
 export function encodedSpans(resource: Attributes, spans: readonly Span[]): Uint8Array {
   const writer = new SpanWriter();
   writer.message(1, () => {

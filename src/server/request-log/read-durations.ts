@@ -1,4 +1,4 @@
-/** Measures reads of clients, waiting included; requests that write are measured where they end. */
+/** Records the latency of client reads, including waits. Writes are measured on their own path. */
 import type { CallRecorder } from '../../grpc/index.ts';
 import type { RequestMeters } from '../meters/request-meters.ts';
 

@@ -39,7 +39,7 @@ export interface CallRecordPorts {
 export function openRequestLog(config: Config, ports: CallRecordPorts): RequestLog {
   const { logger, meters, writeAudit } = ports;
   const clock = realClock;
-  const slowAt = ({ logLevel }: Config): CallRecorder =>
+  const slowLogFor = ({ logLevel }: Config): CallRecorder =>
     slowRequests(
       {
         warningApplyDurationMs: config.warningApplyDurationMs,
@@ -51,7 +51,7 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
     );
   const measure = readDurations(meters.requests);
   const lines = auditLog({ clock, write: writeAudit });
-  let slow = slowAt(config);
+  let slow = slowLogFor(config);
   let audit = config.auditLog && lines;
   const tracing = config.tracing && openTracing(config.tracing, logger);
   return {
@@ -63,10 +63,10 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
     },
     streams: {
       opened: (call, path) => audit?.opened(call, path),
-      watched: (call, request, refusal) => audit?.watched(call, request, refusal),
+      watched: (call, request, denial) => audit?.watched(call, request, denial),
     },
     use: (next) => {
-      slow = slowAt(next);
+      slow = slowLogFor(next);
       audit = next.auditLog && lines;
     },
     close: async () => {

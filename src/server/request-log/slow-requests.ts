@@ -1,6 +1,6 @@
 /**
- * Logs calls that took long, with etcd's texts and field names: reads beyond
- * `--warning-apply-duration`, which holds for applied entries, too, and unary calls beyond
+ * Logs slow calls with etcd's messages and field names: reads that exceed
+ * `--warning-apply-duration` (also the threshold for applying entries), and unary calls that exceed
  * `--warning-unary-request-duration`.
  */
 
@@ -17,40 +17,40 @@ import { type SlowApplyTexts, warnOfSlowApply } from '../member/node/slow-applie
 import { zapTime } from '../platform/logging/zap-time.ts';
 
 /**
- * Longest answer that is decoded to count its keys: that takes time in which other requests wait.
- * The log has -1 for the count of a longer one.
+ * The largest response that is decoded to count its keys, since decoding blocks the event loop. For
+ * a larger response, the logged count is -1.
  */
-export const COUNTED_ANSWER_BYTES_MAX: number = 256 * 1024;
+export const COUNTED_RESPONSE_BYTES_MAX: number = 256 * 1024;
 
 export interface SlowRequestOptions {
   readonly warningApplyDurationMs: number;
   readonly warningUnaryRequestDurationMs: number;
   /** Whether all unary calls are logged, at level debug. */
   readonly isDebugging: boolean;
-  /** Lines of one text in a second, if not the usual number. */
+  /** Overrides the default limit on lines per message and second. */
   readonly linesMax?: number | undefined;
 }
 
 export interface SlowRequestPorts extends BoundedLogPorts {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The meter of slow reads, which is counted up here. */
+  /** The slow read counter, which is incremented here. */
   readonly reads: { slow: number };
 }
 
 /**
- * The recorder that looks at the calls of each turn, and logs the slow ones. It counts all of them,
- * but makes texts only for those that the log takes: under overload every call is slow, and telling
- * of each would make the others slower still.
+ * Returns a recorder that logs slow calls. It counts all slow reads, but formats only the lines
+ * that pass the log's rate limit: under overload every call is slow, and logging each would add to
+ * the load.
  */
 export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPorts): CallRecorder {
   const { warningApplyDurationMs, warningUnaryRequestDurationMs, isDebugging } = options;
   const { clock, logger, reads } = ports;
   const log = new BoundedLog(logger, ports, options.linesMax);
-  const leastMs = isDebugging
+  const thresholdMs = isDebugging
     ? -1
     : Math.min(warningApplyDurationMs, warningUnaryRequestDurationMs);
-  const look = (call: EndedCall, tookMs: number, endMs: number): void => {
+  const report = (call: EndedCall, tookMs: number, endMs: number): void => {
     const kind = call.reads;
     if (kind !== undefined && tookMs > warningApplyDurationMs) {
       reads.slow++;
@@ -66,7 +66,7 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
   return (calls, endMs) => {
     for (const call of calls) {
       const tookMs = (call.readyMs ?? endMs) - call.startMs;
-      if (tookMs > leastMs && call.kind === 'unary') look(call, tookMs, endMs);
+      if (tookMs > thresholdMs && call.kind === 'unary') report(call, tookMs, endMs);
     }
   };
 }
@@ -111,13 +111,14 @@ function sizeText(call: EndedCall): string {
   return call.response === undefined ? '' : `size:${sizeOf(call)}`;
 }
 
-/** The length of an answer. Its pieces are not joined: at 32 MiB that would take 170 ms. */
+/** The response size. Its chunks are not concatenated: for 32 MiB that would take 170 ms. */
 function sizeOf({ response = [], spooledBytes }: EndedCall): number {
   return spooledBytes ?? lengthOf(response);
 }
 
 /**
- * The fields of `request stats`. As in etcd, only the four calls about keys have counts and sizes.
+ * The fields of `request stats`. As in etcd, only Range, Put, DeleteRange and Txn have counts and
+ * sizes.
  */
 function statsOf(call: EndedCall, tookMs: number): Record<string, unknown> {
   const counted = countsOf(call);
@@ -135,9 +136,9 @@ function statsOf(call: EndedCall, tookMs: number): Record<string, unknown> {
   };
 }
 
-/** The keys that a call asked for and got, and the text of its request. */
+/** The `request count`, `response count` and `request content` fields of a call. */
 interface CallCounts {
-  readonly counts: readonly [asked: number, answered: number];
+  readonly counts: readonly [request: number, response: number];
   readonly content: string;
 }
 
@@ -159,7 +160,7 @@ function countsOf(call: EndedCall): CallCounts | undefined {
   }
 }
 
-/** The count for an answer that was not decoded: 0 if there was none, -1 if it was too long. */
+/** The count for an undecoded response: 0 if there was none, -1 if it was too large. */
 function uncounted({ response }: EndedCall): number {
   return response === undefined ? 0 : -1;
 }
@@ -179,18 +180,18 @@ function counted<Request extends object, Response>(
   return { counts: count(request, response), content: messageText(codecs.request, request) };
 }
 
-/** The request, undefined if it cannot be decoded, and the answer, undefined if it is too long. */
+/** Decodes a call's request (undefined if malformed) and response (undefined if too large). */
 function messagesOf<Request, Response>(
   { request, response, spooledBytes }: EndedCall,
   codecs: Codecs<Request, Response>,
 ): { readonly request: Request | undefined; readonly response: Response | undefined } {
-  const asked = request === undefined ? undefined : decoded(codecs.request, request, 'unary');
+  const message = request === undefined ? undefined : decoded(codecs.request, request, 'unary');
   const isCounted =
     response !== undefined &&
     spooledBytes === undefined &&
-    lengthOf(response) <= COUNTED_ANSWER_BYTES_MAX;
+    lengthOf(response) <= COUNTED_RESPONSE_BYTES_MAX;
   return {
-    request: asked instanceof RpcError ? undefined : asked,
+    request: message instanceof RpcError ? undefined : message,
     response: isCounted ? codecs.response.decode(concatBytes(response)) : undefined,
   };
 }

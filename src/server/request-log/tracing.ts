@@ -1,7 +1,6 @@
 /**
- * Makes a span for each call that belongs to a sampled trace, or begins one by chance, and sends
- * the spans to a collector in the background. Sizes and times are those of the Go batcher that etcd
- * uses.
+ * Creates a span for each sampled call, and exports the spans to a collector in the background.
+ * Batch sizes and intervals are those of the Go batch span processor that etcd uses.
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -16,13 +15,13 @@ import {
 import type { TracingConfig } from '../config/tracing-config.ts';
 import { type Attributes, encodedSpans, type Span } from './otlp.ts';
 
-/** Spans that wait to be sent; further ones are dropped. */
+/** Limit for queued spans; further spans are dropped. */
 export const SPANS_WAITING_MAX = 2048;
-/** Spans in one request; as soon as so many wait, they are sent. */
+/** Spans per export request. A full batch is sent immediately. */
 const SPANS_SENT_MAX = 512;
-/** Time after which waiting spans are sent, however few they are. */
+/** Interval at which a partial batch is sent. */
 const PERIOD_MS = 5000;
-/** `--distributed-tracing-sampling-rate` counts the traces in a million. */
+/** `--distributed-tracing-sampling-rate` is in samples per million. */
 const SAMPLING_RATE_MAX = 1_000_000;
 
 export interface TracingPorts {
@@ -30,7 +29,7 @@ export interface TracingPorts {
   readonly random: Random;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly logger: Logger;
-  /** Sends an encoded `ExportTraceServiceRequest`; rejects when the collector has not taken it. */
+  /** Sends an encoded `ExportTraceServiceRequest`; rejects unless the collector accepts it. */
   readonly send: (request: Uint8Array) => Promise<void>;
 }
 
@@ -64,9 +63,7 @@ export class Tracing {
     if (this.#waiting.length >= SPANS_SENT_MAX) this.#send();
   };
 
-  /**
-   * Sends the spans that wait, and resolves when they are out; gives up when the collector fails.
-   */
+  /** Flushes the queued spans. Stops early if an export fails. */
   async close(): Promise<void> {
     this.#timer.cancel();
     while (this.#waiting.length > 0 && !this.#isFailing) {
@@ -76,7 +73,7 @@ export class Tracing {
     await this.#sending;
   }
 
-  /** Whether a call gets a span: as its parent has one, or by chance if it has no parent. */
+  /** Parent-based sampling: follows the parent span's decision, or samples randomly without one. */
   #isSampled(parent: TraceParent | undefined): boolean {
     if (parent !== undefined) return parent.isSampled;
     return (
@@ -155,7 +152,7 @@ const SERVER_FAULTS: ReadonlySet<StatusCodeName> = new Set([
   'DataLoss',
 ]);
 
-/** The span in which a client made its call, as the W3C header `traceparent` names it. */
+/** The client's span, from the W3C `traceparent` header. */
 export interface TraceParent {
   readonly traceId: Uint8Array;
   readonly spanId: Uint8Array;
@@ -166,8 +163,8 @@ const TRACE_PARENT =
   /^(?!ff)([0-9a-f]{2})-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;
 
 /**
- * Reads a `traceparent` header; undefined if it is missing or not valid. Versions of the header
- * after the first may have more at the end.
+ * Parses a `traceparent` header; undefined if it is missing or invalid. Versions above 00 may
+ * append more fields.
  */
 export function traceParent(header: string | undefined): TraceParent | undefined {
   const [, version, traceId, spanId, flags, rest] = TRACE_PARENT.exec(header ?? '') ?? [];

@@ -1,6 +1,6 @@
 import type { EndedCall } from '../../../src/grpc/index.ts';
 
-/** A put that went well, but for what is given. */
+/** A successful put, with the fields in `part` overridden. */
 export function endedCall(part: Partial<EndedCall>): EndedCall {
   return {
     path: '/etcdserverpb.KV/Put',

@@ -1,6 +1,6 @@
 /**
- * Simulated disks as a real etcd leaves them: the log and the .snap files of a member, which are the
- * same for both, and beside them its state of some earlier moment as a database.
+ * Simulates a data directory left by etcd: the WAL and .snap files, whose formats etcd-ts shares,
+ * and a bbolt database that lags behind the WAL.
  */
 import assert from 'node:assert/strict';
 import { concatBytes } from '../../../src/base/bytes.ts';
@@ -18,23 +18,23 @@ export const DATABASE = `${SNAP}/db`;
 
 export interface EtcdLeft {
   readonly disks: SimDisks;
-  /** What a member must show that goes on from these disks. */
+  /** The KV hash and revision that a member must have after it starts from these disks. */
   readonly hash: number;
   readonly revision: number;
-  /** Entry that the database ends with. */
+  /** The consistent index of the database. */
   readonly index: number;
 }
 
 export interface LeftOptions {
   readonly writes?: number;
-  /** Writes that are in the log only. */
+  /** The number of writes that are in the WAL, but not in the database. */
   readonly unflushed?: number;
-  /** What the real etcd has in its database, given what ours would have. */
+  /** Transforms the database content, for example to imitate an older etcd version. */
   readonly database?: (content: Content) => Content;
   readonly member?: Partial<MemberOptions>;
 }
 
-/** Leaves a member's disks as an etcd would have left them. */
+/** Runs a member, kills it, and converts its data directory to etcd's layout. */
 export async function etcdLeft(options: LeftOptions = {}): Promise<EtcdLeft> {
   const { writes = 50, unflushed = 7, database = (content) => content } = options;
   const sim = new SimMember(1, options.member);
@@ -61,7 +61,7 @@ export async function hashKv(sim: SimMember): Promise<number> {
   return (await answered(sim, call, HashKVResponse)).hash;
 }
 
-/** The state as it is, as a file. */
+/** The member's current backend as a bbolt file, with its consistent index. */
 export async function snapshotOf(sim: SimMember): Promise<{ bytes: Uint8Array; index: number }> {
   const snapshot = await sim.settled(sim.member.stateSnapshot());
   const chunks: Uint8Array[] = [];
@@ -73,7 +73,7 @@ export async function snapshotOf(sim: SimMember): Promise<{ bytes: Uint8Array; i
   return { bytes: concatBytes(chunks), index: snapshot.facts.index };
 }
 
-/** A file that is on disk. */
+/** Creates or replaces a file, and syncs it and its directory. */
 export function writeFile({ files }: SimDisks, path: string, bytes: Uint8Array): void {
   if (files.stat(path) !== undefined) files.remove(path);
   const file = files.open(path, 'create');
@@ -82,10 +82,13 @@ export function writeFile({ files }: SimDisks, path: string, bytes: Uint8Array):
   files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
 }
 
-/** Starts a member on the disks, which must have all that etcd had; until nothing of it is left. */
+/**
+ * Starts a member on etcd's disks, waits until the migration has removed etcd's database, and
+ * checks the revision and KV hash.
+ */
 export async function takenOver({ disks, hash, revision }: EtcdLeft, seed = 2): Promise<SimMember> {
   const sim = new SimMember(seed, {}, disks);
-  // Request ids are made from the time: no two lives may have the same ones.
+  // Request IDs derive from the clock, and must differ from those of the previous process.
   sim.scheduler.skip(3_600_000);
   await sim.start();
   await sim.until(() => disks.files.stat(DATABASE) === undefined);
@@ -94,7 +97,7 @@ export async function takenOver({ disks, hash, revision }: EtcdLeft, seed = 2): 
   return sim;
 }
 
-/** Without the rows that etcd has since 3.5 only. */
+/** Converts database content to that of etcd 3.4, without the meta rows that later versions add. */
 export function asOf34({ meta = {}, cluster = {}, ...content }: Content): Content {
   const { confState: _, term: __, storageVersion: ___, ...rows } = meta;
   return { ...content, meta: rows, cluster: { ...cluster, clusterVersion: '3.4.0' } };

@@ -10,7 +10,7 @@ export interface Ran {
   readonly err: string;
 }
 
-/** Words are separated by single blanks. */
+/** Runs a command line whose arguments are separated by single spaces. */
 export async function run(
   line: string,
   ports: Partial<OfflinePorts> = {},

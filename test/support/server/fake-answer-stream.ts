@@ -1,4 +1,4 @@
-/** An HTTP/2 stream that writes down what its user does; decodes the header blocks. */
+/** A fake HTTP/2 response stream that records what is sent on it, with headers decoded. */
 import { EventEmitter, once } from 'node:events';
 import { type HeaderField, HpackDecoder } from '../../../src/http2/hpack/index.ts';
 import { ErrorCode, SEND_BUFFER_BYTES } from '../../../src/http2/index.ts';
@@ -7,14 +7,14 @@ export class FakeAnswerStream {
   readonly fields: [string, string][] = [];
   readonly #body: Uint8Array[] = [];
   readonly #events = new EventEmitter();
-  /** Bytes of the body that were sent and not taken. */
+  /** Body bytes that were sent, but that the client has not read. */
   waiting = 0;
-  /** Highest that `waiting` ever was. */
+  /** The peak value of `waiting`. */
   waitingMost = 0;
   credited = 0;
-  /** `complete`, or the name of the code it was reset by. */
+  /** `complete`, or the name of the error code with which the stream was reset. */
   end: string | undefined;
-  /** Takes what is sent at once. */
+  /** If true, the client reads immediately, so there is no backpressure. */
   isOpen = true;
 
   get body(): Buffer {
@@ -68,7 +68,7 @@ export class FakeAnswerStream {
     return this.end ?? '';
   }
 
-  /** Resolves when all of `bytes` was credited. */
+  /** Resolves once flow control credit for at least `bytes` has been returned. */
   async creditOf(bytes: number): Promise<void> {
     while (this.credited < bytes) await once(this.#events, 'credit');
   }

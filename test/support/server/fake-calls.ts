@@ -1,4 +1,6 @@
-/** Calls without a transport: what a handler did with them, and what the client does next. */
+/**
+ * Fake gRPC calls without a transport. They record a handler's output; the test plays the client.
+ */
 
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { joined, type MaybeChunked } from '../../../src/base/chunks.ts';
@@ -48,7 +50,7 @@ class FakeCall {
     this.#onCancel?.();
   }
 
-  /** The client goes away. */
+  /** Simulates cancellation by the client. */
   cancel(): void {
     if (this.isOver) return;
     this.cancelled = true;
@@ -80,11 +82,11 @@ export class FakeUnaryCall extends FakeCall implements UnaryCall {
   }
 }
 
-/** Delivers at once what the client sends, also from within `resume`: the strictest transport. */
+/** Delivers client messages synchronously, even inside `resume`, to expose reentrancy bugs. */
 export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall {
-  /** Messages that the client has not taken yet. */
+  /** Responses that the client has not read yet; see {@link take}. */
   readonly sent: Uint8Array[] = [];
-  /** From so many messages on that wait for the client, `send` returns false. */
+  /** `send` returns false (backpressure) once this many responses are unread. */
   sendMax = Infinity;
   isPaused = false;
   hasEnded = false;
@@ -99,7 +101,7 @@ export class FakeBidiCall extends FakeCall implements BidiCall, ServerStreamCall
     return super.isOver || this.hasEnded;
   }
 
-  /** Messages of the client that wait because the handler has paused. */
+  /** The number of client messages that are queued because the handler has paused the stream. */
   get waiting(): number {
     return this.#waiting.length;
   }

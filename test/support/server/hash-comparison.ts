@@ -1,4 +1,4 @@
-/** Member 1 of a cluster, whose own hashes and those of the others are scripted. */
+/** A fixture for corruption checks on member 1, with scripted local and peer KV hashes. */
 
 import type { Revision } from '../../../src/base/ids.ts';
 import type { LocalHash, Store, StoreHash } from '../../../src/mvcc/index.ts';
@@ -11,7 +11,7 @@ import type {
 import type { PeriodicCheckPorts } from '../../../src/server/member/corruption/periodic-check.ts';
 import { RecordingLogger } from '../recording-logger.ts';
 
-/** Member `id` is behind two URLs, `http://m<id>:1` and `http://m<id>:2`. */
+/** Member `id` has two peer URLs, `http://m<id>:1` and `http://m<id>:2`. */
 export function clusterOf(count: number): Cluster {
   const writer = { put: () => undefined, remove: () => undefined };
   const cluster = new Cluster({ cluster: 9n, local: 1n }, writer);
@@ -22,7 +22,7 @@ export function clusterOf(count: number): Cluster {
   return cluster;
 }
 
-/** What members say at `revision`; a number is a hash at that revision with floor 5. */
+/** A peer's scripted response. A number is a hash at the requested revision, compacted at 5. */
 export type Said = number | Partial<PeerHash> | Error;
 
 export class HashComparison {
@@ -30,14 +30,14 @@ export class HashComparison {
   readonly cluster: Cluster;
   readonly raised: bigint[] = [];
   readonly asked: Revision[] = [];
-  /** Own hashes, in the order in which they are asked for; the last one stays. */
+  /** The results of successive local `hashKv` calls; the last one repeats. */
   own: StoreHash[] = [
     { hash: 7, revision: 10, currentRevision: 10, compactRevision: 5, isComparable: true },
   ];
   compactions: LocalHash[] = [];
   readonly #said: (revision: Revision) => readonly Said[];
 
-  /** `said`: of members 2, 3 and so on. */
+  /** `said` holds the responses of members 2, 3 and so on. */
   constructor(said: readonly Said[] | ((revision: Revision) => readonly Said[])) {
     this.#said = typeof said === 'function' ? said : () => said;
     this.cluster = clusterOf(1 + this.#said(10).length);
@@ -55,7 +55,7 @@ export class HashComparison {
     return { cluster, store, linearizable: ({ run }: { run: () => void }) => run() };
   }
 
-  /** Ports of a check, with another member. */
+  /** The dependencies of a periodic check, with the fields in `member` overridden. */
   portsFor(member: Partial<PeriodicCheckPorts['member']>): PeriodicCheckPorts {
     const { askPeers, logger, raise } = this;
     return { askPeers, logger, raise, member: { ...this.member, ...member } };
@@ -70,7 +70,7 @@ export class HashComparison {
     return store as Store;
   }
 
-  /** Messages of one level. */
+  /** The messages logged at `level`. */
   said(level: 'info' | 'warn' | 'error'): string[] {
     return this.logger.lines.filter((line) => line.level === level).map(({ message }) => message);
   }

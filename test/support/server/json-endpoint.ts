@@ -1,4 +1,4 @@
-/** The HTTP server of a client port, with the JSON gateway before a table of handlers. */
+/** A client HTTP server whose JSON gateway serves the given table of gRPC handlers. */
 import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -71,7 +71,7 @@ export class JsonEndpoint {
     return `http://127.0.0.1:${this.port}${path}`;
   }
 
-  /** POSTs JSON, or a text as it is. */
+  /** POSTs an object as JSON, or a string unchanged. */
   async post(
     path: string,
     body: object | string = {},

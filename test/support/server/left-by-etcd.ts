@@ -1,4 +1,6 @@
-/** The committed data directories and snapshots of real etcd, and what real etcd says of them. */
+/**
+ * Golden data directories and snapshots written by etcd, with the IDs and hashes that it reports.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +15,7 @@ export interface LeftByEtcd {
   readonly version: string;
   readonly member: MemberId;
   readonly cluster: ClusterId;
-  /** The second one has key `leased`. */
+  /** The key `leased` is attached to the second lease. */
   readonly leases: readonly [LeaseId, LeaseId];
   /** HashKV of the data directory, at revision 27. */
   readonly hash: number;
@@ -48,13 +50,13 @@ export const LEFT_BY_ETCD: readonly LeftByEtcd[] = [
   },
 ];
 
-/** The disks of the member that a version has left. */
+/** Simulated disks with the golden data directory of this etcd version. */
 export function diskOf({ version, hash }: LeftByEtcd): EtcdLeft {
   const disks = goldenDisks(`left-by-etcd/${version}`);
   return { disks, hash, revision: 27, index: 37 };
 }
 
-/** The snapshot that a version has saved, with its digest. */
+/** The golden snapshot of this etcd version, including its SHA-256 trailer. */
 export function snapshotOfVersion({ version }: LeftByEtcd): Uint8Array {
   return unpacked(join(GOLDEN, 'left-by-etcd', version, 'snapshot.db.gz'));
 }

@@ -1,4 +1,4 @@
-/** Requests of the Lock and Election services to a simulated member, and of what they stand on. */
+/** Sends Lock and Election requests, and related lease and KV requests, to a simulated member. */
 import assert from 'node:assert/strict';
 import { utf8Bytes, utf8Text } from '../../../src/base/utf8.ts';
 import {
@@ -22,7 +22,7 @@ export async function grantLease(sim: SimMember, ID: bigint): Promise<void> {
   await answered(sim, call, LeaseGrantResponse);
 }
 
-/** A member with leases 1 to `leases`. */
+/** Starts the member, and grants leases with the IDs 1 to `leases`. */
 export async function memberWithLeases(sim: SimMember, leases: number): Promise<void> {
   await sim.start();
   for (let id = 1; id <= leases; id++) await grantLease(sim, BigInt(id));
@@ -67,12 +67,12 @@ export async function contenders(sim: SimMember, name: string): Promise<string[]
     .map(({ key, value }) => `${utf8Text(key) ?? ''}=${utf8Text(value) ?? ''}`);
 }
 
-/** Long enough for everything under way that does not wait for another client. */
+/** Advances time until every in-flight call has completed or waits for another client. */
 export async function settle(sim: SimMember): Promise<void> {
   await sim.pass(300);
 }
 
-/** Waits for the failure that carries this text and, as all of these services, no code. */
+/** Asserts that the call fails with `text` and the code Unknown, as lock and election errors do. */
 export async function refused(sim: SimMember, call: FakeUnaryCall, text: string): Promise<void> {
   await sim.until(() => call.isOver);
   assert.deepEqual([call.failure?.code, call.failure?.message], ['Unknown', text]);

@@ -1,7 +1,7 @@
 import { ConfState } from '../../../src/pb/index.ts';
 import type { RaftStatusView } from '../../../src/server/member/node/raft-status-view.ts';
 
-/** A leader of three, one of which learns and has not been reached yet. */
+/** The leader of three members, one of which is a learner that it has not reached yet. */
 export const LEADER_VIEW: RaftStatusView = {
   id: 0xan,
   term: 3,

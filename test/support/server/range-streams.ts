@@ -1,4 +1,4 @@
-/** Streams of a range from a simulated member, and what they say. */
+/** Opens RangeStream calls on a simulated member, and decodes their chunks. */
 import assert from 'node:assert/strict';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { RangeRequest, type RangeResponse, RangeStreamResponse } from '../../../src/pb/index.ts';
@@ -7,7 +7,7 @@ import type { FakeBidiCall } from './fake-calls.ts';
 
 export const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 
-/** Of the keys that begin with k, unless told. */
+/** Opens a stream, by default over the keys with the prefix `k`. */
 export function rangeStream(sim: SimMember, fields: Partial<RangeRequest> = {}): FakeBidiCall {
   const keys = { key: utf8Bytes('k'), rangeEnd: utf8Bytes('l') };
   return sim.serverStream(RANGE_STREAM, RangeRequest, RangeRequest.create({ ...keys, ...fields }));
@@ -20,7 +20,7 @@ export function takeChunks(call: FakeBidiCall): RangeResponse[] {
     .map((bytes) => RangeStreamResponse.decode(bytes).rangeResponse ?? assert.fail('no response'));
 }
 
-/** The chunks put together as protobuf merges messages, in which all that is not set is left out. */
+/** Merges chunks as protobuf would: all `kvs`, and the other fields from the last chunk. */
 export function merged(chunks: readonly RangeResponse[]): RangeResponse {
   const last = chunks.at(-1) ?? assert.fail('no chunk');
   return { ...last, kvs: chunks.flatMap(({ kvs }) => kvs) };

@@ -1,4 +1,4 @@
-/** Requests of the usual kinds to a simulated member, and their answers. */
+/** Sends common KV requests to a simulated member, and waits for their responses. */
 import assert from 'node:assert/strict';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { type MessageCodec, PutRequest, PutResponse, RangeRequest } from '../../../src/pb/index.ts';
@@ -24,7 +24,7 @@ export function range(
   return sim.unary('/etcdserverpb.KV/Range', RangeRequest, request);
 }
 
-/** Waits for the answer, which must not be a failure. */
+/** Waits for the call, asserts that it succeeded, and returns the decoded response. */
 export async function answered<Response>(
   sim: SimMember,
   call: FakeUnaryCall,
@@ -36,7 +36,7 @@ export async function answered<Response>(
   return codec.decode(call.response);
 }
 
-/** Writes and waits; gives the revision of the write. */
+/** Puts a key, waits for the response, and returns its revision. */
 export async function written(sim: SimMember, key: string, value: string): Promise<number> {
   const { header } = await answered(sim, put(sim, key, value), PutResponse);
   return header?.revision ?? 0;

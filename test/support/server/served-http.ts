@@ -1,4 +1,4 @@
-/** Asks an HTTP handler over a real connection. */
+/** Serves an HTTP handler on a loopback port, and sends requests to it. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -37,7 +37,7 @@ export class ServedHttp {
   }
 }
 
-/** Sends the path as it is, over a connection of its own. */
+/** Sends a request on a new connection, without normalizing the path. */
 export async function askHttp(endpoint: string, path: string, method = 'GET'): Promise<HttpAnswer> {
   const [host, port] = endpoint.split(':');
   const asked = request({ host, port, path, method, agent: false });

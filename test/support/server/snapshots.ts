@@ -1,4 +1,4 @@
-/** States and snapshots of them, small enough for memory. */
+/** Small in-memory backends, and their snapshots. */
 
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { type Backend, Bucket, NAMED_BUCKETS } from '../../../src/base/ports/backend.ts';
@@ -36,7 +36,7 @@ export interface FilledState {
   readonly buffer: WriteBuffer;
 }
 
-/** Writes the state at {@link PLACE}, with `rows` revisions; flushes nothing. */
+/** Writes `rows` revisions, and metadata for the raft position {@link PLACE}. Does not flush. */
 export function fillState(buffer: WriteBuffer, rows: number, valueBytes: number): void {
   for (let n = 0; n < rows; n++) {
     const kv = new Uint8Array(valueBytes).fill(n);
@@ -50,7 +50,7 @@ export function fillState(buffer: WriteBuffer, rows: number, valueBytes: number)
   buffer.setApplied(PLACE.index, PLACE.term);
 }
 
-/** The same in a backend of its own. */
+/** Runs {@link fillState} on a new in-memory backend. */
 export async function filledState(rows: number, valueBytes = 20): Promise<FilledState> {
   const backend = await MemoryBackend.open();
   const start = { consistentIndex: 0, term: 0, currentRevision: 1, batch: 0 };
@@ -67,7 +67,7 @@ export async function snapshotOf(
   return BackendSnapshot.open({ backend, yieldTurn: noPause }, format);
 }
 
-/** All bytes of a snapshot, which is closed. */
+/** Takes a snapshot, and returns all of its bytes. */
 export async function snapshotBytes(state: FilledState): Promise<Uint8Array> {
   const snapshot = await snapshotOf(state);
   const chunks: Uint8Array[] = [];
@@ -83,14 +83,14 @@ export async function* inParts(
   for (let at = 0; at < bytes.length; at += partBytes) yield bytes.subarray(at, at + partBytes);
 }
 
-/** What real etcd has of a state, by bucket. */
+/** The rows of the buckets that etcd also has, by bucket name. */
 export async function namedRows(backend: Backend): Promise<Record<string, unknown>> {
   const rows: Record<string, unknown> = {};
   for (const [name, bucket] of NAMED_BUCKETS) rows[name] = await allRows(backend, bucket);
   return rows;
 }
 
-/** Growing files in memory, with the faults of their file system. */
+/** Creates append-only files in `files`, subject to its injected faults. */
 export function memoryGrowingFiles(files: MemoryFileSystem): CreateFile {
   return async (path) => {
     const handle = files.open(path, 'create');

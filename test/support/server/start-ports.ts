@@ -1,9 +1,9 @@
-/** What opening storage needs of a machine on which nothing else runs. */
+/** Stub dependencies for opening storage, where no other process holds a file lock. */
 import assert from 'node:assert/strict';
 import type { KeptStates } from '../../../src/server/snapshot/ports.ts';
 import type { StoragePorts } from '../../../src/server/storage/open-storage.ts';
 
-/** For tests in which no row stream is received. */
+/** For tests that receive no snapshot in the row stream format. */
 export const NO_KEPT_STATES: KeptStates = {
   has: () => false,
   open: () => assert.fail('no state is kept'),

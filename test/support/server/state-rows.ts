@@ -1,4 +1,4 @@
-/** The rows of a stopped member's state, whichever layout it has. */
+/** Reads the backend rows of a stopped member, in either etcd's or etcd-ts's layout. */
 
 import { latin1 } from '../../../src/base/bytes.ts';
 import { NAMED_BUCKETS } from '../../../src/base/ports/backend.ts';
@@ -7,10 +7,10 @@ import type { SimDisks } from '../../sim/sim-disks.ts';
 import { SimMember } from '../../sim/sim-member.ts';
 import { PATHS, stoppedPorts } from './stopped-members.ts';
 
-/** By bucket; bytes as latin1. */
+/** Rows by bucket name, with keys and values as latin1 strings. */
 export type Rows = Record<string, [key: string, value: string][]>;
 
-/** All rows of the state that counts. */
+/** All rows of the backend that the member would start from. */
 export async function rowsOf(disks: SimDisks, paths: DataDirPaths = PATHS): Promise<Rows> {
   const state = await openStoppedState(paths, stoppedPorts(disks));
   const all: Rows = {};
@@ -25,7 +25,7 @@ export async function rowsOf(disks: SimDisks, paths: DataDirPaths = PATHS): Prom
   return all;
 }
 
-/** The rows of bucket `key` that a start of ours would have. */
+/** The rows of the `key` bucket after etcd-ts has started from these disks and replayed the WAL. */
 export async function startedKeys(disks: SimDisks): Promise<Rows[string]> {
   const sim = new SimMember(9, {}, disks.afterProcessDeath());
   await sim.start();

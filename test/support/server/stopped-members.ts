@@ -1,4 +1,4 @@
-/** Members that have run and are stopped, for the commands that work on their files. */
+/** Fixtures for the offline commands, which work on the files of a stopped member. */
 
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import {
@@ -19,7 +19,7 @@ import { answered, put, written } from './requests.ts';
 
 export const PATHS: DataDirPaths = dataDirPaths('/data');
 
-/** A member that has a bit of everything, and still runs. Two snapshots, 40 writes and more. */
+/** A running member with two snapshots, about 50 puts, a lease, a delete and a compaction. */
 export async function busyMember(
   seed = 1,
   options: Partial<MemberOptions> = {},

@@ -22,15 +22,15 @@ import { type Excess, TokenBucket } from './token-bucket.ts';
  * A rejection is delayed by one to two times this long. Otherwise a client that retries at once
  * would cost more CPU than one that is served.
  */
-const HOLD_MS = 250;
+const REJECTION_DELAY_MS = 250;
 /** Its multiples, modulo 1, spread evenly: jitter without a random source. */
 const GOLDEN_RATIO = 0.618;
 /** Rejections that may be delayed at a time. Further ones are sent without delay. */
-export const HELD_REFUSALS_MAX = 10_000;
+export const DELAYED_REJECTIONS_MAX = 10_000;
 /** Token buckets per rule. Beyond this the oldest is evicted, and its caller gets a full one. */
 export const TOKEN_BUCKETS_MAX = 10_000;
 /** Minimum time between two warnings about the same rule. */
-const REMINDER_MS = 10_000;
+const WARNING_INTERVAL_MS = 10_000;
 
 export interface RateLimiterPorts {
   readonly member: Member;
@@ -52,7 +52,7 @@ interface Limit {
 export class RateLimiter {
   readonly #ports: RateLimiterPorts;
   #limits = new Map<string, Limit>();
-  #held = 0;
+  #delayedRejections = 0;
 
   constructor(ports: RateLimiterPorts) {
     this.#ports = ports;
@@ -92,12 +92,12 @@ export class RateLimiter {
   /** Checks all matching rules before charging any, so that a rejected call costs no tokens. */
   #admit({ call, method, request }: PendingCall, identity: Identity): boolean {
     const { member } = this.#ports;
-    const wanted = operationOf(method, request);
+    const operation = operationOf(method, request);
     // A caller without permission for the keys must not drain the bucket of their prefix.
     const keys =
-      wanted === undefined || keyRefusal(wanted, identity, member) !== undefined
+      operation === undefined || keyRefusal(operation, identity, member) !== undefined
         ? []
-        : keysOf(wanted);
+        : keysOf(operation);
     const ranges = keys.filter(isRange);
     const nowMs = member.clock.monotonicMs();
     const buckets: TokenBucket[] = [];
@@ -116,8 +116,8 @@ export class RateLimiter {
     for (const bucket of buckets) bucket.spend(nowMs, (measure) => amounts[measure]());
     // The size of a read's response is known only later, so its handler charges it.
     call.charge = (bytes) => {
-      for (const one of buckets)
-        one.spend(member.clock.monotonicMs(), (measure) => (measure === 'bytes' ? bytes : 0));
+      for (const bucket of buckets)
+        bucket.spend(member.clock.monotonicMs(), (measure) => (measure === 'bytes' ? bytes : 0));
     };
     return true;
   }
@@ -126,13 +126,15 @@ export class RateLimiter {
     const { member, scheduler, logger } = this.#ports;
     const reason = `${limit.rule.name} allows ${perSecond} ${measure} a second`;
     // Jitter, so that rejected clients do not all retry at once.
-    const spreadMs = HOLD_MS * (1 + ((limit.refusals * GOLDEN_RATIO) % 1));
+    const spreadMs = REJECTION_DELAY_MS * (1 + ((limit.refusals * GOLDEN_RATIO) % 1));
     // Stay well within the call's deadline, so that the client sees this error and not a timeout.
-    const holdMs =
-      this.#held < HELD_REFUSALS_MAX ? Math.min(spreadMs, (call.timeoutMs ?? Infinity) / 2) : 0;
+    const delayMs =
+      this.#delayedRejections < DELAYED_REJECTIONS_MAX
+        ? Math.min(spreadMs, (call.timeoutMs ?? Infinity) / 2)
+        : 0;
     const message = `etcdserver: too many requests: ${reason}; retry in ${Math.floor(waitMs) + 1}ms`;
     limit.refusals++;
-    if (member.clock.monotonicMs() >= limit.loggedMs + REMINDER_MS) {
+    if (member.clock.monotonicMs() >= limit.loggedMs + WARNING_INTERVAL_MS) {
       limit.loggedMs = member.clock.monotonicMs();
       logger.warn('rejecting requests that exceed a rate limit', {
         reason,
@@ -141,9 +143,9 @@ export class RateLimiter {
         refusals: limit.refusals,
       });
     }
-    this.#held++;
-    scheduler.after(holdMs, () => {
-      this.#held--;
+    this.#delayedRejections++;
+    scheduler.after(delayMs, () => {
+      this.#delayedRejections--;
       call.fail({ code: 'ResourceExhausted', message });
     });
     return false;
@@ -169,6 +171,6 @@ function bucketOf(
 }
 
 /** An unset field matches every caller, and `*` every caller that has such a name. */
-function matches(wanted: string | undefined, name: string): boolean {
-  return wanted === undefined || wanted === name || (wanted === '*' && name !== '');
+function matches(pattern: string | undefined, name: string): boolean {
+  return pattern === undefined || pattern === name || (pattern === '*' && name !== '');
 }

@@ -19,12 +19,12 @@ export interface Keys {
 export function keysOf({ kind, request }: KeyRequest): Keys[] {
   if (kind === 'range' || kind === 'put' || kind === 'deleteRange') return [request];
   if (kind !== 'txn') return [];
-  const operated = [...request.success, ...request.failure].flatMap((op): Keys | Keys[] =>
+  const operationKeys = [...request.success, ...request.failure].flatMap((op): Keys | Keys[] =>
     op.requestTxn === undefined
       ? (op.requestRange ?? op.requestPut ?? op.requestDeleteRange ?? [])
       : keysOf({ kind, request: op.requestTxn }),
   );
-  return [...request.compare, ...operated];
+  return [...request.compare, ...operationKeys];
 }
 
 export function isRange(keys: Keys): keys is Required<Keys> {
@@ -58,12 +58,12 @@ export function keysVisited(range: Required<Keys> & Partial<RangeRequest>, store
   if (range.countOnly === true) return 1;
   const counted = store.range(RangeRequest.create({ key, rangeEnd, countOnly: true }));
   if (counted instanceof MvccError || counted instanceof Promise) return 1;
-  const isPlain = [
+  const canStopEarly = [
     sortTarget,
     minModRevision,
     maxModRevision,
     minCreateRevision,
     maxCreateRevision,
   ].every((field) => field === 0);
-  return isPlain && limit > 0 ? Math.min(limit, counted.count) : counted.count;
+  return canStopEarly && limit > 0 ? Math.min(limit, counted.count) : counted.count;
 }

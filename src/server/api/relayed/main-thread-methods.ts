@@ -40,7 +40,7 @@ export const MainThreadMethod = {
   PERMISSIONS: 'permissions',
   /** A bundle of puts; `put-bundle.ts` has the format. */
   PUTS: 'puts',
-  /** A put of a bundle that was lost in a leader change. */
+  /** The retry of a bundled put that was lost in a leader change. */
   REPEATED_PUT: 'repeated put',
 } as const;
 

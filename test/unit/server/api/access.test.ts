@@ -1,4 +1,4 @@
-/** Calls every method while auth is on: without a token, and as a user without permissions. */
+/** Calls every method with auth enabled: without a token, and as a user without permissions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
@@ -28,26 +28,24 @@ import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.
 const NOBODY = 'user name is empty';
 const DENIED = 'permission denied';
 
-/**
- * The answers that a method gives to a caller without a token, and to a user without permissions.
- */
-interface Told {
+/** A method's expected results for a caller without a token, and for a user without permissions. */
+interface Expected {
   readonly nobody: string;
   readonly user: string;
 }
 
-/** The answers of all methods that are not listed below, later ones included. */
-const USUAL: Told = { nobody: NOBODY, user: DENIED };
-const FOR_USERS: Told = { nobody: NOBODY, user: 'OK' };
-const FOR_ALL: Told = { nobody: 'OK', user: 'OK' };
+/** Applies to every method that is not listed below, including methods added in the future. */
+const RESTRICTED: Expected = { nobody: NOBODY, user: DENIED };
+const FOR_USERS: Expected = { nobody: NOBODY, user: 'OK' };
+const FOR_ALL: Expected = { nobody: 'OK', user: 'OK' };
 
-/** Reflection answers everybody; this is its error for an empty request. */
-const REFLECTION: Told = {
+/** Reflection needs no authentication; this is its error for an empty request. */
+const REFLECTION: Expected = {
   nobody: 'invalid MessageRequest: <nil>',
   user: 'invalid MessageRequest: <nil>',
 };
 
-const OTHERS: Readonly<Record<string, Told>> = {
+const EXCEPTIONS: Readonly<Record<string, Expected>> = {
   'etcdserverpb.Auth/Authenticate': {
     nobody: 'authentication failed, invalid user ID or password',
     user: 'authentication failed, invalid user ID or password',
@@ -63,7 +61,7 @@ const OTHERS: Readonly<Record<string, Told>> = {
   'etcdserverpb.Lease/LeaseTimeToLive': FOR_USERS,
   'etcdserverpb.Maintenance/Alarm': FOR_USERS,
   'etcdserverpb.Maintenance/Status': FOR_USERS,
-  // As in etcd, the stream of an observer that may not read ends without an error.
+  // As in etcd, an Observe stream without read permission closes with status OK.
   'v3electionpb.Election/Observe': { nobody: 'the end', user: 'the end' },
   'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': REFLECTION,
   'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': REFLECTION,
@@ -99,8 +97,8 @@ const REQUESTS: Readonly<Record<string, Uint8Array>> = {
   'v3electionpb.Election/Observe': encoded(LeaderRequest, { name: key }),
 };
 
-/** The text of a refusal; `OK` when there is an answer. */
-async function told({ sim }: SimUsers, path: string): Promise<string> {
+/** Calls the method, and returns its error text, or `OK` if it responds. */
+async function callMethod({ sim }: SimUsers, path: string): Promise<string> {
   const request = REQUESTS[path.slice(1)] ?? new Uint8Array(0);
   const method = sim.services.get(path);
   if (method?.kind === 'unary') {
@@ -116,10 +114,10 @@ async function told({ sim }: SimUsers, path: string): Promise<string> {
     call.receive(request);
   }
   await sim.until(() => call.isOver || call.sent.length > 0);
-  const [answer] = call.sent;
-  if (call.hasEnded && answer === undefined) return 'the end';
-  const isWatch = path === '/etcdserverpb.Watch/Watch' && answer !== undefined;
-  return textOf(isWatch ? WatchResponse.decode(answer).cancelReason : call.failure?.message);
+  const [response] = call.sent;
+  if (call.hasEnded && response === undefined) return 'the end';
+  const isWatch = path === '/etcdserverpb.Watch/Watch' && response !== undefined;
+  return textOf(isWatch ? WatchResponse.decode(response).cancelReason : call.failure?.message);
 }
 
 function textOf(message: string | undefined): string {
@@ -127,14 +125,14 @@ function textOf(message: string | undefined): string {
 }
 
 describe('access to every method', () => {
-  it('API-I15: nobody, and a user without rights -> refused, but for what is open to them', async () => {
+  it('API-I15: anonymous or unprivileged caller -> denied, except by methods open to it', async () => {
     const users = await usersMember();
     const methods = [...users.sim.services.keys()];
     assert.ok(methods.length > 40);
     for (const path of methods) {
-      const expected = OTHERS[path.slice(1)] ?? USUAL;
-      assert.equal(await told(users.as(), path), expected.nobody, `${path}, nobody`);
-      assert.equal(await told(users.as('u'), path), expected.user, `${path}, a user`);
+      const expected = EXCEPTIONS[path.slice(1)] ?? RESTRICTED;
+      assert.equal(await callMethod(users.as(), path), expected.nobody, `${path}, nobody`);
+      assert.equal(await callMethod(users.as('u'), path), expected.user, `${path}, a user`);
     }
     await users.sim.stop();
   });

@@ -28,8 +28,8 @@ const PATHS = {
 
 type Headers = Record<string, string>;
 
-/** Handlers behind the rules, and a member whose state the tests can change. */
-function served() {
+/** Stub handlers wrapped in admission, with a member status that tests can change. */
+function setUp() {
   const state = {
     isElecting: false,
     version: '3.6.0' as string | undefined,
@@ -37,7 +37,7 @@ function served() {
     isLearner: false,
   };
   const seen: string[] = [];
-  const answering = (path: string): ServiceMethod => ({
+  const echo = (path: string): ServiceMethod => ({
     kind: 'unary',
     handler: (call, request) => {
       seen.push(path);
@@ -45,7 +45,7 @@ function served() {
     },
   });
   const table: ServiceTable = new Map<string, ServiceMethod>([
-    ...[PATHS.range, PATHS.put, PATHS.status].map((path) => [path, answering(path)] as const),
+    ...[PATHS.range, PATHS.put, PATHS.status].map((path) => [path, echo(path)] as const),
     [PATHS.snapshot, { kind: 'server-stream', handler: () => void seen.push(PATHS.snapshot) }],
     [PATHS.watch, { kind: 'bidi', handler: () => void seen.push(PATHS.watch) }],
   ]);
@@ -78,7 +78,7 @@ function served() {
     calls: new OpenCalls(),
     requests: new ClientRequests(),
   };
-  const rules = withAdmission(table, CHECKS, {}, ports);
+  const guarded = withAdmission(table, CHECKS, {}, ports);
   return {
     ...ports,
     waiting,
@@ -86,13 +86,13 @@ function served() {
     state,
     seen,
     unary: (path: string, headers: Headers = {}, request: Uint8Array = EMPTY_BYTES) => {
-      const method = rules.get(path);
+      const method = guarded.get(path);
       const call = new FakeUnaryCall(headers);
       if (method?.kind === 'unary') method.handler(call, request);
       return call;
     },
     stream: (path: string, headers: Headers = {}) => {
-      const method = rules.get(path);
+      const method = guarded.get(path);
       const call = new FakeBidiCall(headers);
       if (method?.kind === 'bidi') method.handler(call);
       if (method?.kind === 'server-stream') method.handler(call, EMPTY_BYTES);
@@ -103,8 +103,8 @@ function served() {
 
 describe('admission', () => {
   for (const hasLeader of [true, false]) {
-    it(`an election that ${hasLeader ? 'succeeds' : 'fails'} -> so do the calls that require a leader`, () => {
-      const { state, waiting, seen, unary, stream } = served();
+    it(`calls that require a leader wait for an election, and ${hasLeader ? 'run if it succeeds' : 'fail if it fails'}`, () => {
+      const { state, waiting, seen, unary, stream } = setUp();
       state.leader = 0n;
       state.isElecting = true;
       const calls = [
@@ -120,8 +120,8 @@ describe('admission', () => {
     });
   }
 
-  it('on a fast path -> any check that does not pass means false, and nothing is failed or counted', () => {
-    const { status } = served();
+  it('without an enforcer, a failing check returns false and leaves the call open', () => {
+    const { status } = setUp();
     const admission = new Admission(PATHS.put, {});
     const call = new FakeUnaryCall({ hasleader: 'true' });
     assert.equal(admission.admits(call, EMPTY_BYTES, status), true);
@@ -138,36 +138,36 @@ describe('admission', () => {
     assert.equal(call.isOver, false);
   });
 
-  it('a member that serves -> calls of every kind get through', () => {
-    const { unary, stream, seen } = served();
+  it('healthy member -> admits unary and streaming calls', () => {
+    const { unary, stream, seen } = setUp();
     assert.ok(unary(PATHS.put).response !== undefined);
     assert.equal(stream(PATHS.watch).isOver, false);
     assert.equal(stream(PATHS.snapshot).isOver, false);
     assert.deepEqual(seen, [PATHS.put, PATHS.watch, PATHS.snapshot]);
   });
 
-  it('API-I9: several rules broken -> the first of them tells, and no handler runs', () => {
-    const { unary, stream, seen, state, requests } = served();
+  it('API-I9: several checks fail -> the error of the first, and no handler runs', () => {
+    const { unary, stream, seen, state, requests } = setUp();
     const headers = { hasleader: 'true', 'client-api-version': '3\xff' };
     Object.assign(state, { version: undefined, isLearner: true, leader: 0n });
-    const told = (): unknown[] => [
+    const errors = (): unknown[] => [
       unary(PATHS.put, headers).failure?.message,
       stream(PATHS.watch, headers).failure?.message,
     ];
-    assert.deepEqual(told(), Array(2).fill('etcdserver: not capable'));
+    assert.deepEqual(errors(), Array(2).fill('etcdserver: not capable'));
     state.version = '3.6.0';
-    assert.deepEqual(told(), Array(2).fill('etcdserver: rpc not supported for learner'));
+    assert.deepEqual(errors(), Array(2).fill('etcdserver: rpc not supported for learner'));
     state.isLearner = false;
-    assert.deepEqual(told(), Array(2).fill('etcdserver: invalid client api version'));
+    assert.deepEqual(errors(), Array(2).fill('etcdserver: invalid client api version'));
     assert.equal(requests.counts.unary.size, 0);
     headers['client-api-version'] = '3.6';
-    assert.deepEqual(told(), Array(2).fill('etcdserver: no leader'));
+    assert.deepEqual(errors(), Array(2).fill('etcdserver: no leader'));
     assert.equal(requests.counts.unary.get('3.6'), 1);
     assert.deepEqual(seen, []);
   });
 
-  it('a wrong state -> only its status is served', () => {
-    const { unary, stream, status, seen } = served();
+  it('member under repair -> serves Status; reads, writes and streams get Unavailable', () => {
+    const { unary, stream, status, seen } = setUp();
     status.isRepairing = true;
     const calls = [
       unary(PATHS.range),
@@ -183,8 +183,8 @@ describe('admission', () => {
     assert.deepEqual(seen, [PATHS.status]);
   });
 
-  it('no leader -> matters to those only who say so', () => {
-    const { unary, stream, state } = served();
+  it('no leader -> only calls with hasleader=true are rejected', () => {
+    const { unary, stream, state } = setUp();
     state.leader = 0n;
     assert.deepEqual(unary(PATHS.put, { hasleader: 'true' }).failure, NO_LEADER);
     assert.deepEqual(stream(PATHS.watch, { hasleader: 'true' }).failure, NO_LEADER);
@@ -193,8 +193,8 @@ describe('admission', () => {
     assert.equal(stream(PATHS.watch).isOver, false);
   });
 
-  it('a learner -> serves its status, its own state, and snapshots', () => {
-    const { unary, stream, state } = served();
+  it('learner -> serves only Status, serializable reads and Snapshot', () => {
+    const { unary, stream, state } = setUp();
     state.isLearner = true;
     const range = (serializable: boolean): Uint8Array =>
       RangeRequest.encode(RangeRequest.create({ key: utf8Bytes('a'), serializable }));
@@ -210,7 +210,7 @@ describe('admission', () => {
 
 describe('client requests', () => {
   it('calls -> counted by kind and version', () => {
-    const { unary, stream, requests } = served();
+    const { unary, stream, requests } = setUp();
     unary(PATHS.put);
     unary(PATHS.put, { 'client-api-version': '3.6' });
     unary(PATHS.put, { 'client-api-version': '3.6' });
@@ -236,8 +236,8 @@ describe('client requests', () => {
 });
 
 describe('open calls', () => {
-  it('ended, by whomever -> forgotten', () => {
-    const { stream, calls } = served();
+  it('a completed, failed or cancelled call is no longer tracked', () => {
+    const { stream, calls } = setUp();
     const [ended, failed, cancelled] = [0, 1, 2].map(() => stream(PATHS.watch));
     assert.equal(calls.size, 3);
     ended?.end();
@@ -247,7 +247,7 @@ describe('open calls', () => {
   });
 
   it('the server stops -> all are aborted, which their handlers see as cancelled', () => {
-    const { stream, calls } = served();
+    const { stream, calls } = setUp();
     const call = stream(PATHS.watch);
     let isCancelled = false;
     call.onCancel(() => {
@@ -262,13 +262,13 @@ describe('open calls', () => {
 
 describe('leader watch', () => {
   it('API-I10: three consecutive election timeouts without a leader -> streams that require one are closed', async () => {
-    const { stream, state, raft, calls } = served();
+    const { stream, state, raft, calls } = setUp();
     const scheduler = new SimScheduler(new SeededRandom(1));
     // The scheduler has nothing else to run, so each step is one election timeout.
     const pass = async (timeouts: number): Promise<void> => {
       for (let i = 0; i < timeouts; i++) await scheduler.step();
     };
-    const needing = stream(PATHS.watch, { hasleader: 'true' });
+    const requiringLeader = stream(PATHS.watch, { hasleader: 'true' });
     const other = stream(PATHS.watch);
     const leaderWait = { remainingMs: 1500 };
     const watch = new LeaderWatch(
@@ -283,9 +283,9 @@ describe('leader watch', () => {
     await pass(1);
     state.leader = 0n;
     await pass(2);
-    assert.equal(needing.isOver, false);
+    assert.equal(requiringLeader.isOver, false);
     await pass(1);
-    assert.deepEqual(needing.failure, NO_LEADER);
+    assert.deepEqual(requiringLeader.failure, NO_LEADER);
     assert.equal(other.isOver, false);
     watch.stop();
     assert.equal(scheduler.size, 0);

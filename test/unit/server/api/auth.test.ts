@@ -47,7 +47,7 @@ const API = '/etcdserverpb.';
 const LEASE = 7n;
 
 describe('auth service, without users', () => {
-  it('status -> off, at the first revision', async () => {
+  it('AuthStatus -> disabled, at auth revision 1', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const call = sim.unary('/etcdserverpb.Auth/AuthStatus', AuthStatusRequest, {});
@@ -78,7 +78,7 @@ describe('auth service, without users', () => {
     }
   });
 
-  it('authenticate -> not enabled', async () => {
+  it('Authenticate while auth is disabled -> FailedPrecondition', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const request = AuthenticateRequest.create({ name: 'root', password: 'x' });
@@ -90,56 +90,59 @@ describe('auth service, without users', () => {
 });
 
 describe('auth service: logins', () => {
-  it('API-I15: a password -> a token; a wrong one, or of nobody -> the same refusal', async () => {
-    const made = await usersMember();
-    assert.match(made.token('u'), /^[A-Za-z]{16}\.\d+$/);
-    assert.notEqual(made.token('u'), made.token('root'));
-    const refusal = 'authentication failed, invalid user ID or password';
-    assert.equal(await made.login('u', 'wrong'), refusal);
-    assert.equal(await made.login('nobody', 'wrong'), refusal);
-    made.as('root');
+  it('API-I15: valid password -> a token; wrong password or unknown user -> the same error', async () => {
+    const users = await usersMember();
+    assert.match(users.token('u'), /^[A-Za-z]{16}\.\d+$/);
+    assert.notEqual(users.token('u'), users.token('root'));
+    const authFailed = 'authentication failed, invalid user ID or password';
+    assert.equal(await users.login('u', 'wrong'), authFailed);
+    assert.equal(await users.login('nobody', 'wrong'), authFailed);
+    users.as('root');
     const request = { name: 'cn', options: { noPassword: true }, password: 'secret' };
-    assert.equal(await made.send('Auth/UserAdd', AuthUserAddRequest, request), 'OK');
+    assert.equal(await users.send('Auth/UserAdd', AuthUserAddRequest, request), 'OK');
     const none = 'auth: authentication failed, password was given for no password user';
-    assert.equal(await made.login('cn', 'secret'), none);
-    await made.sim.stop();
+    assert.equal(await users.login('cn', 'secret'), none);
+    await users.sim.stop();
   });
 
-  it('users change while a password is checked -> checked again', async () => {
-    const made = await usersMember();
-    const before = made.sim.member.raft.appliedIndex;
-    const login = made.call('Auth/Authenticate', AuthenticateRequest, { name: 'u', password: 'u' });
-    made.as('root');
+  it('the password changes during a login -> checked again, and the old one is rejected', async () => {
+    const users = await usersMember();
+    const before = users.sim.member.raft.appliedIndex;
+    const login = users.call('Auth/Authenticate', AuthenticateRequest, {
+      name: 'u',
+      password: 'u',
+    });
+    users.as('root');
     const change = { name: 'u', password: 'other' };
-    const changed = made.call('Auth/UserChangePassword', AuthUserChangePasswordRequest, change);
-    await made.told(changed);
-    const told = await made.told(login);
-    assert.ok(made.sim.member.raft.appliedIndex > before);
-    assert.equal(told, 'authentication failed, invalid user ID or password');
-    assert.equal(await made.login('u', 'other'), 'OK');
-    await made.sim.stop();
+    const changed = users.call('Auth/UserChangePassword', AuthUserChangePasswordRequest, change);
+    await users.told(changed);
+    const result = await users.told(login);
+    assert.ok(users.sim.member.raft.appliedIndex > before);
+    assert.equal(result, 'authentication failed, invalid user ID or password');
+    assert.equal(await users.login('u', 'other'), 'OK');
+    await users.sim.stop();
   });
 
-  it('API-I16: a password -> only its hash is in the log; one too long -> refused', async () => {
-    const made = await usersMember();
-    const { raft } = made.sim.member;
+  it('API-I16: only password hashes reach the raft log; over 72 bytes -> rejected', async () => {
+    const users = await usersMember();
+    const { raft } = users.sim.member;
     const propose = raft.propose.bind(raft);
     const entries: string[] = [];
     raft.propose = (data, request) => {
       entries.push(Buffer.from(data).toString('latin1'));
       propose(data, request);
     };
-    made.as('root');
+    users.as('root');
     const long = { name: 'long', password: 'ä'.repeat(37) };
     const tooLong = 'bcrypt: password length exceeds 72 bytes';
-    assert.equal(await made.send('Auth/UserAdd', AuthUserAddRequest, long), tooLong);
+    assert.equal(await users.send('Auth/UserAdd', AuthUserAddRequest, long), tooLong);
     const name = 'someone';
     const password = 'not in the log';
-    assert.equal(await made.send('Auth/UserAdd', AuthUserAddRequest, { name, password }), 'OK');
+    assert.equal(await users.send('Auth/UserAdd', AuthUserAddRequest, { name, password }), 'OK');
     const changed = { name, password: 'nor this one' };
     const path = 'Auth/UserChangePassword';
-    assert.equal(await made.send(path, AuthUserChangePasswordRequest, changed), 'OK');
-    assert.equal(await made.login(name, changed.password), 'OK');
+    assert.equal(await users.send(path, AuthUserChangePasswordRequest, changed), 'OK');
+    assert.equal(await users.login(name, changed.password), 'OK');
     // In these tests, the hash of a password is the password in base64.
     assert.ok(entries.some((text) => text.includes(name)));
     for (const secret of [password, changed.password]) {
@@ -148,26 +151,26 @@ describe('auth service: logins', () => {
         secret,
       );
     }
-    await made.sim.stop();
+    await users.sim.stop();
   });
 
-  it('a restart -> tokens are gone, users are not', async () => {
-    const made = await usersMember();
-    await made.sim.stop();
-    await made.sim.start();
-    await made.sim.pass(2000);
-    made.as('u');
-    assert.equal(await made.told(range(made.sim, 'u')), 'invalid auth token');
-    await made.login('u');
-    assert.equal(await made.told(range(made.as('u').sim, 'u')), 'OK');
-    await made.sim.stop();
+  it('a restart invalidates simple tokens and keeps users', async () => {
+    const users = await usersMember();
+    await users.sim.stop();
+    await users.sim.start();
+    await users.sim.pass(2000);
+    users.as('u');
+    assert.equal(await users.told(range(users.sim, 'u')), 'invalid auth token');
+    await users.login('u');
+    assert.equal(await users.told(range(users.as('u').sim, 'u')), 'OK');
+    await users.sim.stop();
   });
 });
 
-describe('auth: who may', () => {
-  it('API-I15: requests about keys -> what roles allow', async () => {
-    const made = await usersMember();
-    const { sim } = made;
+describe('auth: permissions', () => {
+  it('API-I15: KV requests succeed only on keys that the roles of the user permit', async () => {
+    const users = await usersMember();
+    const { sim } = users;
     const op = RequestOp.create({ requestRange: RangeRequest.create({ key: utf8Bytes('x') }) });
     const reading = TxnRequest.create({ success: [op] });
     const writing = TxnRequest.create({
@@ -180,36 +183,36 @@ describe('auth: who may', () => {
       ['serializable get', () => range(sim, 'x', { serializable: true })],
       ['get to the end', () => range(sim, 'u', { rangeEnd: utf8Bytes('\0') })],
       ['put', () => put(sim, 'x', '2')],
-      ['reading txn', () => made.call('KV/Txn', TxnRequest, reading)],
-      ['writing txn', () => made.call('KV/Txn', TxnRequest, writing)],
+      ['reading txn', () => users.call('KV/Txn', TxnRequest, reading)],
+      ['writing txn', () => users.call('KV/Txn', TxnRequest, writing)],
     ];
     const before = sim.member.store.currentRevision;
     for (const [name, call] of calls) {
       const isOwn = name.startsWith('own');
       assert.equal(
-        await made.told((made.as('u'), call())),
+        await users.told((users.as('u'), call())),
         isOwn ? 'OK' : 'permission denied',
         name,
       );
-      assert.equal(await made.told((made.as(), call())), 'user name is empty', name);
+      assert.equal(await users.told((users.as(), call())), 'user name is empty', name);
       sim.headers = { token: 'forged.1' };
-      assert.equal(await made.told(call()), 'invalid auth token', name);
-      assert.equal(await made.told((made.as('root'), call())), 'OK', name);
+      assert.equal(await users.told(call()), 'invalid auth token', name);
+      assert.equal(await users.told((users.as('root'), call())), 'OK', name);
     }
     assert.equal(sim.member.store.currentRevision, before + 3);
     await sim.stop();
   });
 
-  it('API-I15: a range as a stream -> as a range; it ends when rights change meanwhile', async () => {
-    const made = await usersMember();
-    const { sim } = made;
-    made.as('root');
-    for (let n = 0; n < 40; n++) await made.told(put(sim, `u${100 + n}`, ''));
+  it('API-I15: RangeStream is authorized like Range, and fails if the auth revision changes', async () => {
+    const users = await usersMember();
+    const { sim } = users;
+    users.as('root');
+    for (let n = 0; n < 40; n++) await users.told(put(sim, `u${100 + n}`, ''));
     const stream = (user: string | undefined, rangeEnd: string): FakeBidiCall => {
       const request = RangeRequest.create({ key: utf8Bytes('u'), rangeEnd: utf8Bytes(rangeEnd) });
-      return made.as(user).sim.serverStream(`${API}KV/RangeStream`, RangeRequest, request);
+      return users.as(user).sim.serverStream(`${API}KV/RangeStream`, RangeRequest, request);
     };
-    for (const [user, rangeEnd, told] of [
+    for (const [user, rangeEnd, error] of [
       ['u', 'v', undefined],
       ['u', 'x', 'etcdserver: permission denied'],
       [undefined, 'v', 'etcdserver: user name is empty'],
@@ -217,14 +220,14 @@ describe('auth: who may', () => {
     ] as const) {
       const call = stream(user, rangeEnd);
       await sim.until(() => call.isOver);
-      assert.equal(call.failure?.message, told);
-      assert.equal(call.sent.length > 0, told === undefined);
+      assert.equal(call.failure?.message, error);
+      assert.equal(call.sent.length > 0, error === undefined);
     }
     const call = stream('u', 'v');
     call.sendMax = 1;
     await sim.until(() => call.sent.length === 1);
-    made.as('root');
-    assert.equal(await made.send('Auth/RoleAdd', AuthRoleAddRequest, { name: 'other' }), 'OK');
+    users.as('root');
+    assert.equal(await users.send('Auth/RoleAdd', AuthRoleAddRequest, { name: 'other' }), 'OK');
     call.take();
     await sim.until(() => call.isOver);
     assert.equal(call.failure?.message, 'etcdserver: revision of auth store is old');
@@ -232,55 +235,55 @@ describe('auth: who may', () => {
     await sim.stop();
   });
 
-  it('API-I15: methods for root, or for users -> refused to others', async () => {
-    const made = await usersMember();
+  it('API-I15: admin methods require root; status and list methods require a user', async () => {
+    const users = await usersMember();
     const forRoot: (() => FakeUnaryCall)[] = [
-      () => made.call('KV/Compact', CompactionRequest, { revision: 1 }),
-      () => made.call('Cluster/MemberRemove', MemberRemoveRequest, { ID: 99n }),
-      () => made.call('Maintenance/Hash', HashRequest),
+      () => users.call('KV/Compact', CompactionRequest, { revision: 1 }),
+      () => users.call('Cluster/MemberRemove', MemberRemoveRequest, { ID: 99n }),
+      () => users.call('Maintenance/Hash', HashRequest),
       () =>
-        made.call('Maintenance/Alarm', AlarmRequest, { action: AlarmAction.DEACTIVATE, alarm: 1 }),
-      () => made.call('Auth/AuthDisable', AuthDisableRequest),
-      () => made.call('Auth/UserGet', AuthUserGetRequest, { name: 'root' }),
-      () => made.call('Auth/UserAdd', AuthUserAddRequest, { name: 'n', password: 'n' }),
+        users.call('Maintenance/Alarm', AlarmRequest, { action: AlarmAction.DEACTIVATE, alarm: 1 }),
+      () => users.call('Auth/AuthDisable', AuthDisableRequest),
+      () => users.call('Auth/UserGet', AuthUserGetRequest, { name: 'root' }),
+      () => users.call('Auth/UserAdd', AuthUserAddRequest, { name: 'n', password: 'n' }),
     ];
     for (const call of forRoot) {
-      assert.equal(await made.told((made.as('u'), call())), 'permission denied');
-      assert.equal(await made.told((made.as(), call())), 'user name is empty');
+      assert.equal(await users.told((users.as('u'), call())), 'permission denied');
+      assert.equal(await users.told((users.as(), call())), 'user name is empty');
     }
     const snapshot = (): string | undefined =>
-      made.sim.serverStream(`${API}Maintenance/Snapshot`, SnapshotRequest, {}).failure?.message;
-    assert.equal((made.as('u'), snapshot()), 'etcdserver: permission denied');
-    assert.equal((made.as('root'), snapshot()), undefined);
+      users.sim.serverStream(`${API}Maintenance/Snapshot`, SnapshotRequest, {}).failure?.message;
+    assert.equal((users.as('u'), snapshot()), 'etcdserver: permission denied');
+    assert.equal((users.as('root'), snapshot()), undefined);
     const forUsers: (() => FakeUnaryCall)[] = [
-      () => made.call('Cluster/MemberList', MemberListRequest),
-      () => made.call('Maintenance/Status', StatusRequest),
-      () => made.call('Maintenance/Alarm', AlarmRequest),
-      () => made.call('Auth/UserGet', AuthUserGetRequest, { name: 'u' }),
+      () => users.call('Cluster/MemberList', MemberListRequest),
+      () => users.call('Maintenance/Status', StatusRequest),
+      () => users.call('Maintenance/Alarm', AlarmRequest),
+      () => users.call('Auth/UserGet', AuthUserGetRequest, { name: 'u' }),
     ];
     for (const call of forUsers) {
-      assert.equal(await made.told((made.as('u'), call())), 'OK');
-      assert.equal(await made.told((made.as(), call())), 'user name is empty');
+      assert.equal(await users.told((users.as('u'), call())), 'OK');
+      assert.equal(await users.told((users.as(), call())), 'user name is empty');
     }
     for (const caller of ['u', undefined]) {
-      made.as(caller);
-      assert.equal(await made.send('Auth/AuthStatus', AuthStatusRequest), 'OK');
+      users.as(caller);
+      assert.equal(await users.send('Auth/AuthStatus', AuthStatusRequest), 'OK');
     }
-    await made.sim.stop();
+    await users.sim.stop();
   });
 
-  it('API-I15: leases -> renewed, revoked and shown to who may write or read their keys', async () => {
-    const made = await usersMember();
-    const { sim } = made;
-    made.as('u');
-    const granted = made.call('Lease/LeaseGrant', LeaseGrantRequest, { ID: LEASE, TTL: 60 });
+  it('API-I15: renewing, revoking or inspecting a lease needs permission for all its keys', async () => {
+    const users = await usersMember();
+    const { sim } = users;
+    users.as('u');
+    const granted = users.call('Lease/LeaseGrant', LeaseGrantRequest, { ID: LEASE, TTL: 60 });
     await answered(sim, granted, LeaseGrantResponse);
-    await made.told(put(sim, 'u1', '1', { lease: LEASE }));
+    await users.told(put(sim, 'u1', '1', { lease: LEASE }));
     const ttl = (): FakeUnaryCall =>
-      made.call('Lease/LeaseTimeToLive', LeaseTimeToLiveRequest, { ID: LEASE, keys: true });
+      users.call('Lease/LeaseTimeToLive', LeaseTimeToLiveRequest, { ID: LEASE, keys: true });
     const { keys } = await answered(sim, ttl(), LeaseTimeToLiveResponse);
     assert.deepEqual(keys, [utf8Bytes('u1')]);
-    const list = (): FakeUnaryCall => made.call('Lease/LeaseLeases', LeaseLeasesRequest);
+    const list = (): FakeUnaryCall => users.call('Lease/LeaseLeases', LeaseLeasesRequest);
     assert.equal((await answered(sim, list(), LeaseLeasesResponse)).leases.length, 1);
     const keepAlive = async (): Promise<string> => {
       const stream = sim.bidi(`${API}Lease/LeaseKeepAlive`);
@@ -290,29 +293,29 @@ describe('auth: who may', () => {
     };
     assert.equal(await keepAlive(), 'OK');
     // Root attaches another key to the lease, which `u` may not write.
-    await made.told((made.as('root'), put(sim, 'x', '1', { lease: LEASE })));
-    made.as('u');
+    await users.told((users.as('root'), put(sim, 'x', '1', { lease: LEASE })));
+    users.as('u');
     const revoke = (): FakeUnaryCall =>
-      made.call('Lease/LeaseRevoke', LeaseRevokeRequest, { ID: LEASE });
+      users.call('Lease/LeaseRevoke', LeaseRevokeRequest, { ID: LEASE });
     assert.equal(await keepAlive(), 'etcdserver: permission denied');
     for (const call of [ttl, list, revoke]) {
-      assert.equal(await made.told(call()), 'permission denied');
+      assert.equal(await users.told(call()), 'permission denied');
     }
-    made.as();
+    users.as();
     assert.equal(await keepAlive(), 'etcdserver: user name is empty');
     for (const call of [ttl, list, revoke]) {
-      assert.equal(await made.told(call()), 'user name is empty');
+      assert.equal(await users.told(call()), 'user name is empty');
     }
-    const grant = made.call('Lease/LeaseGrant', LeaseGrantRequest, { ID: 8n, TTL: 60 });
-    assert.equal(await made.told(grant), 'user name is empty');
-    assert.equal(await made.told((made.as('root'), revoke())), 'OK');
+    const grant = users.call('Lease/LeaseGrant', LeaseGrantRequest, { ID: 8n, TTL: 60 });
+    assert.equal(await users.told(grant), 'user name is empty');
+    assert.equal(await users.told((users.as('root'), revoke())), 'OK');
     await sim.stop();
   });
 
-  it('API-I15: watches -> refused one by one, the stream stays open', async () => {
-    const made = await usersMember();
+  it('API-I15: an unauthorized watcher is cancelled, and the stream stays open', async () => {
+    const users = await usersMember();
     const reasons = (user: string | undefined, key: string, rangeEnd = ''): [bigint, string][] => {
-      const stream = (made.as(user), made.sim.bidi(`${API}Watch/Watch`));
+      const stream = (users.as(user), users.sim.bidi(`${API}Watch/Watch`));
       const createRequest = WatchCreateRequest.create({
         key: utf8Bytes(key),
         rangeEnd: utf8Bytes(rangeEnd),
@@ -332,23 +335,23 @@ describe('auth: who may', () => {
     assert.deepEqual(reasons('root', '', '\0'), [[0n, '']]);
     const empty = 'rpc error: code = InvalidArgument desc = etcdserver: user name is empty';
     assert.deepEqual(reasons(undefined, 'u'), [[-1n, empty]]);
-    made.sim.headers = { token: 'forged.1' };
-    const stream = made.sim.bidi(`${API}Watch/Watch`);
+    users.sim.headers = { token: 'forged.1' };
+    const stream = users.sim.bidi(`${API}Watch/Watch`);
     const createRequest = WatchCreateRequest.create({ key: utf8Bytes('u') });
     stream.receive(WatchRequest.encode(WatchRequest.create({ createRequest })));
     const [response] = stream.take().map((bytes) => WatchResponse.decode(bytes));
     const invalid = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token';
     assert.equal(response?.cancelReason, invalid);
-    await made.sim.stop();
+    await users.sim.stop();
   });
 
-  it('API-I17: a token that names an entry to come -> looked up when the member is up to date', async () => {
-    const made = await usersMember();
-    const { sim } = made;
+  it('API-I17: a token with an unapplied raft index -> looked up after a ReadIndex', async () => {
+    const users = await usersMember();
+    const { sim } = users;
     sim.headers = { token: `forged.${2 ** 40}` };
     const read = range(sim, 'u', { serializable: true });
     assert.equal(read.isOver, false);
-    assert.equal(await made.told(read), 'invalid auth token');
+    assert.equal(await users.told(read), 'invalid auth token');
     const stream = sim.bidi(`${API}Watch/Watch`);
     const createRequest = WatchCreateRequest.create({ key: utf8Bytes('u') });
     const create = WatchRequest.encode(WatchRequest.create({ createRequest }));
@@ -359,10 +362,10 @@ describe('auth: who may', () => {
     await sim.stop();
   });
 
-  it('the ways to send a token -> plain, as a bearer, under either name', async () => {
-    const made = await usersMember();
-    const { sim } = made;
-    const token = made.token('u');
+  it('a token is accepted in token or authorization metadata, with or without Bearer', async () => {
+    const users = await usersMember();
+    const { sim } = users;
+    const token = users.token('u');
     for (const headers of [
       { token },
       { authorization: token },
@@ -370,24 +373,24 @@ describe('auth: who may', () => {
       { token: `Bearer ${token}` },
     ]) {
       sim.headers = headers as Record<string, string>;
-      assert.equal(await made.told(range(sim, 'u')), 'OK');
+      assert.equal(await users.told(range(sim, 'u')), 'OK');
     }
     sim.headers = { token: 'forged', authorization: token };
-    assert.equal(await made.told(range(sim, 'u')), 'invalid auth token');
+    assert.equal(await users.told(range(sim, 'u')), 'invalid auth token');
     await sim.stop();
   });
 
-  it('off again -> everything for anyone', async () => {
-    const made = await usersMember();
-    made.as('root');
-    assert.equal(await made.send('Auth/AuthDisable', AuthDisableRequest), 'OK');
-    made.as();
-    assert.equal(await made.told(range(made.sim, 'x')), 'OK');
-    const get = made.call('Auth/UserGet', AuthUserGetRequest, { name: 'u' });
-    assert.deepEqual((await answered(made.sim, get, AuthUserGetResponse)).roles, ['r']);
-    const enable = made.call('Auth/AuthEnable', AuthEnableRequest);
-    const { header } = await answered(made.sim, enable, AuthEnableResponse);
-    assert.equal(header?.revision, made.sim.member.store.currentRevision);
-    await made.sim.stop();
+  it('after AuthDisable, anonymous callers have full access', async () => {
+    const users = await usersMember();
+    users.as('root');
+    assert.equal(await users.send('Auth/AuthDisable', AuthDisableRequest), 'OK');
+    users.as();
+    assert.equal(await users.told(range(users.sim, 'x')), 'OK');
+    const get = users.call('Auth/UserGet', AuthUserGetRequest, { name: 'u' });
+    assert.deepEqual((await answered(users.sim, get, AuthUserGetResponse)).roles, ['r']);
+    const enable = users.call('Auth/AuthEnable', AuthEnableRequest);
+    const { header } = await answered(users.sim, enable, AuthEnableResponse);
+    assert.equal(header?.revision, users.sim.member.store.currentRevision);
+    await users.sim.stop();
   });
 });

@@ -1,4 +1,4 @@
-/** Most changes here add learners to a cluster of one: they leave it its quorum. */
+/** Most tests add learners to a single-member cluster, since learners do not affect the quorum. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
@@ -34,19 +34,19 @@ const update = (sim: SimMember, ID: bigint, ...peerURLs: string[]): FakeUnaryCal
 const promote = (sim: SimMember, ID: bigint): FakeUnaryCall =>
   sim.unary('/etcdserverpb.Cluster/MemberPromote', MemberPromoteRequest, { ID });
 
-async function refused(sim: SimMember, call: FakeUnaryCall, message: string): Promise<void> {
+async function assertRejected(sim: SimMember, call: FakeUnaryCall, message: string): Promise<void> {
   await sim.until(() => call.isOver);
   assert.equal(call.failure?.message, `etcdserver: ${message}`);
 }
 
-async function learnerOf(sim: SimMember): Promise<bigint> {
+async function addLearner(sim: SimMember): Promise<bigint> {
   const { member } = await answered(sim, add(sim, true, 'http://b:1'), MemberAddResponse);
   return member?.ID ?? 0n;
 }
 
 describe('cluster service', () => {
   for (const linearizable of [false, true]) {
-    it(`member list, linearizable ${linearizable} -> this member, as it has published itself`, async () => {
+    it(`MemberList, linearizable=${linearizable} -> this member with its name and URLs`, async () => {
       const sim = await started();
       const call = sim.unary('/etcdserverpb.Cluster/MemberList', MemberListRequest, {
         linearizable,
@@ -70,13 +70,13 @@ describe('cluster service', () => {
 describe('member changes', () => {
   it('API-I22: a change whose call is cancelled in the queue is not proposed', async () => {
     const sim = await started();
-    const id = await learnerOf(sim);
+    const id = await addLearner(sim);
     for (const call of [remove(sim, id), add(sim, true, 'http://c:1')]) call.cancel();
     const { members } = await answered(sim, update(sim, id, 'http://d:1'), MemberUpdateResponse);
     assert.equal(members.length, 2);
   });
 
-  it('add a learner -> sorted URLs, an id of these and the time, all members, no revision', async () => {
+  it('MemberAdd -> sorts the URLs, derives the ID from URLs and time, returns all members', async () => {
     const sim = await started();
     const call = add(sim, true, ' http://b:2 ', 'http://b:1');
     const seconds = Math.floor(sim.scheduler.wallMs() / 1000);
@@ -97,9 +97,9 @@ describe('member changes', () => {
     assert.deepEqual([header?.revision, header?.memberId], [0, FOUNDER.id]);
   });
 
-  it('update, remove -> the members after it; what is removed stays out, over a restart, too', async () => {
+  it('MemberUpdate and MemberRemove return the new members; a removal survives a restart', async () => {
     const sim = await started();
-    const id = await learnerOf(sim);
+    const id = await addLearner(sim);
     const updated = await answered(
       sim,
       update(sim, id, 'http://c:2', 'http://c:1'),
@@ -115,12 +115,12 @@ describe('member changes', () => {
     await sim.stop();
     await sim.start();
     assert.equal(sim.member.cluster.isRemoved(id), true);
-    await refused(sim, remove(sim, id), 'member not found');
-    await refused(sim, update(sim, id, 'http://c:1'), 'member not found');
-    await refused(sim, promote(sim, id), 'member not found');
+    await assertRejected(sim, remove(sim, id), 'member not found');
+    await assertRejected(sim, update(sim, id, 'http://c:1'), 'member not found');
+    await assertRejected(sim, promote(sim, id), 'member not found');
   });
 
-  it('two changes in one turn -> one after the other', async () => {
+  it('concurrent membership changes are queued, and all succeed', async () => {
     const sim = await started({ maxLearners: 3 });
     const calls = ['http://b:1', 'http://c:1', 'http://d:1'].map((url) => add(sim, true, url));
     await sim.until(() => calls.every(({ isOver }) => isOver));
@@ -129,30 +129,30 @@ describe('member changes', () => {
       [undefined, undefined, undefined],
     );
     assert.equal(sim.member.cluster.members.length, 4);
-    assert.equal(await written(sim, 'a', '1'), 2, 'learners take nothing from the quorum');
+    assert.equal(await written(sim, 'a', '1'), 2, 'learners do not affect the quorum');
   });
 
-  it('what etcd refuses -> its text', async () => {
+  it("invalid membership changes -> rejected with etcd's error texts", async () => {
     const sim = await started();
     const BAD_URLS = 'given member URLs are invalid';
     for (const urls of [[], ['foo'], ['http://b'], ['http://b:1/x'], ['ftp://b:1']]) {
-      await refused(sim, add(sim, true, ...urls), BAD_URLS);
-      await refused(sim, update(sim, FOUNDER.id, ...urls), BAD_URLS);
+      await assertRejected(sim, add(sim, true, ...urls), BAD_URLS);
+      await assertRejected(sim, update(sim, FOUNDER.id, ...urls), BAD_URLS);
     }
-    await refused(
+    await assertRejected(
       sim,
       remove(sim, FOUNDER.id),
       're-configuration failed due to not enough started members',
     );
-    await refused(sim, remove(sim, 5n), 'member not found');
-    await refused(sim, promote(sim, 5n), 'member not found');
-    await refused(sim, promote(sim, FOUNDER.id), 'can only promote a learner member');
-    await refused(sim, add(sim, true, ...FOUNDER.peerURLs), 'Peer URLs already exists');
-    const id = await learnerOf(sim);
-    await refused(sim, add(sim, true, 'http://c:1'), 'too many learner members in cluster');
-    await refused(sim, add(sim, false, 'http://b:1'), 'member ID already exist');
-    await refused(sim, update(sim, id, ...FOUNDER.peerURLs), 'Peer URLs already exists');
-    await refused(
+    await assertRejected(sim, remove(sim, 5n), 'member not found');
+    await assertRejected(sim, promote(sim, 5n), 'member not found');
+    await assertRejected(sim, promote(sim, FOUNDER.id), 'can only promote a learner member');
+    await assertRejected(sim, add(sim, true, ...FOUNDER.peerURLs), 'Peer URLs already exists');
+    const id = await addLearner(sim);
+    await assertRejected(sim, add(sim, true, 'http://c:1'), 'too many learner members in cluster');
+    await assertRejected(sim, add(sim, false, 'http://b:1'), 'member ID already exist');
+    await assertRejected(sim, update(sim, id, ...FOUNDER.peerURLs), 'Peer URLs already exists');
+    await assertRejected(
       sim,
       promote(sim, id),
       'can only promote a learner member which is in sync with leader',
@@ -160,10 +160,10 @@ describe('member changes', () => {
     assert.equal(sim.member.cluster.members.length, 2);
   });
 
-  it('not strict: the last voter -> refused all the same', async () => {
+  it('removing the last voter is rejected even without --strict-reconfig-check', async () => {
     const sim = await started({ strictReconfigCheck: false });
-    await learnerOf(sim);
-    await refused(
+    await addLearner(sim);
+    await assertRejected(
       sim,
       remove(sim, FOUNDER.id),
       're-configuration failed due to not enough started members',
@@ -171,40 +171,42 @@ describe('member changes', () => {
     assert.equal(await written(sim, 'a', '1'), 2);
   });
 
-  it('a voter that never starts -> no quorum: reads and changes end in time', async () => {
+  it('an added voter never starts -> quorum is lost, and further changes fail or time out', async () => {
     const sim = await started();
     await answered(sim, add(sim, false, 'http://b:1'), MemberAddResponse);
-    await refused(
+    await assertRejected(
       sim,
       add(sim, false, 'http://c:1'),
       're-configuration failed due to not enough started members',
     );
     const call = update(sim, FOUNDER.id, 'http://d:1');
-    await refused(sim, call, 'request timed out');
+    await assertRejected(sim, call, 'request timed out');
     const promotion = promote(sim, FOUNDER.id);
     await sim.until(() => promotion.isOver);
     assert.notEqual(promotion.failure, undefined);
   });
 
-  it('promote on one who does not lead -> not leader', async () => {
+  it('MemberPromote after the member has lost leadership -> "not leader"', async () => {
     const sim = await started();
     await answered(sim, add(sim, false, 'http://b:1'), MemberAddResponse);
     await sim.until(() => !sim.member.raft.isLeader);
-    await refused(sim, promote(sim, FOUNDER.id), 'not leader');
+    await assertRejected(sim, promote(sim, FOUNDER.id), 'not leader');
   });
 
-  it('stopped -> server stopped', async () => {
+  it('a change on a stopped member -> SERVER_STOPPED', async () => {
     const sim = await started();
     const { member } = sim;
     await sim.stop();
-    const ends: unknown[] = [];
-    member.reconfiguration.remove(5n, ({ error }) => ends.push((error as { code?: string }).code));
-    assert.deepEqual(ends, ['SERVER_STOPPED']);
+    const errorCodes: unknown[] = [];
+    member.reconfiguration.remove(5n, ({ error }) =>
+      errorCodes.push((error as { code?: string }).code),
+    );
+    assert.deepEqual(errorCodes, ['SERVER_STOPPED']);
   });
 });
 
 describe('a removed member', () => {
-  it('answers for a second, then asks to be ended, once; nothing is lost', async () => {
+  it('keeps serving for a second, then reports SERVER_REMOVED once, and loses no write', async () => {
     const sim = await started();
     sim.member.removal.applied();
     sim.member.removal.applied();
@@ -222,14 +224,14 @@ describe('a removed member', () => {
     assert.equal(await written(sim, 'a', '2'), 3);
   });
 
-  it('a peer says so -> the end is now: what waits hears that the server has stopped', async () => {
+  it('stops immediately if a peer reports the removal; pending writes get SERVER_STOPPED', async () => {
     const sim = await started();
-    const ends: unknown[] = [];
+    const errorCodes: unknown[] = [];
     sim.member.propose('put', PutRequest.create({ key: utf8Bytes('a') }), ({ error }) =>
-      ends.push(error?.code),
+      errorCodes.push(error?.code),
     );
     sim.member.removal.toldByPeer();
-    assert.deepEqual(ends, ['SERVER_STOPPED']);
+    assert.deepEqual(errorCodes, ['SERVER_STOPPED']);
     assert.deepEqual(
       sim.fatals.map((error) => (error as { code?: string }).code),
       ['SERVER_REMOVED'],

@@ -4,10 +4,7 @@ import { RpcError } from '../../../../src/grpc/index.ts';
 import { HealthCheckRequest, RangeRequest } from '../../../../src/pb/index.ts';
 import { decoded } from '../../../../src/server/api/decoded-request.ts';
 
-/**
- * Bytes that are not a RangeRequest, in hex, and the end of the error that etcd 3.6.14 has for
- * them.
- */
+/** Malformed RangeRequests in hex, and the suffix of etcd 3.6.14's error for each. */
 const MALFORMED = {
   '0a056162': 'unexpected EOF',
   '18ff': 'unexpected EOF',
@@ -15,7 +12,7 @@ const MALFORMED = {
 };
 
 describe('decoded requests', () => {
-  it('bytes that are no message -> Internal, in the words of grpc-go for this kind of call', () => {
+  it("malformed bytes -> Internal, with grpc-go's text for unary or streaming calls", () => {
     for (const [hex, reason] of Object.entries(MALFORMED)) {
       const bytes = Uint8Array.from(Buffer.from(hex, 'hex'));
       for (const [kind, prefix] of [
@@ -29,7 +26,7 @@ describe('decoded requests', () => {
     }
   });
 
-  it('mistakes that Go words by its own types -> the prefix, and our words', () => {
+  it("wrong wire type -> grpc-go's prefix, followed by our decoder's message", () => {
     const error = decoded(RangeRequest, Uint8Array.of(0x08, 0x01), 'unary');
     assert.ok(error instanceof RpcError);
     assert.match(
@@ -38,13 +35,13 @@ describe('decoded requests', () => {
     );
   });
 
-  it('text that is not UTF-8 -> the words of Go', () => {
+  it('invalid UTF-8 in a string field -> the same error text as in Go', () => {
     const error = decoded(HealthCheckRequest, Uint8Array.of(0x0a, 0x01, 0xff), 'unary');
     assert.ok(error instanceof RpcError);
     assert.match(error.message, /: string field contains invalid UTF-8$/);
   });
 
-  it('a message -> as it is', () => {
+  it('valid bytes -> the decoded request', () => {
     const request = decoded(RangeRequest, Uint8Array.of(0x0a, 0x01, 0x61), 'unary');
     assert.ok(!(request instanceof RpcError));
     assert.deepEqual(request.key, Uint8Array.of(0x61));

@@ -20,23 +20,23 @@ async function started() {
   return sim;
 }
 
-const asked = (sim: SimMember, action: number, version = '') =>
+const send = (sim: SimMember, action: number, version = '') =>
   sim.unary('/etcdserverpb.Maintenance/Downgrade', DowngradeRequest, { action, version });
 
-/** Asks for an action that succeeds, and returns the version in the answer. */
-async function told(sim: SimMember, action: number, version?: string): Promise<string> {
+/** Sends a Downgrade request that must succeed, and returns the version in the response. */
+async function downgrade(sim: SimMember, action: number, version?: string): Promise<string> {
   const { header, version: current } = await answered(
     sim,
-    asked(sim, action, version),
+    send(sim, action, version),
     DowngradeResponse,
   );
   assert.equal(header?.revision, sim.member.store.currentRevision);
   return current;
 }
 
-/** Asks for an action that fails, and returns code and text of the failure. */
-async function refused(sim: SimMember, action: number, version?: string): Promise<string> {
-  const call = asked(sim, action, version);
+/** Sends a Downgrade request that must fail, and returns its status code and message. */
+async function downgradeError(sim: SimMember, action: number, version?: string): Promise<string> {
+  const call = send(sim, action, version);
   await sim.until(() => call.isOver);
   return `${call.failure?.code} ${call.failure?.message}`;
 }
@@ -65,10 +65,10 @@ const BAD_TARGET = 'InvalidArgument etcdserver: invalid downgrade target version
 const IN_PROGRESS = 'FailedPrecondition etcdserver: cluster has a downgrade job in progress';
 
 describe('Maintenance.Downgrade', () => {
-  it('validate -> the version of the cluster, or what is wrong with the target, as 3.7.1 says', async () => {
+  it('validate -> the cluster version, or the error of etcd 3.7.1 for an invalid target', async () => {
     const sim = await started();
     for (const target of ['3.6', '3.6.0', '3.6.7', '3.6.0-rc.1', '3.6.1+x', '3.6.0-', '03.06']) {
-      assert.equal(await told(sim, VALIDATE, target), '3.7', target);
+      assert.equal(await downgrade(sim, VALIDATE, target), '3.7', target);
     }
     for (const target of [
       '',
@@ -80,21 +80,21 @@ describe('Maintenance.Downgrade', () => {
       '3.6.0-a..b',
       `${2n ** 64n}.6`,
     ]) {
-      assert.equal(await refused(sim, VALIDATE, target), BAD_FORMAT, target);
+      assert.equal(await downgradeError(sim, VALIDATE, target), BAD_FORMAT, target);
     }
     for (const target of ['3.5', '3.7', '3.8.0', '2.6', '4.6']) {
-      assert.equal(await refused(sim, VALIDATE, target), BAD_TARGET, target);
+      assert.equal(await downgradeError(sim, VALIDATE, target), BAD_TARGET, target);
     }
     assert.deepEqual(await status(sim), UP);
   });
 
-  it('enable -> the version goes down, a snapshot keeps no entry behind it; cancel -> up again', async () => {
+  it('enable lowers the cluster version and saves a snapshot; cancel restores the version', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
-    assert.equal(await refused(sim, ENABLE, '3.5'), BAD_TARGET);
-    assert.equal(await told(sim, ENABLE, '3.6'), '3.7');
+    assert.equal(await downgradeError(sim, ENABLE, '3.5'), BAD_TARGET);
+    assert.equal(await downgrade(sim, ENABLE, '3.6'), '3.7');
     assert.deepEqual(await status(sim), { ...DOWN, version: '3.7.0', storageVersion: '3.7.0' });
-    assert.equal(await refused(sim, ENABLE, '3.6'), IN_PROGRESS);
+    assert.equal(await downgradeError(sim, ENABLE, '3.6'), IN_PROGRESS);
     await sim.pass(5000);
     assert.deepEqual(await status(sim), DOWN);
     const enabled = '{"target-version":"3.6.0","enabled":true}';
@@ -103,8 +103,8 @@ describe('Maintenance.Downgrade', () => {
     assert.equal(row(sim, Bucket.meta, 'storageVersion'), '3.6.0');
     const saved = sim.logLines.filter(({ message }) => message === 'saved snapshot');
     assert.equal(saved.length, 1);
-    assert.equal(await refused(sim, VALIDATE, '3.6'), BAD_TARGET);
-    assert.equal(await told(sim, CANCEL), '3.6');
+    assert.equal(await downgradeError(sim, VALIDATE, '3.6'), BAD_TARGET);
+    assert.equal(await downgrade(sim, CANCEL), '3.6');
     await sim.pass(5000);
     assert.deepEqual(await status(sim), UP);
     const disabled = '{"target-version":"","enabled":false}';
@@ -112,52 +112,52 @@ describe('Maintenance.Downgrade', () => {
     assert.equal(row(sim, Bucket.meta, 'storageVersion'), '3.7.0');
   });
 
-  it('enable again when the first one has come to its target -> one further, and not below 3.5', async () => {
+  it('a downgrade that reached its target can continue one version lower, down to 3.5', async () => {
     const sim = await started();
-    await told(sim, ENABLE, '3.6');
-    assert.equal(await refused(sim, ENABLE, '3.5'), BAD_TARGET);
+    await downgrade(sim, ENABLE, '3.6');
+    assert.equal(await downgradeError(sim, ENABLE, '3.5'), BAD_TARGET);
     await sim.pass(5000);
-    assert.equal(await told(sim, VALIDATE, '3.5'), '3.6');
-    assert.equal(await told(sim, ENABLE, '3.5'), '3.6');
-    assert.equal(await refused(sim, ENABLE, '3.5'), IN_PROGRESS);
+    assert.equal(await downgrade(sim, VALIDATE, '3.5'), '3.6');
+    assert.equal(await downgrade(sim, ENABLE, '3.5'), '3.6');
+    assert.equal(await downgradeError(sim, ENABLE, '3.5'), IN_PROGRESS);
     await sim.pass(5000);
     assert.deepEqual(await status(sim), at('3.5.0', '3.5.0'));
     assert.equal(row(sim, Bucket.meta, 'storageVersion'), undefined);
-    assert.equal(await refused(sim, ENABLE, '3.4'), IN_PROGRESS);
-    await told(sim, CANCEL);
+    assert.equal(await downgradeError(sim, ENABLE, '3.4'), IN_PROGRESS);
+    await downgrade(sim, CANCEL);
     await sim.pass(5000);
     assert.deepEqual(await status(sim), UP);
   });
 
-  it('MEMBERSHIP-I4: a restart on the way -> still on it', async () => {
+  it('MEMBERSHIP-I4: a downgrade in progress survives a restart', async () => {
     const sim = await started();
-    await told(sim, ENABLE, '3.6');
+    await downgrade(sim, ENABLE, '3.6');
     await sim.pass(5000);
     await sim.stop();
     await sim.start();
     assert.deepEqual(await status(sim), DOWN);
     await sim.pass(10_000);
-    assert.deepEqual(await status(sim), DOWN, 'as long as its server is newer than that');
+    assert.deepEqual(await status(sim), DOWN, 'enabled while the server is newer than the target');
   });
 
-  it('cancel of none -> answered all the same, and nothing is proposed', async () => {
+  it('cancel without a downgrade -> succeeds, and proposes nothing', async () => {
     const sim = await started();
     const { raft } = sim.member;
     const last = raft.lastIndex;
-    assert.equal(await told(sim, CANCEL, 'anything'), '3.7');
+    assert.equal(await downgrade(sim, CANCEL, 'anything'), '3.7');
     assert.equal(raft.lastIndex, last);
   });
 
-  it('an action that nobody knows -> refused', async () => {
+  it('unknown action -> rejected with "unknown method"', async () => {
     const sim = await started();
-    assert.equal(await refused(sim, 3, '3.6'), 'Unknown etcdserver: unknown method');
+    assert.equal(await downgradeError(sim, 3, '3.6'), 'Unknown etcdserver: unknown method');
   });
 
-  it('the member stops -> enable fails, cancel is answered as if nothing was', async () => {
+  it('stopped member -> enable fails, but cancel still reports success', async () => {
     const sim = await started();
     await sim.settled(sim.member.stop());
     const stopped = 'Unavailable etcdserver: server stopped';
-    assert.equal(await refused(sim, ENABLE, '3.6'), stopped);
-    assert.equal(await told(sim, CANCEL), '3.7');
+    assert.equal(await downgradeError(sim, ENABLE, '3.6'), stopped);
+    assert.equal(await downgrade(sim, CANCEL), '3.7');
   });
 });

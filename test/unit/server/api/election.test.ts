@@ -34,8 +34,8 @@ async function started(leases: number): Promise<SimMember> {
   return sim;
 }
 
-/** Waits until a campaign is won; returns the leader's key and the revision in the answer. */
-async function won(sim: SimMember, call: FakeUnaryCall): Promise<[LeaderKey, number]> {
+/** Waits until a campaign is won; returns the leader key and the response's revision. */
+async function waitUntilElected(sim: SimMember, call: FakeUnaryCall): Promise<[LeaderKey, number]> {
   const { header, leader } = await answered(sim, call, CampaignResponse);
   assert.ok(leader !== undefined);
   return [leader, header?.revision ?? 0];
@@ -56,7 +56,7 @@ const leaderOf = (sim: SimMember, name: string): FakeUnaryCall =>
 const observe = (sim: SimMember, name: string): FakeBidiCall =>
   sim.serverStream(`${ELECTION}Observe`, LeaderRequest, { name: utf8Bytes(name) });
 
-/** The messages that an observer has got since the last look, as `value@revision of the header`. */
+/** Takes the observer's unread responses, formatted as `value@header revision`. */
 const observed = (call: FakeBidiCall): string[] =>
   call
     .take()
@@ -64,10 +64,13 @@ const observed = (call: FakeBidiCall): string[] =>
     .map(({ header, kv }) => `${utf8Text(kv?.value ?? utf8Bytes('')) ?? ''}@${header?.revision}`);
 
 describe('election service: campaign', () => {
-  it('nobody leads -> the candidate does, with its value', async () => {
+  it('no leader -> the candidate is elected, and Leader returns its value', async () => {
     const sim = await started(1);
     await refused(sim, leaderOf(sim, 'e'), 'election: no leader');
-    const [leader, revision] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [leader, revision] = await waitUntilElected(
+      sim,
+      campaign(sim, 'e', { lease: 1n, value: 'x' }),
+    );
     assert.deepEqual(leader, {
       name: utf8Bytes('e'),
       key: utf8Bytes('e/1'),
@@ -79,30 +82,33 @@ describe('election service: campaign', () => {
     assert.equal(utf8Text(kv?.value ?? utf8Bytes('')), 'x');
   });
 
-  it('again with another value -> it is proclaimed, and the answer is that of the first look', async () => {
+  it('the leader campaigns with a new value -> proclaims it, returns the earlier revision', async () => {
     const sim = await started(1);
-    await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
-    const [leader, revision] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'y' }));
+    await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [leader, revision] = await waitUntilElected(
+      sim,
+      campaign(sim, 'e', { lease: 1n, value: 'y' }),
+    );
     assert.deepEqual([leader.rev, revision], [2, 2]);
     assert.deepEqual(await contenders(sim, 'e'), ['e/1=y']);
     assert.equal(sim.member.store.currentRevision, 3);
   });
 
-  it('another leads -> waits; wins when it resigns, with the revision of its entry', async () => {
+  it('a second candidate waits until the leader resigns, and returns its create revision', async () => {
     const sim = await started(2);
-    const [first] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [first] = await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     const waiting = campaign(sim, 'e', { lease: 2n, value: 'y' });
     await settle(sim);
     assert.equal(waiting.isOver, false);
     const { header } = await answered(sim, resign(sim, first), ResignResponse);
     assert.equal(header?.revision, 4);
-    const [second, revision] = await won(sim, waiting);
+    const [second, revision] = await waitUntilElected(sim, waiting);
     assert.deepEqual([utf8Text(second.key), second.rev, revision], ['e/2', 3, 3]);
   });
 
-  it('API-I12: cancelled while waiting or while entering -> no candidate any more', async () => {
+  it('API-I12: cancelled while waiting or while putting its key -> the key is deleted', async () => {
     const sim = await started(3);
-    await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     const waiting = campaign(sim, 'e', { lease: 2n, value: 'y' });
     await settle(sim);
     waiting.cancel();
@@ -112,7 +118,7 @@ describe('election service: campaign', () => {
     assert.equal(sim.openCalls, 0);
   });
 
-  it('unknown lease -> told, and nobody leads', async () => {
+  it('unknown lease -> "lease not found", and no key is created', async () => {
     const sim = await started(0);
     const call = campaign(sim, 'e', { lease: 7n, value: 'x' });
     await refused(sim, call, 'etcdserver: requested lease not found');
@@ -121,9 +127,9 @@ describe('election service: campaign', () => {
 });
 
 describe('election service: the leader', () => {
-  it('proclaim -> the new value; for another revision of the key -> not leader', async () => {
+  it('Proclaim updates the value; with a wrong create revision -> "not leader"', async () => {
     const sim = await started(1);
-    const [leader] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [leader] = await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     const { header } = await answered(sim, proclaim(sim, leader, 'y'), ProclaimResponse);
     assert.equal(header?.revision, 3);
     const usurper = proclaim(sim, { ...leader, rev: 3 }, 'z');
@@ -131,18 +137,18 @@ describe('election service: the leader', () => {
     assert.deepEqual(await contenders(sim, 'e'), ['e/1=y']);
   });
 
-  it('resign -> nobody leads; of one who does not lead -> fine, and nothing happens', async () => {
+  it('Resign deletes the leader key; with a wrong create revision it is a no-op', async () => {
     const sim = await started(1);
-    const [leader] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [leader] = await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     await answered(sim, resign(sim, { ...leader, rev: 7 }), ResignResponse);
     assert.deepEqual(await contenders(sim, 'e'), ['e/1=x']);
     await answered(sim, resign(sim, leader), ResignResponse);
     await refused(sim, leaderOf(sim, 'e'), 'election: no leader');
   });
 
-  it('no lease -> the key gets a fresh one', async () => {
+  it('Proclaim without a lease -> the key is attached to a new lease', async () => {
     const sim = await started(1);
-    const [leader] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
+    const [leader] = await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'x' }));
     await answered(sim, proclaim(sim, { ...leader, lease: 0n }, 'y'), ProclaimResponse);
     const { kv } = await answered(sim, leaderOf(sim, 'e'), LeaderResponse);
     assert.equal(runSteps(sim.member.lessor.list()).length, 2);
@@ -150,7 +156,7 @@ describe('election service: the leader', () => {
     assert.notEqual(kv?.lease, 1n);
   });
 
-  it('no leader field, or an empty one -> told', async () => {
+  it('missing or empty leader field -> Proclaim and Resign are rejected', async () => {
     const sim = await started(0);
     const missing = '"leader" field must be provided';
     await refused(sim, proclaim(sim, undefined, 'x'), missing);
@@ -162,9 +168,9 @@ describe('election service: the leader', () => {
 });
 
 describe('election service: observe', () => {
-  it('a leader, its words, the next leader -> each told, in order', async () => {
+  it('reports the leader, its proclaimed values and the next leader, in order', async () => {
     const sim = await started(2);
-    const [first] = await won(sim, campaign(sim, 'e', { lease: 1n, value: 'a' }));
+    const [first] = await waitUntilElected(sim, campaign(sim, 'e', { lease: 1n, value: 'a' }));
     const call = observe(sim, 'e');
     await settle(sim);
     assert.deepEqual(observed(call), ['a@2']);
@@ -172,13 +178,13 @@ describe('election service: observe', () => {
     const waiting = campaign(sim, 'e', { lease: 2n, value: 'c' });
     await settle(sim);
     await answered(sim, resign(sim, first), ResignResponse);
-    await won(sim, waiting);
+    await waitUntilElected(sim, waiting);
     await settle(sim);
-    // The second leader entered the contest at revision 4, and leads since 5.
+    // The second leader campaigned at revision 4, and was elected at revision 5.
     assert.deepEqual(observed(call), ['b@3', 'c@5']);
   });
 
-  it('no leader yet, or none any more -> the first that comes', async () => {
+  it('without a leader, waits for the next one and reports it', async () => {
     const sim = await started(1);
     const call = observe(sim, 'e');
     await settle(sim);
@@ -192,7 +198,7 @@ describe('election service: observe', () => {
     assert.deepEqual(observed(call), ['a@3', 'b@5']);
   });
 
-  it('API-I13: a client that does not read -> the words wait in the store, and none is lost', async () => {
+  it('API-I13: a slow client gets backpressure, and still receives every value', async () => {
     const sim = await started(1);
     await written(sim, 'e/1', '0');
     const call = observe(sim, 'e');
@@ -205,7 +211,7 @@ describe('election service: observe', () => {
     const values: string[] = [];
     while (values.length <= count) {
       const taken = observed(call);
-      assert.ok(taken.length > 0, 'there is always more');
+      assert.ok(taken.length > 0, 'each read makes progress');
       values.push(...taken.map((text) => text.slice(0, text.indexOf('@'))));
       await settle(sim);
     }
@@ -215,7 +221,7 @@ describe('election service: observe', () => {
     );
   });
 
-  it('the client goes away -> no watch is left', async () => {
+  it('the client cancels -> the internal watches are closed', async () => {
     const sim = await started(0);
     await written(sim, 'e/1', 'a');
     const [following, waiting] = [observe(sim, 'e'), observe(sim, 'f')];
@@ -228,7 +234,7 @@ describe('election service: observe', () => {
     assert.equal(sim.member.hub.interest(utf8Bytes('f/1')), 'none');
   });
 
-  it('the server stops -> told', async () => {
+  it('the server stops -> the stream fails with "server stopped"', async () => {
     const sim = await started(0);
     const call = observe(sim, 'e');
     await settle(sim);

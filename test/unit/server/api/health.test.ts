@@ -18,7 +18,7 @@ async function started(): Promise<SimMember> {
 }
 
 describe('health service', () => {
-  it('check -> the server serves; a service by name is not known', async () => {
+  it('Check -> SERVING for the whole server, NotFound for a named service', async () => {
     const sim = await started();
     const check = (service: string) => sim.unary(`${HEALTH}Check`, HealthCheckRequest, { service });
     const { status } = await answered(sim, check(''), HealthCheckResponse);
@@ -27,13 +27,13 @@ describe('health service', () => {
     assert.deepEqual(check('etcdserverpb.KV').failure, unknown);
   });
 
-  it('list -> the bytes of grpc-go, which writes the empty key of a map too', async () => {
+  it('List -> the same bytes as grpc-go, which also encodes the empty map key', async () => {
     const sim = await started();
     const { response } = sim.unary(`${HEALTH}List`, HealthListRequest, {});
     assert.equal(Buffer.from(response ?? []).toString('hex'), '0a060a0012020801');
   });
 
-  it('watch -> the status, at once, on a stream that stays open', async () => {
+  it('Watch -> sends the status immediately, and keeps the stream open', async () => {
     const sim = await started();
     for (const [service, expected] of [
       ['', ServingStatus.SERVING],

@@ -56,18 +56,18 @@ describe('kv service', () => {
     assert.equal(read.failure?.message, 'etcdserver: request timed out');
   });
 
-  it('a read taken back while it waits -> is not carried out', async () => {
+  it('a read that is cancelled while it waits for ReadIndex is not executed', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
-    const takenBack = [range(sim, 'a'), range(sim, 'a')];
+    const cancelled = [range(sim, 'a'), range(sim, 'a')];
     const kept = range(sim, 'a');
     const { ranges } = sim.member.store.counters;
-    for (const read of takenBack) read.cancel();
+    for (const read of cancelled) read.cancel();
     await answered(sim, kept, RangeResponse);
     assert.equal(sim.member.store.counters.ranges - ranges, 1);
   });
 
-  it('larger than max-request-bytes -> InvalidArgument', async () => {
+  it('a request larger than --max-request-bytes -> InvalidArgument', async () => {
     const sim = await started({ maxRequestBytes: 1000 });
     const write = put(sim, 'a', 'x'.repeat(1000));
     assert.deepEqual(write.failure, {
@@ -76,7 +76,7 @@ describe('kv service', () => {
     });
   });
 
-  it('API-I7: mistakes -> refused before they reach the log', async () => {
+  it('API-I7: invalid requests are rejected before they reach the raft log', async () => {
     const sim = await started();
     const last = sim.member.raft.lastIndex;
     assert.equal(put(sim, '', 'x').failure?.message, 'etcdserver: key is not provided');
@@ -90,7 +90,7 @@ describe('kv service', () => {
     assert.equal(sim.member.raft.lastIndex, last);
   });
 
-  it('a txn of ranges -> a read; with a put -> through the log; headers are full', async () => {
+  it('a read-only txn bypasses the raft log; one with a put is proposed, with a full header', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     const last = sim.member.raft.lastIndex;
@@ -118,7 +118,7 @@ describe('kv service', () => {
 });
 
 describe('kv service: compaction', () => {
-  it('API-I6: physical -> answered when history is off the disk; logical -> at once', async () => {
+  it('API-I6: both kinds remove history from disk; a physical one responds only afterwards', async () => {
     const sim = await started();
     for (let i = 0; i < 60; i++) await written(sim, 'a', String(i));
     await sim.pass(1000);

@@ -42,10 +42,10 @@ async function started(seed = 1, options: ConstructorParameters<typeof SimMember
 }
 
 /**
- * Writes until both generations of the write buffer are full: then entries are committed, not
- * applied.
+ * Stalls apply by filling both generations of the write buffer. Further entries are committed, but
+ * not applied.
  */
-async function holdApplying(sim: SimMember): Promise<void> {
+async function stallApply(sim: SimMember): Promise<void> {
   sim.holdsCommits = true;
   const { raft } = sim.member;
   while (raft.appliedIndex === raft.committedIndex) {
@@ -54,7 +54,7 @@ async function holdApplying(sim: SimMember): Promise<void> {
   }
 }
 
-async function resumeApplying(sim: SimMember): Promise<void> {
+async function resumeApply(sim: SimMember): Promise<void> {
   sim.holdsCommits = false;
   const { raft } = sim.member;
   await sim.until(() => raft.appliedIndex === raft.committedIndex);
@@ -73,7 +73,7 @@ async function commit(
 }
 
 describe('lease service', () => {
-  it('grant: id 0 -> a positive id of ours; a short TTL -> raised to what an election takes', async () => {
+  it('grant with ID 0 and TTL 0 -> a generated positive ID and the minimum TTL', async () => {
     const sim = await started();
     const { ID, TTL, header } = await grant(sim, 0n, 0);
     assert.ok(ID > 0n && ID < 2n ** 63n);
@@ -82,7 +82,7 @@ describe('lease service', () => {
     assert.equal(header.memberId, sim.member.cluster.localId);
   });
 
-  it('grant: an id that is taken, too long a TTL -> the errors of etcd', async () => {
+  it("grant with a duplicate ID or too large a TTL -> etcd's error texts", async () => {
     const sim = await started();
     await grant(sim, 7n, 10);
     for (const [call, message] of [
@@ -94,7 +94,7 @@ describe('lease service', () => {
     }
   });
 
-  it('expiry: the time is over -> the lease and its keys go, in one revision each', async () => {
+  it('expired leases are revoked with their keys, in one revision per lease', async () => {
     const sim = await started();
     for (let id = 1n; id <= 40n; id++) await grant(sim, id, 3);
     for (let id = 1n; id <= 40n; id++) {
@@ -114,7 +114,7 @@ describe('lease service', () => {
     assert.deepEqual(leases, []);
   });
 
-  it('a list of more leases than one slice -> all of them, in order of expiry', async () => {
+  it('LeaseLeases with more than SLICE_LEASES leases -> all of them, in order of expiry', async () => {
     const sim = await started();
     const ids = Array.from({ length: SLICE_LEASES + 1 }, (_, at) => BigInt(at + 1));
     for (const id of ids)
@@ -124,7 +124,7 @@ describe('lease service', () => {
     assert.deepEqual([header?.revision, leases.map(({ ID }) => ID)], [1, ids.toReversed()]);
   });
 
-  it('expiry after a restart -> the whole TTL again, and no earlier', async () => {
+  it('after a restart, a lease gets its full TTL again before it expires', async () => {
     const sim = await started();
     await grant(sim, 7n, 10);
     await sim.pass(8000);
@@ -158,7 +158,7 @@ describe('lease service', () => {
     const { sim } = users.as('u');
     // As on a follower that has not applied the lease yet.
     const value = { remainingTtlS: 5, grantedTtlS: 10, keys: [Buffer.from('u')] };
-    t.mock.method(sim.member.atLeader, 'ask', (_: unknown, done: (answer: object) => void) =>
+    t.mock.method(sim.member.atLeader, 'ask', (_: unknown, done: (response: object) => void) =>
       done({ value }),
     );
     assert.equal(await users.told(timeToLive(sim, 7n, true)), 'OK');
@@ -176,7 +176,7 @@ describe('lease service', () => {
     });
   });
 
-  it('LEASE-I9 a restart with more leases than a slice -> all get an expiry', async () => {
+  it('LEASE-I9: a restart with more leases than one turn handles -> all get an expiry time', async () => {
     const sim = await started();
     for (let id = 1n; id < 5000n; id++) sim.member.lessor.grant(id, 100, 0);
     await grant(sim, 5000n, 100);
@@ -187,7 +187,7 @@ describe('lease service', () => {
     assert.equal(TTL, 106);
   });
 
-  it('a leader whose leases are not its own yet -> answers when they are', async () => {
+  it("the leader's lessor is not primary yet -> lease requests wait for its promotion", async () => {
     const sim = await started();
     await grant(sim, 7n, 10);
     sim.member.lessor.demote();
@@ -202,7 +202,7 @@ describe('lease service', () => {
     await sim.until(() => stream.sent.length === 1);
   });
 
-  it('nobody to answer -> request timed out; the member goes on', async () => {
+  it('no primary lessor -> the request times out, and the member keeps running', async () => {
     const sim = await started();
     sim.member.lessor.demote();
     const call = timeToLive(sim, 7n);
@@ -214,15 +214,15 @@ describe('lease service', () => {
 });
 
 describe('keep-alive stream', () => {
-  it('API-I4: known and unknown leases -> one answer each, in order; the last one ends the call', async () => {
+  it('API-I4: one response per request, in order; after a half-close the stream ends', async () => {
     const sim = await started();
     await grant(sim, 7n, 10);
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     for (const id of [7n, 9n, 7n]) stream.receive(keepAlive(id));
     stream.halfClose();
-    const answers = stream.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
+    const responses = stream.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
     assert.deepEqual(
-      answers.map(({ ID, TTL }) => [ID, TTL]),
+      responses.map(({ ID, TTL }) => [ID, TTL]),
       [
         [7n, 10],
         [9n, 0],
@@ -243,9 +243,9 @@ describe('keep-alive stream', () => {
     assert.equal(sim.member.lessor.size, 1);
   });
 
-  it('API-I4: KEEP_ALIVES_WAITING_MAX wait to be applied -> the client is held back, then all are answered in order', async () => {
+  it('API-I4: KEEP_ALIVES_WAITING_MAX pending -> the stream pauses, then responds in order', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
-    await holdApplying(sim);
+    await stallApply(sim);
     await commit(sim, 'leaseGrant', { ID: 1000n, TTL: 100 });
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     for (let i = 0; i < KEEP_ALIVES_WAITING_MAX + 10; i++)
@@ -253,7 +253,7 @@ describe('keep-alive stream', () => {
     assert.equal(stream.isPaused, true);
     assert.equal(stream.waiting, 10);
     assert.equal(stream.sent.length, 0);
-    await resumeApplying(sim);
+    await resumeApply(sim);
     await sim.until(() => stream.sent.length === KEEP_ALIVES_WAITING_MAX + 10);
     const ids = stream.take().map((bytes) => Number(LeaseKeepAliveResponse.decode(bytes).ID));
     assert.deepEqual(
@@ -263,7 +263,7 @@ describe('keep-alive stream', () => {
     assert.equal(stream.isPaused, false);
   });
 
-  it('API-I4: the client does not read -> it is held back until it does', async () => {
+  it('API-I4: the client does not read responses -> its requests are paused until it does', async () => {
     const sim = await started();
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.sendMax = 3;
@@ -273,9 +273,9 @@ describe('keep-alive stream', () => {
     assert.deepEqual([stream.sent.length, stream.isPaused, stream.waiting], [2, false, 0]);
   });
 
-  it('not applied within a second -> the stream ends with the text of etcd', async () => {
+  it("the grant is not applied within a second -> fails with etcd's applied index timeout", async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
-    await holdApplying(sim);
+    await stallApply(sim);
     await commit(sim, 'leaseGrant', { ID: 7n, TTL: 10 });
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.receive(keepAlive(7n));
@@ -286,11 +286,11 @@ describe('keep-alive stream', () => {
     });
   });
 
-  it('FastLeaseKeepAlive: entries wait to be applied -> a known lease does not; without it, it does', async () => {
+  it('with FastLeaseKeepAlive, a renewal does not wait for unrelated unapplied entries', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 10);
-    await holdApplying(sim);
-    const opened = (fastLeaseKeepAlive: boolean): FakeBidiCall => {
+    await stallApply(sim);
+    const openStream = (fastLeaseKeepAlive: boolean): FakeBidiCall => {
       const callers = new Callers({ trustsCommonNames: false }, sim.member);
       const table = new Map(leaseService({ fastLeaseKeepAlive }, sim.member, callers));
       const method = table.get('/etcdserverpb.Lease/LeaseKeepAlive');
@@ -298,15 +298,15 @@ describe('keep-alive stream', () => {
       if (method?.kind === 'bidi') method.handler(stream);
       return stream;
     };
-    const [fast, slow] = [opened(true), opened(false)];
+    const [fast, slow] = [openStream(true), openStream(false)];
     for (const stream of [fast, slow]) stream.receive(keepAlive(7n));
-    const [answer] = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
-    assert.deepEqual([answer?.ID, answer?.TTL], [7n, 10]);
+    const [response] = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
+    assert.deepEqual([response?.ID, response?.TTL], [7n, 10]);
     await commit(sim, 'leaseGrant', { ID: 8n, TTL: 20 });
     fast.receive(keepAlive(8n));
     fast.receive(keepAlive(7n));
     assert.deepEqual([fast.sent, slow.sent], [[], []]);
-    await resumeApplying(sim);
+    await resumeApply(sim);
     await sim.until(() => fast.sent.length === 2 && slow.sent.length === 1);
     const ttls = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).TTL);
     assert.deepEqual(ttls, [20, 10]);
@@ -315,14 +315,14 @@ describe('keep-alive stream', () => {
   it('NODE-I30: a committed, unapplied revocation -> only renewals of that lease wait, and fail', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     for (const id of [7n, 8n]) await grant(sim, id, 10);
-    await holdApplying(sim);
+    await stallApply(sim);
     await commit(sim, 'leaseRevoke', { ID: 7n });
     const { leases } = memberServices(sim.member, { clusterVersion: '', storageVersion: '' });
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.receive(keepAlive(7n));
     const forwarded = leases.renew(7n);
     assert.deepEqual([await leases.renew(8n), await leases.renew(9n), stream.sent], [10, 0, []]);
-    await resumeApplying(sim);
+    await resumeApply(sim);
     await sim.until(() => stream.sent.length === 1);
     const ttls = stream.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).TTL);
     assert.deepEqual([...ttls, await forwarded], [0, 0]);
@@ -357,10 +357,10 @@ describe('keep-alive stream', () => {
   it('NODE-I31: apply stalls for longer than the TTL -> the lease keeps its time, then expires', async () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 10);
-    await holdApplying(sim);
+    await stallApply(sim);
     await sim.pass(15_000);
     assert.match(sim.member.conditions.stall ?? '', /^apply has made no progress for 1/);
-    await resumeApplying(sim);
+    await resumeApply(sim);
     await sim.pass(7000);
     assert.deepEqual(
       [sim.member.lessor.exists(7n), sim.member.conditions.stall],
@@ -370,7 +370,7 @@ describe('keep-alive stream', () => {
     assert.equal(sim.member.lessor.exists(7n), false);
   });
 
-  it('a message that is none -> Internal, with the text of grpc-go', async () => {
+  it("malformed request -> Internal, with grpc-go's error text", async () => {
     const sim = await started();
     const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
     stream.receive(Uint8Array.of(0xff));

@@ -27,24 +27,27 @@ async function started(leases: number): Promise<SimMember> {
   return sim;
 }
 
-/** Waits until a lock is taken; returns its key and the revision in the answer. */
-async function got(sim: SimMember, call: FakeUnaryCall): Promise<[string | undefined, number]> {
+/** Waits until the lock is acquired; returns its key and the response's revision. */
+async function waitForLock(
+  sim: SimMember,
+  call: FakeUnaryCall,
+): Promise<[string | undefined, number]> {
   const { header, key } = await answered(sim, call, LockResponse);
   return [utf8Text(key), header?.revision ?? 0];
 }
 
 describe('lock service', () => {
-  it('a free lock -> got at once, under the lease in hex; again by the same lease -> as it was', async () => {
+  it('a free lock is acquired with the key name/<lease in hex>; locking again is a no-op', async () => {
     const sim = await started(12);
-    assert.deepEqual(await got(sim, lock(sim, 'a', 12n)), ['a/c', 2]);
+    assert.deepEqual(await waitForLock(sim, lock(sim, 'a', 12n)), ['a/c', 2]);
     await written(sim, 'other', '1');
-    assert.deepEqual(await got(sim, lock(sim, 'a', 12n)), ['a/c', 3]);
+    assert.deepEqual(await waitForLock(sim, lock(sim, 'a', 12n)), ['a/c', 3]);
     assert.deepEqual(await contenders(sim, 'a'), ['a/c=']);
   });
 
-  it('no lease -> one of 60 s that nobody keeps alive', async () => {
+  it('Lock without a lease -> grants a 60 s lease, which is not kept alive', async () => {
     const sim = await started(0);
-    const [key] = await got(sim, lock(sim, 'a', 0n));
+    const [key] = await waitForLock(sim, lock(sim, 'a', 0n));
     const [lease] = runSteps(sim.member.lessor.list());
     assert.equal(key, `a/${lease?.toString(16) ?? ''}`);
     assert.equal(sim.member.lessor.timeToLive(lease ?? 0n, 0, false)?.grantedTtlS, 60);
@@ -52,18 +55,18 @@ describe('lock service', () => {
     assert.deepEqual(await contenders(sim, 'a'), []);
   });
 
-  it('API-I11: held by another -> waits, with the revision of a read after it is free', async () => {
+  it('API-I11: a held lock -> Lock waits, and returns the revision after the release', async () => {
     const sim = await started(2);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const waiting = lock(sim, 'a', 2n);
     await settle(sim);
     assert.equal(waiting.isOver, false);
     assert.equal(await written(sim, 'other', '1'), 4);
     await answered(sim, unlock(sim, 'a/1'), UnlockResponse);
-    assert.deepEqual(await got(sim, waiting), ['a/2', 5]);
+    assert.deepEqual(await waitForLock(sim, waiting), ['a/2', 5]);
   });
 
-  it('API-I11: many wait -> one after the other, in the order in which they came', async () => {
+  it('API-I11: waiters acquire the lock one at a time, in arrival order', async () => {
     const sim = await started(8);
     const calls = [];
     for (let lease = 1n; lease <= 8n; lease++) {
@@ -71,16 +74,16 @@ describe('lock service', () => {
       await settle(sim);
     }
     for (const [at, call] of calls.entries()) {
-      await got(sim, call);
+      await waitForLock(sim, call);
       assert.equal(calls.filter((other) => other.isOver).length, at + 1);
       await answered(sim, unlock(sim, `a/${at + 1}`), UnlockResponse);
       await settle(sim);
     }
   });
 
-  it('one in the middle of the queue gives up -> who waited for it waits for the one before', async () => {
+  it('a waiter in the middle of the queue cancels -> the next one still waits for the holder', async () => {
     const sim = await started(3);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const second = lock(sim, 'a', 2n);
     await settle(sim);
     const third = lock(sim, 'a', 3n);
@@ -90,10 +93,10 @@ describe('lock service', () => {
     assert.deepEqual(await contenders(sim, 'a'), ['a/1=', 'a/3=']);
     assert.equal(third.isOver, false);
     await answered(sim, unlock(sim, 'a/1'), UnlockResponse);
-    assert.deepEqual((await got(sim, third))[0], 'a/3');
+    assert.deepEqual((await waitForLock(sim, third))[0], 'a/3');
   });
 
-  it('API-I12: cancelled while the key is being put -> the key is taken back', async () => {
+  it('API-I12: cancelled while its key is being put -> the key is deleted', async () => {
     const sim = await started(1);
     const call = lock(sim, 'a', 1n);
     call.cancel();
@@ -102,9 +105,9 @@ describe('lock service', () => {
     assert.equal(sim.member.store.currentRevision, 3);
   });
 
-  it('the server stops -> who waits is told, and its key is gone', async () => {
+  it('the server stops -> a waiter gets Unavailable, and its key is deleted', async () => {
     const sim = await started(2);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const waiting = lock(sim, 'a', 2n);
     await settle(sim);
     sim.endCalls();
@@ -116,9 +119,9 @@ describe('lock service', () => {
     assert.deepEqual(await contenders(sim, 'a'), ['a/1=']);
   });
 
-  it('the own key is deleted while waiting -> the session is expired', async () => {
+  it('the key of a waiter is deleted -> "session is expired" when the lock is released', async () => {
     const sim = await started(2);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const waiting = lock(sim, 'a', 2n);
     await settle(sim);
     await deleted(sim, 'a/2');
@@ -128,9 +131,9 @@ describe('lock service', () => {
     await refused(sim, waiting, 'mutex: session is expired');
   });
 
-  it('the store is compacted while a call waits -> no harm', async () => {
+  it('a compaction during the wait -> the waiter still acquires the lock', async () => {
     const sim = await started(2);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const waiting = lock(sim, 'a', 2n);
     await settle(sim);
     const revision = await written(sim, 'other', '1');
@@ -141,30 +144,30 @@ describe('lock service', () => {
       CompactionResponse,
     );
     await answered(sim, unlock(sim, 'a/1'), UnlockResponse);
-    assert.deepEqual(await got(sim, waiting), ['a/2', 5]);
+    assert.deepEqual(await waitForLock(sim, waiting), ['a/2', 5]);
   });
 
-  it('errors of the calls inside -> their texts, without their codes', async () => {
+  it('errors of internal KV calls keep their text, but get the code Unknown', async () => {
     const sim = await started(0);
     await refused(sim, lock(sim, 'a', 7n), 'etcdserver: requested lease not found');
     await refused(sim, unlock(sim, ''), 'etcdserver: key is not provided');
   });
 
-  it('unlock of a key that is not there -> fine', async () => {
+  it('Unlock of a missing key succeeds', async () => {
     const sim = await started(0);
     const { header } = await answered(sim, unlock(sim, 'nothing'), UnlockResponse);
     assert.equal(header?.revision, 1);
   });
 
-  it('all calls over -> no watch is left', async () => {
+  it('completed and cancelled calls leave no watcher behind', async () => {
     const sim = await started(3);
-    await got(sim, lock(sim, 'a', 1n));
+    await waitForLock(sim, lock(sim, 'a', 1n));
     const waiting = lock(sim, 'a', 2n);
     const gone = lock(sim, 'a', 3n);
     await settle(sim);
     gone.cancel();
     await answered(sim, unlock(sim, 'a/1'), UnlockResponse);
-    await got(sim, waiting);
+    await waitForLock(sim, waiting);
     await settle(sim);
     assert.equal(sim.openCalls, 0);
     assert.equal(sim.member.hub.interest(new Uint8Array(0)), 'none');

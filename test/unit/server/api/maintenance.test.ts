@@ -43,13 +43,13 @@ const alarm = (sim: SimMember, action: number, type: number, memberID = 5n) =>
 const status = (sim: SimMember) =>
   answered(sim, sim.unary('/etcdserverpb.Maintenance/Status', StatusRequest, {}), StatusResponse);
 
-async function over(sim: SimMember, call: FakeUnaryCall): Promise<FakeUnaryCall> {
+async function waitFor(sim: SimMember, call: FakeUnaryCall): Promise<FakeUnaryCall> {
   await sim.until(() => call.isOver);
   return call;
 }
 
 describe('maintenance: status and alarms', () => {
-  it('status -> where the member stands', async () => {
+  it('Status reports the versions, leader, raft indexes and database size', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     await sim.pass(1000);
@@ -66,13 +66,13 @@ describe('maintenance: status and alarms', () => {
     assert.equal(found.isLearner, false);
   });
 
-  it('alarms -> raised, listed by type, shown by status, refusing writes, kept over a restart, cleared', async () => {
+  it('a NOSPACE alarm is listed, blocks writes and survives a restart until it is cleared', async () => {
     const sim = await started();
     await alarm(sim, 1, AlarmType.NOSPACE);
     assert.deepEqual((await status(sim)).errors, ['memberID:5 alarm:NOSPACE']);
-    const refused = put(sim, 'a', '1');
-    await sim.until(() => refused.isOver);
-    assert.deepEqual(refused.failure, {
+    const rejected = put(sim, 'a', '1');
+    await sim.until(() => rejected.isOver);
+    assert.deepEqual(rejected.failure, {
       code: 'ResourceExhausted',
       message: 'etcdserver: mvcc: database space exceeded',
     });
@@ -84,7 +84,7 @@ describe('maintenance: status and alarms', () => {
     assert.equal(await written(sim, 'a', '1'), 2);
   });
 
-  it('an action that nobody knows -> an empty list, and no entry that would stop real members', async () => {
+  it('unknown alarm action -> an empty list, and no raft entry that would crash etcd', async () => {
     const sim = await started();
     const last = sim.member.raft.lastIndex;
     const { alarms } = await alarm(sim, 3, AlarmType.NOSPACE);
@@ -94,7 +94,7 @@ describe('maintenance: status and alarms', () => {
 });
 
 describe('maintenance: hashes', () => {
-  it('HashKV -> the hash, and the header of the moment in which it was taken', async () => {
+  it('HashKV -> the hash at the requested revision, with the current revision in the header', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     await written(sim, 'b', '2');
@@ -104,7 +104,7 @@ describe('maintenance: hashes', () => {
       [2587454935, -1, 2, 3],
     );
     assert.equal(found.header?.memberId, sim.member.cluster.localId);
-    const { failure } = await over(sim, hashKv(sim, 4));
+    const { failure } = await waitFor(sim, hashKv(sim, 4));
     assert.deepEqual(failure, {
       code: 'OutOfRange',
       message: 'etcdserver: mvcc: required revision is a future revision',
@@ -125,7 +125,7 @@ describe('maintenance: hashes', () => {
     assert.equal(codeOf(await hash()), 'MVCC_CLOSED');
   });
 
-  it('Hash -> changes with the state, and is there again after a restart', async () => {
+  it('Hash changes with a write, and stays the same across a restart', async () => {
     const sim = await started();
     const hash = async (): Promise<number> => {
       const call = sim.unary('/etcdserverpb.Maintenance/Hash', HashRequest, {});
@@ -142,7 +142,7 @@ describe('maintenance: hashes', () => {
     await sim.stop();
   });
 
-  it('the member stops meanwhile -> server stopped', async () => {
+  it('the member stops during HashKV -> "server stopped"', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     sim.holdsCommits = true;
@@ -156,11 +156,11 @@ describe('maintenance: hashes', () => {
     });
   });
 
-  it('the disk fails meanwhile -> Internal, and the member ends', async () => {
+  it('the disk fails during HashKV -> Internal, and the member exits', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     sim.backend.failCommit(1);
-    const { failure } = await over(sim, hashKv(sim, 0));
+    const { failure } = await waitFor(sim, hashKv(sim, 0));
     assert.equal(failure?.code, 'Internal');
     assert.equal(sim.fatals.length, 1);
     sim.crash('kill');
@@ -168,7 +168,7 @@ describe('maintenance: hashes', () => {
 });
 
 describe('maintenance: defragment', () => {
-  it('answers without a header when it has ended; reads and writes go on meanwhile', async () => {
+  it('does not block writes, and responds without a header when it completes', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     sim.holdsCommits = true;
@@ -176,18 +176,18 @@ describe('maintenance: defragment', () => {
     assert.equal(await written(sim, 'a', '2'), 3);
     assert.ok(!call.isOver);
     sim.holdsCommits = false;
-    const { response } = await over(sim, call);
+    const { response } = await waitFor(sim, call);
     assert.deepEqual(response, new Uint8Array(0));
     await sim.stop();
   });
 });
 
 describe('maintenance: move leader', () => {
-  it('to the member itself -> done; to nobody -> as etcd', async () => {
+  it('to the leader itself -> succeeds; to an unknown member -> "bad leader transferee"', async () => {
     const sim = await started();
-    const { response } = await over(sim, moveLeader(sim, sim.member.cluster.localId));
+    const { response } = await waitFor(sim, moveLeader(sim, sim.member.cluster.localId));
     assert.deepEqual(response, new Uint8Array(0));
-    const { failure } = await over(sim, moveLeader(sim, 5n));
+    const { failure } = await waitFor(sim, moveLeader(sim, 5n));
     assert.deepEqual(failure, {
       code: 'FailedPrecondition',
       message: 'etcdserver: bad leader transferee',

@@ -59,7 +59,7 @@ const keys = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, n) => `k${from + n}`);
 
 describe('range stream', () => {
-  it('API-I19: 10 rows, then more and more; header, more and count come with the last ones', async () => {
+  it('API-I19: chunks start at 10 rows and double; only the last has header, more and count', async () => {
     const sim = await withKeys(75);
     const chunks = await chunksOf(sim, rangeStream(sim));
     assert.deepEqual(rowsIn(chunks), [10, 20, 40, 5]);
@@ -74,13 +74,13 @@ describe('range stream', () => {
   // The numbers of rows in the chunks that etcd 3.7.1 sends for these requests.
   const REQUESTS: [name: string, fields: Partial<RangeRequest>, rows: number[]][] = [
     ['a limit within the first chunk', { limit: 5 }, [5]],
-    ['a limit of the first chunk', { limit: 10 }, [10]],
+    ['a limit equal to the first chunk', { limit: 10 }, [10]],
     ['a limit within another chunk', { limit: 12 }, [10, 2]],
-    ['a limit of all', { limit: 25 }, [10, 15]],
-    ['a limit beyond all', { limit: 100 }, [10, 15]],
+    ['a limit equal to the key count', { limit: 25 }, [10, 15]],
+    ['a limit above the key count', { limit: 100 }, [10, 15]],
     ['a limit below zero', { limit: -1 }, [10, 15]],
-    ['a former revision', { revision: 15 }, [10, 4]],
-    ['a former revision with a limit', { revision: 15, limit: 3 }, [3]],
+    ['a past revision', { revision: 15 }, [10, 4]],
+    ['a past revision with a limit', { revision: 15, limit: 3 }, [3]],
     ['a revision below zero', { revision: -1 }, [10, 15]],
     ['keys only', { keysOnly: true }, [10, 15]],
     ['a count, whatever the limit', { countOnly: true, limit: 1 }, [0]],
@@ -89,12 +89,12 @@ describe('range stream', () => {
     ['nothing in the range', { key: utf8Bytes('l'), rangeEnd: utf8Bytes('m') }, [0]],
     ['an end before the beginning', { rangeEnd: utf8Bytes('a') }, [0]],
     ['no end', { rangeEnd: Uint8Array.of(0) }, [10, 16]],
-    ['in key order, expressly', { sortOrder: SortOrder.ASCEND }, [10, 15]],
+    ['explicit key order', { sortOrder: SortOrder.ASCEND }, [10, 15]],
     ['a sort target without an order', { sortTarget: SortTarget.VALUE }, [10, 15]],
     ['a sort target and a limit', { sortTarget: SortTarget.MOD, limit: 5 }, [5]],
     ['a sort target and a count', { sortTarget: SortTarget.MOD, countOnly: true }, [0]],
   ];
-  it('every kind of request -> the chunks of etcd, and together what a Range says', async () => {
+  it("every kind of request -> etcd's chunk sizes, which merge into the Range response", async () => {
     const sim = await withKeys(25);
     await written(sim, 'z', '');
     for (const [name, fields, rows] of REQUESTS) {
@@ -106,20 +106,20 @@ describe('range stream', () => {
     await sim.stop();
   });
 
-  it('long values -> chunks of about the bytes that a request may have', async () => {
+  it('large values -> the rows per chunk adapt to --max-request-bytes', async () => {
     const sim = await withKeys(40, 'v'.repeat(900), { maxRequestBytes: 5000 });
     await written(sim, 'k120', 'v'.repeat(4900));
     assert.deepEqual(rowsIn(await chunksOf(sim, rangeStream(sim))), [10, 10, 10, 5, 5]);
     await sim.stop();
   });
 
-  it('API-I19: very long values -> a chunk ends with the one that makes it as large as a request', async () => {
+  it('API-I19: very large values -> a chunk ends at the row that reaches the size limit', async () => {
     const sim = await withKeys(5, 'v'.repeat(1_000_000));
     assert.deepEqual(rowsIn(await chunksOf(sim, rangeStream(sim))), [2, 2, 1]);
     await sim.stop();
   });
 
-  it('API-I19: the client takes nothing -> nothing more is read; it sees one revision in the end', async () => {
+  it('API-I19: a stalled client pauses the reads, and still gets all chunks at one revision', async () => {
     const sim = await withKeys(60);
     const { store } = sim.member;
     const call = rangeStream(sim);
@@ -141,7 +141,7 @@ describe('range stream', () => {
     await sim.stop();
   });
 
-  it('a compaction above its revision -> goes on at once; the stream ends as etcd’s does', async () => {
+  it("a compaction above the stream's revision is not blocked; the stream gets OutOfRange", async () => {
     const sim = await withKeys(60);
     const call = rangeStream(sim);
     call.sendMax = 1;
@@ -160,7 +160,7 @@ describe('range stream', () => {
     await sim.stop();
   });
 
-  it('a request that cannot be served -> the code and text of etcd, and no chunk', async () => {
+  it("invalid or unsupported request -> etcd's code and text, and no chunk", async () => {
     const sim = await withKeys(1);
     for (const [fields, code, message] of [
       [{ revision: 99 }, 'OutOfRange', 'etcdserver: mvcc: required revision is a future revision'],
@@ -189,17 +189,17 @@ describe('range stream', () => {
       await sim.pass(10);
     }
     const waiting = rangeStream(sim);
-    const takenBack = rangeStream(sim);
+    const cancelled = rangeStream(sim);
     assert.deepEqual(rowsIn(await chunksOf(sim, rangeStream(sim, { serializable: true }))), [1]);
     assert.deepEqual(waiting.sent, []);
-    takenBack.cancel();
+    cancelled.cancel();
     sim.holdsCommits = false;
     assert.deepEqual(rowsIn(await chunksOf(sim, waiting)), [1]);
-    assert.deepEqual(takenBack.sent, []);
+    assert.deepEqual(cancelled.sent, []);
     await sim.stop();
   });
 
-  it('the client goes away, or the server stops -> nothing more is read', async () => {
+  it('the client cancels, or the server stops -> no further chunk is read', async () => {
     const sim = await withKeys(60);
     const [left, stopped] = [rangeStream(sim), rangeStream(sim)];
     for (const call of [left, stopped]) call.sendMax = 1;
@@ -214,7 +214,7 @@ describe('range stream', () => {
     assert.deepEqual(sim.fatals, []);
   });
 
-  it('the disk fails -> Internal, and the member ends', async () => {
+  it('the disk fails -> Internal, and the member exits', async () => {
     const sim = await withKeys(1);
     const { store } = sim.member;
     store.range = () => Promise.reject(new BackendError('BACKEND_CORRUPT', 'a damaged row'));

@@ -11,7 +11,7 @@ import {
   TxnRequest,
 } from '../../../../src/pb/index.ts';
 import {
-  HELD_REFUSALS_MAX,
+  DELAYED_REJECTIONS_MAX,
   TOKEN_BUCKETS_MAX,
 } from '../../../../src/server/api/rate-limit/rate-limiter.ts';
 import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
@@ -27,7 +27,7 @@ const keys = (key: string, end = '') => ({
   serializable: true,
 });
 
-/** A simulated member with twenty keys of 1000 bytes under /a/, behind one rule. */
+/** A simulated member with twenty 1000-byte values under /a/, and one rate limit rule. */
 async function limitedBy(rule: string) {
   const sim = new SimMember(1);
   await sim.start();
@@ -35,7 +35,7 @@ async function limitedBy(rule: string) {
   const { member, scheduler, random } = sim;
   const { table, limits } = simServices({ member, scheduler, random });
   limits.use(await readLimits(utf8Bytes(`limits: [{name: r, ${rule}}]`)));
-  const ask = <R>(
+  const send = <R>(
     { path, request }: MethodDescriptor<R, unknown>,
     fields: NoInfer<Partial<R>>,
     clientCommonName?: string,
@@ -44,16 +44,16 @@ async function limitedBy(rule: string) {
     unaryHandler(table, path)(call, request.encode(request.create(fields)));
     return call;
   };
-  /** How many of so many reads at once are answered. */
+  /** Sends `count` reads at once, and returns how many are served. */
   const served = (count: number, fields: Partial<RangeRequest>, name?: string) =>
-    Array.from({ length: count }, () => ask(KVService.methods.Range, fields, name)).filter(
+    Array.from({ length: count }, () => send(KVService.methods.Range, fields, name)).filter(
       ({ response }) => response !== undefined,
     ).length;
-  return { sim, limits, table, ask, served };
+  return { sim, limits, table, send, served };
 }
 
 describe('rate limits', () => {
-  it('ten noisy callers beside ten quiet ones -> each gets its rate, and the quiet ones all at once', async () => {
+  it('per-caller rule -> noisy callers are limited to the rate, quiet ones are unaffected', async () => {
     const { sim, served } = await limitedBy('common-name: "*", requests-per-second: 20');
     const sinceMs = sim.scheduler.monotonicMs();
     let noisy = 0;
@@ -69,12 +69,12 @@ describe('rate limits', () => {
     assert.equal(served(50, keys('/a/1')), 50);
   });
 
-  it('a refusal says when to come again, and that holds; streams are refused too, revocations never', async () => {
-    const { sim, ask, served, table, limits } = await limitedBy('requests-per-second: 0.25');
+  it('rejects puts and watches with an accurate retry delay, but never LeaseRevoke', async () => {
+    const { sim, send, served, table, limits } = await limitedBy('requests-per-second: 0.25');
     assert.equal(served(1, keys('/a/1')), 1);
-    const [refused, revoke, watch] = [
-      ask(KVService.methods.Put, keys('k')),
-      ask(LeaseService.methods.LeaseRevoke, { ID: 1n }),
+    const [rejected, revoke, watch] = [
+      send(KVService.methods.Put, keys('k')),
+      send(LeaseService.methods.LeaseRevoke, { ID: 1n }),
       new FakeBidiCall(),
     ];
     const method = table.get('/etcdserverpb.Watch/Watch');
@@ -85,14 +85,14 @@ describe('rate limits', () => {
       message: 'etcdserver: too many requests: r allows 0.25 requests a second; retry in 3001ms',
     };
     assert.deepEqual(
-      [refused.failure, watch.failure, revoke.failure?.code],
+      [rejected.failure, watch.failure, revoke.failure?.code],
       [failure, failure, 'NotFound'],
     );
     assert.deepEqual([served(1, keys('/a/1')), limits.refusals], [1, { r: 2 }]);
   });
 
-  it('a prefix -> every request that reaches into it, inside a transaction too', async () => {
-    const { ask, served, limits } = await limitedBy('prefix: /a/, requests-per-second: 1');
+  it('a prefix rule matches every request that overlaps the prefix, also in a nested txn', async () => {
+    const { send, served, limits } = await limitedBy('prefix: /a/, requests-per-second: 1');
     assert.equal(served(2, keys('/a/1')), 1);
     for (const inside of [keys('/a/'), keys('\0', '\0'), keys('/', '/a/0'), keys('/a/z', '/b')])
       assert.equal(served(1, inside), 0);
@@ -101,11 +101,11 @@ describe('rate limits', () => {
     const requestTxn = TxnRequest.create({
       failure: [RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1')) })],
     });
-    ask(KVService.methods.Txn, { success: [RequestOp.create({ requestTxn })] });
+    send(KVService.methods.Txn, { success: [RequestOp.create({ requestTxn })] });
     assert.deepEqual(limits.refusals, { r: 6 });
   });
 
-  it('bytes of answers count; a range costs the keys that it goes through, and holds up ranges alone', async () => {
+  it('response bytes are charged; range-keys charges scanned keys and limits only ranges', async () => {
     assert.equal((await limitedBy('bytes-per-second: 5kB')).served(20, keys('/a/1')), 5);
     for (const [more, count] of [
       [{}, 2],
@@ -121,12 +121,12 @@ describe('rate limits', () => {
     }
   });
 
-  it('callers and held refusals are bounded', async () => {
-    const { sim, ask, served } = await limitedBy('common-name: "*", requests-per-second: 1');
+  it('the numbers of token buckets and of delayed rejections are bounded', async () => {
+    const { sim, send, served } = await limitedBy('common-name: "*", requests-per-second: 1');
     for (let at = 0; at <= TOKEN_BUCKETS_MAX; at++) served(1, keys('none'), String(at));
-    assert.equal(served(HELD_REFUSALS_MAX, keys('none'), '0'), 1);
-    const [held, beyond] = [0, 1].map(() => ask(KVService.methods.Range, keys('none'), '0'));
+    assert.equal(served(DELAYED_REJECTIONS_MAX, keys('none'), '0'), 1);
+    const [delayed, beyond] = [0, 1].map(() => send(KVService.methods.Range, keys('none'), '0'));
     await sim.until(() => beyond?.isOver === true);
-    assert.equal(held?.isOver, false);
+    assert.equal(delayed?.isOver, false);
   });
 });

@@ -14,7 +14,7 @@ const PATHS = ['v1', 'v1alpha'].map(
   (version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`,
 );
 
-function opened(path = PATHS[0]): FakeBidiCall {
+function openStream(path = PATHS[0]): FakeBidiCall {
   const method = new Map(reflectionService()).get(path ?? '');
   assert.ok(method?.kind === 'bidi');
   const call = new FakeBidiCall();
@@ -22,15 +22,15 @@ function opened(path = PATHS[0]): FakeBidiCall {
   return call;
 }
 
-function asked(request: Partial<ServerReflectionRequest>): ServerReflectionResponse {
-  const call = opened();
+function query(request: Partial<ServerReflectionRequest>): ServerReflectionResponse {
+  const call = openStream();
   call.receive(ServerReflectionRequest.encode(ServerReflectionRequest.create(request)));
-  const [answer, ...others] = call.sent;
+  const [response, ...others] = call.sent;
   assert.equal(others.length, 0);
-  return ServerReflectionResponse.decode(answer ?? new Uint8Array());
+  return ServerReflectionResponse.decode(response ?? new Uint8Array());
 }
 
-/** The names of the files in an answer. */
+/** The names of the proto files in a response. */
 function filesOf({ fileDescriptorResponse }: ServerReflectionResponse): (string | undefined)[] {
   const files = fileDescriptorResponse?.fileDescriptorProto ?? [];
   return files.map((bytes) => {
@@ -40,16 +40,16 @@ function filesOf({ fileDescriptorResponse }: ServerReflectionResponse): (string 
 }
 
 describe('reflection', () => {
-  it('services -> all that are served, itself among them; the question comes back', () => {
-    const answer = asked({ host: 'h', listServices: '*' });
-    const names = answer.listServicesResponse?.service.map(({ name }) => name);
+  it('list_services -> all services, including reflection, and echoes the request', () => {
+    const response = query({ host: 'h', listServices: '*' });
+    const names = response.listServicesResponse?.service.map(({ name }) => name);
     assert.deepEqual(names, SERVICES.map(({ typeName }) => typeName).sort());
     assert.ok(names.includes('grpc.reflection.v1alpha.ServerReflection'));
-    assert.equal(answer.validHost, 'h');
-    assert.equal(answer.originalRequest?.listServices, '*');
+    assert.equal(response.validHost, 'h');
+    assert.equal(response.originalRequest?.listServices, '*');
   });
 
-  it('a service, a type, a method or a field -> its file with what it imports', () => {
+  it('a service, type, method or field name -> its proto file and the imported files', () => {
     for (const fileContainingSymbol of [
       'etcdserverpb.KV',
       'etcdserverpb.KV.Put',
@@ -57,16 +57,16 @@ describe('reflection', () => {
       'etcdserverpb.PutRequest.key',
       'etcdserverpb.Compare.CompareTarget.VALUE',
     ]) {
-      assert.deepEqual(filesOf(asked({ fileContainingSymbol })), [
+      assert.deepEqual(filesOf(query({ fileContainingSymbol })), [
         'rpc.proto',
         'auth.proto',
         'kv.proto',
       ]);
     }
-    assert.deepEqual(filesOf(asked({ fileByFilename: 'kv.proto' })), ['kv.proto']);
+    assert.deepEqual(filesOf(query({ fileByFilename: 'kv.proto' })), ['kv.proto']);
   });
 
-  it('unknown names and extensions -> not found, and the stream goes on', () => {
+  it('unknown names and extensions -> a NotFound error response', () => {
     const requests: Partial<ServerReflectionRequest>[] = [
       { fileByFilename: 'google/protobuf/any.proto' },
       { fileContainingSymbol: 'etcdserverpb' },
@@ -74,18 +74,18 @@ describe('reflection', () => {
       { fileContainingExtension: { containingType: 'mvccpb.Event', extensionNumber: 3 } },
       { allExtensionNumbersOfType: 'mvccpb.Nothing' },
     ];
-    for (const request of requests) assert.equal(asked(request).errorResponse?.errorCode, 5);
-    const { allExtensionNumbersResponse } = asked({ allExtensionNumbersOfType: 'mvccpb.Event' });
+    for (const request of requests) assert.equal(query(request).errorResponse?.errorCode, 5);
+    const { allExtensionNumbersResponse } = query({ allExtensionNumbersOfType: 'mvccpb.Event' });
     const expected = { baseTypeName: 'mvccpb.Event', extensionNumber: [] };
     assert.deepEqual(allExtensionNumbersResponse, expected);
   });
 
-  it('a request that asks nothing, or is none -> the call ends', () => {
+  it('an empty or malformed request fails the stream', () => {
     for (const [bytes, code] of [
       [new Uint8Array(), 'InvalidArgument'],
       [Uint8Array.of(255), 'Internal'],
     ] as const) {
-      const call = opened(PATHS[1]);
+      const call = openStream(PATHS[1]);
       call.receive(bytes);
       assert.equal(call.failure?.code, code);
     }
@@ -93,7 +93,7 @@ describe('reflection', () => {
 });
 
 describe('PROTO_FILES', () => {
-  it('read by protobufjs -> the methods and fields that our codecs have', () => {
+  it('the descriptors, decoded by protobufjs, have the same fields as the generated codecs', () => {
     const files = PROTO_FILES.map(({ base64 }) =>
       descriptors.FileDescriptorProto.decode(Buffer.from(base64, 'base64')),
     );

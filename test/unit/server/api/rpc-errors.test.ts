@@ -11,7 +11,7 @@ import {
   unexpectedFailure,
 } from '../../../../src/server/api/rpc-errors.ts';
 
-/** The gRPC codes and texts of etcd 3.6 (`rpctypes/error.go`), for every code of ours. */
+/** The gRPC code and text of etcd 3.6 (`rpctypes/error.go`) for every internal error code. */
 const ETCD: Record<MappedCode, [string, string]> = {
   MVCC_EMPTY_KEY: ['InvalidArgument', 'etcdserver: key is not provided'],
   MVCC_KEY_NOT_FOUND: ['InvalidArgument', 'etcdserver: key not found'],
@@ -133,20 +133,20 @@ const ETCD: Record<MappedCode, [string, string]> = {
     'FailedPrecondition',
     'etcdserver: keys with the prefix _etcd-ts/v2/ are reserved for the v2 API',
   ],
-  // No call can end with these two, and etcd has no such errors.
+  // These two never reach a client, and have no equivalent in etcd.
   SERVER_START_REFUSED: ['Internal', 'etcdserver: the member could not start'],
   MEMBERSHIP_BAD_JSON: ['Internal', 'etcdserver: bad member'],
 };
 
 describe('rpc errors', () => {
-  it('API-I1: every code -> the code and text of etcd', () => {
+  it("API-I1: every error code maps to etcd's gRPC code and text", () => {
     const table = Object.fromEntries(
       [...mappedFailures()].map(([name, { code, message }]) => [name, [code, message]]),
     );
     assert.deepEqual(table, ETCD);
   });
 
-  it('API-I1: text of ours -> never sent', () => {
+  it('API-I1: an internal error message is replaced; an RpcError is sent unchanged', () => {
     const error = new MvccError('MVCC_COMPACTED', 'compacted at 7 already');
     assert.deepEqual(rpcFailure(error), {
       code: 'OutOfRange',
@@ -167,6 +167,6 @@ describe('rpc errors', () => {
     }
     assert.equal(reported.length, 3);
     unexpectedFailure(new MvccError('MVCC_CLOSED', 'x'), member);
-    assert.equal(reported.length, 3, 'an error with a row is none of these');
+    assert.equal(reported.length, 3, 'a mapped error is not reported');
   });
 });

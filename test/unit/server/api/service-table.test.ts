@@ -5,13 +5,13 @@ import { METHODS } from '../../../../src/server/api/methods.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
 describe('service table', () => {
-  it('API-I8: every method of etcd, served as the kind that it is', async () => {
+  it('API-I8: every etcd method has a handler of the right kind: unary, stream or bidi', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const expected = new Map<string, string>();
     for (const { path, ...method } of SERVICES.flatMap(({ methods }) => Object.values(methods))) {
-      const answers = method.responseStream ? 'server-stream' : 'unary';
-      expected.set(path, method.requestStream ? 'bidi' : answers);
+      const responseKind = method.responseStream ? 'server-stream' : 'unary';
+      expected.set(path, method.requestStream ? 'bidi' : responseKind);
     }
     assert.deepEqual(new Map([...sim.services].map(([path, { kind }]) => [path, kind])), expected);
     await sim.stop();

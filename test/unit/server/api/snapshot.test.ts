@@ -62,7 +62,7 @@ async function savedFile(sim: SimMember, call: FakeBidiCall): Promise<BboltFile>
 const keys = (file: BboltFile): number => fileRows(bucketOf(file, 'key')).length;
 
 describe('maintenance: snapshot', () => {
-  it('IMAGE-I1: all of the named buckets with the rows of the backend, and no other bucket', async () => {
+  it("IMAGE-I1: the file has exactly etcd's buckets, with the rows of the backend", async () => {
     const sim = await started();
     for (let n = 0; n < 40; n++) await written(sim, `key${n}`, 'v'.repeat(n * 100));
     const file = await savedFile(sim, snapshot(sim));
@@ -81,7 +81,7 @@ describe('maintenance: snapshot', () => {
     await sim.stop();
   });
 
-  it('IMAGE-I2: what was answered before the call is in it, unflushed or not', async () => {
+  it('IMAGE-I2: includes every write acknowledged before the call, even if unflushed', async () => {
     const sim = await started();
     await written(sim, 'first', '1');
     await written(sim, 'last', '2');
@@ -91,7 +91,7 @@ describe('maintenance: snapshot', () => {
     await sim.stop();
   });
 
-  it('IMAGE-I3: a slow client holds the stream, not the member; its state stays that of one moment', async () => {
+  it('IMAGE-I3: a slow client does not block writes, and gets a point-in-time snapshot', async () => {
     const sim = await started();
     for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const call = snapshot(sim);
@@ -100,7 +100,7 @@ describe('maintenance: snapshot', () => {
     const taken = [...call.sent];
     for (let n = 0; n < 30; n++) await written(sim, `later${n}`, 'x');
     await sim.pass(1000);
-    assert.equal(call.sent.length, 2, 'nothing is sent while the client takes nothing');
+    assert.equal(call.sent.length, 2, 'nothing is sent while the client does not read');
     const early = call.take();
     assert.deepEqual(early, taken);
     call.sendMax = Infinity;
@@ -111,7 +111,7 @@ describe('maintenance: snapshot', () => {
   });
 
   for (const sendMax of [0, 2]) {
-    it(`cancelled with ${sendMax} messages sent -> the state is let go`, async () => {
+    it(`cancelled with ${sendMax} messages sent -> the backend view is released`, async () => {
       const sim = await started();
       for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
       const call = snapshot(sim);
@@ -125,7 +125,7 @@ describe('maintenance: snapshot', () => {
     });
   }
 
-  it('more calls than SNAPSHOT_CALLS_MAX -> refused; when one has ended the next is served', async () => {
+  it('more than SNAPSHOT_CALLS_MAX concurrent calls -> rejected until one of them ends', async () => {
     const sim = await started();
     for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const calls = Array.from({ length: SNAPSHOT_CALLS_MAX }, () => {
@@ -133,8 +133,8 @@ describe('maintenance: snapshot', () => {
       call.sendMax = 1;
       return call;
     });
-    const refused = snapshot(sim);
-    assert.equal(refused.failure?.message, 'etcdserver: too many requests');
+    const rejected = snapshot(sim);
+    assert.equal(rejected.failure?.message, 'etcdserver: too many requests');
     await sim.until(() => calls.every(({ sent }) => sent.length > 0));
     assert.equal(sim.backend.openViews, SNAPSHOT_CALLS_MAX);
     calls[3]?.cancel();
@@ -146,7 +146,7 @@ describe('maintenance: snapshot', () => {
     await sim.stop();
   });
 
-  it('the server stops meanwhile -> the call ends, and the stop is clean', async () => {
+  it('the server stops during a snapshot -> the call ends, and shutdown is clean', async () => {
     const sim = await started();
     for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const call = snapshot(sim);
@@ -157,7 +157,7 @@ describe('maintenance: snapshot', () => {
     assert.deepEqual(sim.fatals, []);
   });
 
-  it('the disk fails while it is made -> Internal, and the member ends', async () => {
+  it('the disk fails during a snapshot -> Internal, and the member exits', async () => {
     const sim = await started();
     await written(sim, 'a', '1');
     sim.backend.failCommit(1);
@@ -167,7 +167,7 @@ describe('maintenance: snapshot', () => {
     assert.equal(sim.fatals.length, 1);
   });
 
-  it('it cannot be made, for any other reason -> Internal, and the member keeps serving', async () => {
+  it('a snapshot fails without a disk error -> Internal, and the member keeps serving', async () => {
     const sim = await started();
     sim.member.stateSnapshot = () => Promise.reject(new Error('the thread ran out of memory'));
     const call = snapshot(sim);
@@ -177,7 +177,7 @@ describe('maintenance: snapshot', () => {
     assert.deepEqual(sim.fatals, []);
   });
 
-  it('the state is put away meanwhile -> Unavailable, and the member goes on', async () => {
+  it('the backend is closed during a snapshot -> Unavailable, and no failure is reported', async () => {
     const sim = await started();
     const closed = new BackendError('BACKEND_CLOSED', 'the backend was closed during the read');
     const member = {
@@ -194,7 +194,7 @@ describe('maintenance: snapshot', () => {
     await sim.stop();
   });
 
-  it('a request that cannot be read -> the words of grpc-go', async () => {
+  it("malformed request -> grpc-go's error text", async () => {
     const sim = await started();
     const method = sim.services.get('/etcdserverpb.Maintenance/Snapshot');
     assert.equal(method?.kind, 'server-stream');

@@ -42,13 +42,13 @@ function withThread(sim: SimMember) {
     random,
     options,
   });
-  const ended = (calls: FakeUnaryCall[]) => sim.until(() => calls.every(({ isOver }) => isOver));
+  const waitFor = (calls: FakeUnaryCall[]) => sim.until(() => calls.every(({ isOver }) => isOver));
   return {
     sim,
     main,
     limits,
     table,
-    ended,
+    waitFor,
     bundled: () => requests.counts.unary.get('unknown') ?? 0,
   };
 }
@@ -60,7 +60,7 @@ async function started() {
 }
 
 describe('puts in a connection thread', () => {
-  it('THREAD-I4: each kind of put in one turn -> the responses of the main thread, in its order', async () => {
+  it('THREAD-I4: every kind of put -> the same responses and order as on the main thread', async () => {
     const play = async (way: 'main' | 'table') => {
       const member = await started();
       const calls = [
@@ -80,16 +80,16 @@ describe('puts in a connection thread', () => {
       calls.push(
         send(member[way], putOf('a'), new FakeUnaryCall({ 'client-api-version': '\xff' })),
       );
-      await member.ended(calls);
+      await member.waitFor(calls);
       assert.equal(member.bundled(), way === 'main' ? 0 : 5);
       return calls.map(({ response, failure }) => [response, failure?.code, failure?.message]);
     };
     assert.deepEqual(await play('table'), await play('main'));
   });
 
-  it('THREAD-I4: several callers in one turn -> each is judged, and recorded, as who it is', async () => {
+  it('THREAD-I4: puts of several callers in one turn -> each is authorized as its own user', async () => {
     const users = await usersMember();
-    const { table, ended, bundled } = withThread(users.sim);
+    const { table, waitFor, bundled } = withThread(users.sim);
     const by = (user: string) => new FakeUnaryCall({ token: users.token(user) });
     const certified = (clientCommonName: string) =>
       Object.assign(new FakeUnaryCall(), { clientCommonName });
@@ -103,7 +103,7 @@ describe('puts in a connection thread', () => {
       by('u'),
     ].map((call) => send(table, putOf('x'), call));
     calls.push(send(table, putOf('u'), by('u')));
-    await ended(calls);
+    await waitFor(calls);
     assert.deepEqual(
       calls.map(({ user = '-', failure }) => `${user} ${failure?.code ?? 'OK'}`),
       [
@@ -120,8 +120,8 @@ describe('puts in a connection thread', () => {
     assert.equal(bundled(), 3);
   });
 
-  it('more than BUNDLE_PUTS_MAX, the first cancelled, then a delete -> applied as they came', async () => {
-    const { table, ended } = await started();
+  it('over BUNDLE_PUTS_MAX puts, the first cancelled, then a delete -> applied in order', async () => {
+    const { table, waitFor } = await started();
     const calls = Array.from({ length: 2 * BUNDLE_PUTS_MAX + 1 }, (_, at) =>
       send(table, putOf(`k${at}`)),
     );
@@ -129,7 +129,7 @@ describe('puts in a connection thread', () => {
     const last = new FakeUnaryCall();
     const all = DeleteRangeRequest.create({ key: fromLatin1('k'), rangeEnd: fromLatin1('l') });
     unaryHandler(table, '/etcdserverpb.KV/DeleteRange')(last, DeleteRangeRequest.encode(all));
-    await ended([...calls, last]);
+    await waitFor([...calls, last]);
     assert.deepEqual(
       calls.map(({ response }) => response && PutResponse.decode(response).header?.revision),
       calls.map((_, at) => at + 3),
@@ -140,8 +140,8 @@ describe('puts in a connection thread', () => {
     );
   });
 
-  it('THREAD-I6: a connection with a backlog opens a bundle and a barrier -> neither waits for the backlog', async () => {
-    const { sim, main, ended } = await started();
+  it("THREAD-I6: one connection's backlog delays neither a shared put bundle nor a ReadIndex", async () => {
+    const { sim, main, waitFor } = await started();
     let costlyDone = 0;
     const time = Object.assign(Object.create(null) as SimThreadPorts['time'], {
       defer: (task: () => void) => sim.scheduler.defer(task),
@@ -163,19 +163,19 @@ describe('puts in a connection thread', () => {
       unaryHandler(table, RANGE_PATH)(call, request);
       return call;
     };
-    await ended([get(new FakeUnaryCall())]);
+    await waitFor([get(new FakeUnaryCall())]);
     for (let at = 0; at < 2000; at++) unaryHandler(table, 'costly')(new FakeUnaryCall(), putOf(''));
     const quiet = () => Object.assign(new FakeUnaryCall(), { peer: 'quiet' });
     get(new FakeUnaryCall());
     send(table, putOf('a'));
     const calls = [get(quiet()), send(table, putOf('b'), quiet())];
-    await ended(calls);
+    await waitFor(calls);
     assert.ok(calls.every(({ response }) => response !== undefined));
     assert.ok(costlyDone < 500, `${costlyDone} costly calls went first`);
   });
 
   it('over a rate limit, with a short deadline -> the rejection arrives before the deadline', async () => {
-    const { sim, limits, main, ended } = await started();
+    const { sim, limits, main, waitFor } = await started();
     const { scheduler: time } = sim;
     const { table } = joinedRelay(main, {
       time,
@@ -184,29 +184,29 @@ describe('puts in a connection thread', () => {
       onHandlerError: assert.ifError,
     });
     limits.use(await readLimits(fromLatin1('limits: [{requests-per-second: 0.01}]')));
-    await ended([send(table, putOf('a'))]);
+    await waitFor([send(table, putOf('a'))]);
     const startMs = time.monotonicMs();
     const call = send(table, putOf('a'), Object.assign(new FakeUnaryCall(), { timeoutMs: 200 }));
-    await ended([call]);
+    await waitFor([call]);
     assert.equal(call.failure?.code, 'ResourceExhausted');
     assert.ok(time.monotonicMs() - startMs < 200);
   });
 
-  it('no room -> refused, and nothing is written', async () => {
-    const { sim, table, ended } = await started();
+  it('backend quota exceeded -> the put is rejected, and nothing is written', async () => {
+    const { sim, table, waitFor } = await started();
     sim.member.quota.bytes = 1;
     const call = send(table, putOf('a'));
-    await ended([call]);
+    await waitFor([call]);
     assert.equal(call.failure?.message, 'etcdserver: mvcc: database space exceeded');
     assert.equal(sim.member.store.currentRevision, 1);
   });
 
-  it('limits begin while a bundle is on its way -> its puts pass the services, once each', async () => {
-    const { sim, limits, table, ended, bundled } = await started();
+  it('rate limits are enabled with a bundle in flight -> its puts are resent, applied once', async () => {
+    const { sim, limits, table, waitFor, bundled } = await started();
     const rules = await readLimits(fromLatin1('limits: [{requests-per-second: 100}]'));
     const calls = [send(table, putOf('a')), send(table, putOf('b'))];
     limits.use(rules);
-    await ended(calls);
+    await waitFor(calls);
     assert.deepEqual([bundled(), sim.member.store.currentRevision], [0, 3]);
   });
 });

@@ -20,8 +20,15 @@ import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
 import { simServices } from '../../../support/server/sim-services.ts';
 
-/** Gives a function that reads ten times through a thread, as the main thread does; it counts those of the thread. */
-function comparing(sim: SimMember, services = sim.services, options: Partial<ServiceOptions> = {}) {
+/**
+ * Returns a function that reads a key ten times through a connection thread, compares each response
+ * with the main thread's, and returns how many reads the thread served itself.
+ */
+function comparingReader(
+  sim: SimMember,
+  services = sim.services,
+  options: Partial<ServiceOptions> = {},
+) {
   const threads = new SimThreads(1, sim.member, services, {
     options,
     time: sim.scheduler,
@@ -44,11 +51,11 @@ function comparing(sim: SimMember, services = sim.services, options: Partial<Ser
 }
 
 describe('reads in a connection thread', () => {
-  it('THREAD-I2: each kind of range -> the bytes of the main thread; plain ones are answered in the thread', async () => {
+  it('THREAD-I2: every range gets the same bytes as on the main thread; plain gets bypass it', async () => {
     const sim = new SimMember(1);
     await sim.start();
     await written(sim, 'old', '1');
-    const inThread = comparing(sim);
+    const inThread = comparingReader(sim);
     await written(sim, 'new', '2');
     assert.deepEqual(
       [await inThread('old'), await inThread('new'), await inThread('none')],
@@ -76,9 +83,9 @@ describe('reads in a connection thread', () => {
     assert.equal(await inThread(''), 0);
   });
 
-  it('THREAD-I2: with auth -> only what the user may read, and no longer than that holds', async () => {
+  it('THREAD-I2: with auth, serves only permitted keys, and stops when the role is revoked', async () => {
     const users = await usersMember();
-    const inThread = comparing(users.sim);
+    const inThread = comparingReader(users.sim);
     users.as('root');
     assert.ok((await inThread('x')) > 0);
     users.as();
@@ -103,7 +110,7 @@ describe('reads in a connection thread', () => {
         find: (_token, done) => done(isValid ? member.auth.root : undefined),
       };
       const { table, limits } = simServices({ member, scheduler, random }, { signedTokens });
-      const inThread = comparing(sim, table, { signedTokens });
+      const inThread = comparingReader(sim, table, { signedTokens });
       sim.headers = { token: 'signed' };
       // The rest of the test must fit into the second in which the permissions are cached.
       await sim.until(() => scheduler.wallMs() % 1000 < 100);
@@ -116,11 +123,14 @@ describe('reads in a connection thread', () => {
   }
 
   it('more than CACHED_CALLERS_MAX tokens in a second -> permissions of the rest are not fetched', () => {
-    let asked = 0;
-    const cache = new PermissionCache(() => asked++, { wallMs: () => 5000, monotonicMs: () => 0 });
+    let fetches = 0;
+    const cache = new PermissionCache(() => fetches++, {
+      wallMs: () => 5000,
+      monotonicMs: () => 0,
+    });
     for (let at = 0; at < 4 * CACHED_CALLERS_MAX; at++) {
       cache.allows(new FakeUnaryCall({ token: `${at >> 1}` }), RangeRequest.create(), 1);
     }
-    assert.equal(asked, CACHED_CALLERS_MAX);
+    assert.equal(fetches, CACHED_CALLERS_MAX);
   });
 });

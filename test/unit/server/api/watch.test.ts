@@ -36,7 +36,7 @@ const revisions = (taken: readonly WatchResponse[]): number[] =>
     .map((bytes) => KeyValue.decode(Event.decode(bytes).kv ?? new Uint8Array(0)).modRevision);
 
 describe('watch service', () => {
-  it('a watcher from now -> created, then each change as it happens', async () => {
+  it('a watcher without a start revision -> a created response, then each new event', async () => {
     const { sim, call, create } = await started();
     create({ key: utf8Bytes('a') });
     const [created] = responses(call);
@@ -50,7 +50,7 @@ describe('watch service', () => {
     assert.deepEqual(revisions(responses(call)), [2, 4]);
   });
 
-  it('API-I3: a watcher from the past, behind a restart -> every change, from the disk', async () => {
+  it('API-I3: a past start revision after a restart -> every event, read from disk', async () => {
     const { sim } = await started();
     for (let i = 0; i < 100; i++) await written(sim, 'a', String(i));
     await sim.stop();
@@ -65,7 +65,7 @@ describe('watch service', () => {
     );
   });
 
-  it('a watcher from below the compaction -> created, then cancelled with the revision', async () => {
+  it('a compacted start revision -> created, then cancelled with compact_revision', async () => {
     const { sim, call, create } = await started();
     for (let i = 0; i < 5; i++) await written(sim, 'a', String(i));
     const request = CompactionRequest.create({ revision: 4 });
@@ -86,7 +86,7 @@ describe('watch service', () => {
     assert.deepEqual(revisions(responses(call)), [4, 5, 6]);
   });
 
-  it('API-I3: a client that does not read -> held back, and brought up to date when it does', async () => {
+  it('API-I3: a client that does not read gets backpressure, and catches up when it reads', async () => {
     const { sim, call, create } = await started();
     call.sendMax = 2;
     create(CREATE_ALL);
@@ -94,7 +94,7 @@ describe('watch service', () => {
     assert.equal(call.sent.length, 2);
     create({ key: utf8Bytes('b') });
     create({ key: utf8Bytes('c') });
-    assert.equal(call.isPaused, true, 'a request that there is no room to answer waits');
+    assert.equal(call.isPaused, true, 'requests are paused under backpressure');
     const taken: WatchResponse[] = [];
     for (let i = 0; i < 20; i++) {
       taken.push(...responses(call));
@@ -108,7 +108,7 @@ describe('watch service', () => {
     assert.equal(call.isPaused, false);
   });
 
-  it('API-I5: the client goes, breaks the protocol, or the server stops -> nothing is left of the stream', async () => {
+  it('API-I5: cancellation, a malformed request or shutdown -> the stream is cleaned up', async () => {
     const { sim, call, create } = await started();
     const ended: FakeBidiCall[] = [
       call,
@@ -130,7 +130,7 @@ describe('watch service', () => {
     assert.equal(ended[2]?.failure?.message, 'etcdserver: server stopped');
   });
 
-  it('progress is asked for -> told while nothing happens, once an interval', async () => {
+  it('progress_notify -> an idle watcher gets a progress notification', async () => {
     const { sim, call, create } = await started();
     create({ ...CREATE_ALL, progressNotify: true });
     await written(sim, 'a', '1');

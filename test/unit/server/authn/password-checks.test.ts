@@ -8,7 +8,7 @@ import {
 } from '../../../../src/server/authn/password-checks.ts';
 import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
 
-/** Checks on a bcrypt whose runs take one turn each. A user's hash is the password itself. */
+/** PasswordChecks with a fake bcrypt: a run takes one turn, and a hash is the password itself. */
 function setUp(concurrency = 1) {
   const bcrypt = {
     concurrency,
@@ -33,7 +33,7 @@ const times = <T>(length: number, make: (text: string) => Promise<T>): Promise<T
   Promise.all(Array.from({ length }, (_, n) => make(String(n))));
 
 describe('password checks: the cache', () => {
-  it('API-I20: a right password costs one run while the hash lasts, a wrong one a run each time', async () => {
+  it('API-I20: a valid password is cached per hash; a wrong one runs bcrypt every time', async () => {
     const { bcrypt, login } = setUp();
     for (let n = 0; n < 3; n++) assert.equal(await login('u', 'a', 'a'), true);
     assert.equal(bcrypt.runs, 1);
@@ -42,7 +42,7 @@ describe('password checks: the cache', () => {
     assert.equal(bcrypt.runs, 4);
   });
 
-  it('API-I20: concurrent logins with the same credentials share a run', async () => {
+  it('API-I20: concurrent logins with the same credentials share one bcrypt run', async () => {
     for (const stored of ['a', 'b', undefined]) {
       const { bcrypt, login } = setUp();
       const results = await times(100, () => login('u', 'a', stored));
@@ -50,7 +50,7 @@ describe('password checks: the cache', () => {
     }
   });
 
-  it('more than KNOWN_PASSWORDS_MAX users -> the first is checked again', async () => {
+  it('more than KNOWN_PASSWORDS_MAX users -> the oldest cache entry is evicted', async () => {
     const { bcrypt, login } = setUp();
     await login('first', 'a', 'a');
     await times(KNOWN_PASSWORDS_MAX, (name) => login(name, 'a', 'a'));
@@ -87,7 +87,7 @@ describe('password checks: failing logins', () => {
     });
   }
 
-  it('API-I21: rejections come at the same times, whichever users exist', async () => {
+  it('API-I21: the timing of rejections does not depend on which users exist', async () => {
     const logins = fc.array(fc.tuple(fc.nat(4), fc.nat(3), fc.boolean()), { maxLength: 30 });
     const property = fc.asyncProperty(logins, fc.nat(31), fc.nat(2), async (all, users, extra) => {
       const rejectionTimes = async (existing: number): Promise<number[]> => {
@@ -105,7 +105,7 @@ describe('password checks: failing logins', () => {
     await fc.assert(property, { numRuns: 300 });
   });
 
-  it('API-I21: valid logins after it do not delay a rejection, whether or not its user exists', async () => {
+  it('API-I21: later valid logins do not delay a rejection, whether or not its user exists', async () => {
     for (const stored of ['right', undefined]) {
       const { bcrypt, login } = setUp();
       void login('first', 'a', 'a');
@@ -115,7 +115,7 @@ describe('password checks: failing logins', () => {
     }
   });
 
-  it('API-I22: no run for logins whose callers have all cancelled', async () => {
+  it('API-I22: bcrypt is skipped for logins whose callers have all cancelled', async () => {
     const { bcrypt, login } = setUp();
     const caller = { cancelled: false };
     const gone = times(100, (name) => login(name, 'a', 'a', caller));

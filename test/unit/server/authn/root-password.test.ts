@@ -6,7 +6,7 @@ import { readRootPassword } from '../../../../src/server/authn/root-password.ts'
 const read = (content: string | Buffer) =>
   readRootPassword('/pw', () => Promise.resolve(Buffer.from(content)));
 
-describe('the file of the root password', () => {
+describe('--root-password-file', () => {
   it('a line end and a byte order mark are dropped, and spaces are kept', async () => {
     for (const content of [' pä ss ', ' pä ss \n', '\uFEFF pä ss \r\n']) {
       assert.equal(await read(content), ' pä ss ');
@@ -15,7 +15,7 @@ describe('the file of the root password', () => {
     assert.equal(await read(`${longest}\n`), longest);
   });
 
-  it('anything that could be misread -> an error that names the file and not the password', async () => {
+  it('invalid or missing file -> an error that names the file, but not the password', async () => {
     for (const [content, reason] of [
       ['\n', 'the file is empty'],
       ['secret\nmore\n', 'expected one line of UTF-8 text'],

@@ -17,7 +17,7 @@ const keys = new TokenKeys();
 const RSA = keys.rsa();
 const USER: Identity = { username: 'ü', revision: 7 };
 
-class Times {
+class FakeClock {
   nowMs = 1_800_000_000_000;
   monotonicMs = (): number => this.nowMs;
   wallMs = (): number => this.nowMs;
@@ -34,15 +34,15 @@ function options(files: Partial<KeyFiles>, signMethod = 'RS256'): WebTokenOption
   };
 }
 
-function opened(
+function openTokens(
   given: WebTokenOptions,
-  clock = new Times(),
+  clock = new FakeClock(),
   logger = new RecordingLogger(),
 ): Promise<WebTokens> {
   return WebTokens.open(given, { clock, logger, readFile });
 }
 
-function found(tokens: WebTokens, token: string): Promise<Identity | undefined> {
+function verify(tokens: WebTokens, token: string): Promise<Identity | undefined> {
   return new Promise((resolve) => tokens.find(token, resolve));
 }
 
@@ -56,10 +56,10 @@ describe('web tokens', () => {
     ...['HS256', 'HS384', 'HS512'].map((name) => [name, keys.secret()] as const),
   ] as const;
   for (const [method, files] of methods) {
-    it(`${method}: signed by one member -> read by another; altered -> by none`, async () => {
-      const token = await (await opened(options(files, method))).sign(USER);
-      const other = await opened(options(files, method));
-      assert.deepEqual(await found(other, token), USER);
+    it(`${method}: another member accepts a signed token, and rejects a tampered one`, async () => {
+      const token = await (await openTokens(options(files, method))).sign(USER);
+      const other = await openTokens(options(files, method));
+      assert.deepEqual(await verify(other, token), USER);
       const [head = '', claims = '', signature = ''] = token.split('.');
       const others = Buffer.from(JSON.stringify({ username: 'root', revision: 7 }));
       for (const forged of [
@@ -69,52 +69,52 @@ describe('web tokens', () => {
         `${head}.${claims}`,
         '',
       ]) {
-        assert.equal(await found(other, forged), undefined, forged);
+        assert.equal(await verify(other, forged), undefined, forged);
       }
     });
   }
 
-  it('of another method, with the same key -> not good', async () => {
-    const token = await (await opened(options(RSA, 'RS512'))).sign(USER);
-    assert.equal(await found(await opened(options(RSA)), token), undefined);
+  it('a token signed with the same key but another algorithm is rejected', async () => {
+    const token = await (await openTokens(options(RSA, 'RS512'))).sign(USER);
+    assert.equal(await verify(await openTokens(options(RSA)), token), undefined);
   });
 
-  it('after its time -> not good, whether seen before or not', async () => {
-    const clock = new Times();
-    const tokens = await opened(options(RSA), clock);
+  it('an expired token is rejected, whether or not it is cached', async () => {
+    const clock = new FakeClock();
+    const tokens = await openTokens(options(RSA), clock);
     const [seen, unseen] = [await tokens.sign(USER), await tokens.sign({ ...USER, revision: 8 })];
-    assert.deepEqual(await found(tokens, seen), USER);
+    assert.deepEqual(await verify(tokens, seen), USER);
     clock.nowMs += 59_000;
-    assert.deepEqual(await found(tokens, seen), USER);
+    assert.deepEqual(await verify(tokens, seen), USER);
     clock.nowMs += 1001;
-    for (const token of [seen, unseen]) assert.equal(await found(tokens, token), undefined);
+    for (const token of [seen, unseen]) assert.equal(await verify(tokens, token), undefined);
   });
 
-  it('seen before -> known at once, of the last TOKENS_SEEN_MAX', async () => {
-    const tokens = await opened(options(keys.secret(), 'HS256'));
+  it('the last TOKENS_SEEN_MAX verified tokens are cached, and found synchronously', async () => {
+    const tokens = await openTokens(options(keys.secret(), 'HS256'));
     const first = await tokens.sign(USER);
-    const isAtOnce = (): boolean => {
+    const isCached = (): boolean => {
       let isKnown = false;
       tokens.find(first, () => (isKnown = true));
       return isKnown;
     };
-    assert.equal(isAtOnce(), false);
-    await found(tokens, first);
-    assert.equal(isAtOnce(), true);
+    assert.equal(isCached(), false);
+    await verify(tokens, first);
+    assert.equal(isCached(), true);
     for (let revision = 1; revision <= TOKENS_SEEN_MAX; revision++) {
-      await found(tokens, await tokens.sign({ username: 'u', revision }));
+      await verify(tokens, await tokens.sign({ username: 'u', revision }));
     }
-    assert.equal(isAtOnce(), false);
+    assert.equal(isCached(), false);
   });
 
-  it('only the public key -> reads, and signs nothing', async () => {
-    const token = await (await opened(options(RSA))).sign(USER);
-    const reader = await opened(options({ publicKeyPath: RSA.publicKeyPath }));
-    assert.deepEqual(await found(reader, token), USER);
+  it('with only the public key, verifies tokens but cannot sign them', async () => {
+    const token = await (await openTokens(options(RSA))).sign(USER);
+    const reader = await openTokens(options({ publicKeyPath: RSA.publicKeyPath }));
+    assert.deepEqual(await verify(reader, token), USER);
     await assert.rejects(reader.sign(USER), { code: 'AUTH_VERIFY_ONLY' });
   });
 
-  it('keys that do not do -> SERVER_START_REFUSED', async () => {
+  it('missing, invalid or mismatched keys -> SERVER_START_REFUSED', async () => {
     const noKey = join(keys.dir, 'no-key');
     writeFileSync(noKey, 'no key');
     const other = { ...RSA, publicKeyPath: keys.rsa().publicKeyPath };
@@ -128,20 +128,20 @@ describe('web tokens', () => {
       [options(keys.ec('P-256'), 'ES512'), /./],
     ];
     for (const [given, message] of cases) {
-      await assert.rejects(opened(given), { code: 'SERVER_START_REFUSED', message });
+      await assert.rejects(openTokens(given), { code: 'SERVER_START_REFUSED', message });
     }
   });
 
-  it('an option that there is none of -> a warning', async () => {
+  it('an unknown option logs a warning', async () => {
     const logger = new RecordingLogger();
-    await opened({ ...options(RSA), unknown: ['color'] }, new Times(), logger);
+    await openTokens({ ...options(RSA), unknown: ['color'] }, new FakeClock(), logger);
     assert.deepEqual(logger.lines, [
       { level: 'warn', message: 'unknown JWT options', fields: { keys: ['color'] } },
     ]);
   });
 
-  it('no tokens at all -> none is good, nobody gets one', async () => {
-    const ports = { clock: new Times(), logger: new RecordingLogger(), readFile };
+  it('empty --auth-token -> accepts no token and issues none', async () => {
+    const ports = { clock: new FakeClock(), logger: new RecordingLogger(), readFile };
     assert.equal(await openSignedTokens({ kind: 'simple' }, ports), undefined);
     const none = await openSignedTokens({ kind: 'none' }, ports);
     none?.find('a', (identity) => assert.equal(identity, undefined));

@@ -36,7 +36,7 @@ const CALL: EndedCall = {
   metadata: () => undefined,
 };
 
-function opened() {
+function setUp() {
   const written: string[] = [];
   const clock = { wallMs: () => Date.parse(AT) };
   const audit = auditLog({ clock, write: (lines) => written.push(lines) });
@@ -52,11 +52,11 @@ function opened() {
 }
 
 describe('audit log', () => {
-  it('a turn of calls -> one write, of a line for each', () => {
-    const { audit, written, lines } = opened();
+  it('a batch of completed calls -> one write, with one line per call', () => {
+    const { audit, written, lines } = setUp();
     const failure = { code: 'PermissionDenied', message: 'etcdserver: permission denied' } as const;
-    const refused = { ...CALL, user: undefined, clientCommonName: undefined, response: undefined };
-    audit.record([CALL, { ...refused, failure }], 12.5);
+    const denied = { ...CALL, user: undefined, clientCommonName: undefined, response: undefined };
+    audit.record([CALL, { ...denied, failure }], 12.5);
     assert.equal(written.length, 1);
     const common = { ts: AT, call: CALL.path, remote: CALL.peer, request: 'key:"k" value_size:7 ' };
     assert.deepEqual(lines(), [
@@ -73,8 +73,8 @@ describe('audit log', () => {
     ]);
   });
 
-  it('RECORDS-I1: neither passwords nor tokens, of a login for one', () => {
-    const { audit, written } = opened();
+  it('RECORDS-I1: values, passwords and tokens are not logged', () => {
+    const { audit, written } = setUp();
     const login = {
       path: '/etcdserverpb.Auth/Authenticate',
       request: AuthenticateRequest.encode({ name: 'ann', password: 'hunter2' }),
@@ -85,8 +85,8 @@ describe('audit log', () => {
     assert.doesNotMatch(written.join(''), /hunter2/);
   });
 
-  it('RECORDS-I2: requests that are unreadable, empty or of no method that we know -> a line', () => {
-    const { audit, lines } = opened();
+  it('RECORDS-I2: malformed and empty requests and unknown methods still get a line', () => {
+    const { audit, lines } = setUp();
     const cases = [
       { request: Uint8Array.of(255) },
       { request: new Uint8Array(), response: [new Uint8Array()] },
@@ -98,8 +98,8 @@ describe('audit log', () => {
     assert.equal(lines().length, calls.length);
   });
 
-  it('a watch -> a line as it opens, and one for each watcher, refused or not', async () => {
-    const { audit, lines } = opened();
+  it('a watch stream -> one line when it opens, and one per watcher, even if denied', async () => {
+    const { audit, lines } = setUp();
     const sim = new SimMember(1);
     await sim.start();
     const calls = new OpenCalls();

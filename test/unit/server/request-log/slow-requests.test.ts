@@ -18,7 +18,7 @@ import {
 } from '../../../../src/pb/index.ts';
 import { entryTexts } from '../../../../src/server/member/node/slow-applies.ts';
 import {
-  COUNTED_ANSWER_BYTES_MAX,
+  COUNTED_RESPONSE_BYTES_MAX,
   slowRequests,
 } from '../../../../src/server/request-log/slow-requests.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
@@ -68,7 +68,7 @@ const CALLS: Record<string, Partial<EndedCall>> = {
 };
 
 /**
- * Records calls that took `tookMs`, with a limit of 100 ms for reads and of 300 ms for all calls.
+ * Records calls that took `tookMs`, with thresholds of 100 ms for reads and 300 ms for all calls.
  */
 function logged(
   calls: readonly (Partial<EndedCall> | undefined)[],
@@ -108,7 +108,7 @@ function logged(
 }
 
 describe('slow requests', () => {
-  it('beyond --warning-apply-duration -> reads only: writes are measured as they are applied', () => {
+  it('over --warning-apply-duration -> logs only reads, since apply logs slow writes', () => {
     const { logger, slowReads } = logged(Object.values(CALLS), 101);
     const common = { took: '101ms', 'expected-duration': '100ms' };
     assert.equal(slowReads, 2);
@@ -136,7 +136,7 @@ describe('slow requests', () => {
     ]);
   });
 
-  it('beyond --warning-unary-request-duration -> its statistics, as etcd counts', () => {
+  it('over --warning-unary-request-duration -> logs "request stats" with the fields of etcd', () => {
     const { logger } = logged(Object.values(CALLS), 301);
     const stats = logger.lines.filter(({ message }) => message === 'request stats');
     const numbers = stats.map(({ fields }) => [
@@ -161,7 +161,7 @@ describe('slow requests', () => {
     ]);
   });
 
-  it('RECORDS-I5: more than REPEATED_LINES_MAX in a second -> all are counted; then the worst, with the number', () => {
+  it('RECORDS-I5: over REPEATED_LINES_MAX a second -> counts all, logs the slowest of the rest', () => {
     const range = { ...CALLS['range'], startMs: 40 };
     const many = Array.from({ length: REPEATED_LINES_MAX + 5 }, () => CALLS['range']);
     const { logger, slowReads } = logged([...many, range, CALLS['put'], CALLS['readTxn']], 301);
@@ -182,7 +182,7 @@ describe('slow requests', () => {
     });
   });
 
-  it('quick -> nothing; at level debug, all, as debug', () => {
+  it('fast calls are logged only at debug level', () => {
     assert.deepEqual(logged(Object.values(CALLS), 100).logger.lines, []);
     const { lines } = logged(Object.values(CALLS), 0, true).logger;
     assert.deepEqual(
@@ -191,14 +191,14 @@ describe('slow requests', () => {
     );
   });
 
-  it('an answer beyond COUNTED_ANSWER_BYTES_MAX -> its size, and no counts', () => {
-    const pieces = [new Uint8Array(COUNTED_ANSWER_BYTES_MAX), Uint8Array.of(1)];
-    const { lines } = logged([{ ...CALLS['range'], response: pieces }], 400).logger;
-    assert.equal(lines[0]?.fields['response'], `size:${COUNTED_ANSWER_BYTES_MAX + 1}`);
+  it('a response over COUNTED_RESPONSE_BYTES_MAX -> logs its size, but no key count', () => {
+    const chunks = [new Uint8Array(COUNTED_RESPONSE_BYTES_MAX), Uint8Array.of(1)];
+    const { lines } = logged([{ ...CALLS['range'], response: chunks }], 400).logger;
+    assert.equal(lines[0]?.fields['response'], `size:${COUNTED_RESPONSE_BYTES_MAX + 1}`);
     assert.equal(lines[1]?.fields['response count'], -1);
   });
 
-  it('unreadable, failed, or a stream -> no exception', () => {
+  it('does not throw on a malformed request, a failed call or a stream', () => {
     const failure = { code: 'OutOfRange', message: 'compacted' } as const;
     const { request } = CALLS['range'] ?? {};
     const { lines } = logged(
@@ -217,7 +217,7 @@ describe('slow requests', () => {
 });
 
 describe('entryTexts', () => {
-  it('the request with its id, the size of the answer, the error', () => {
+  it('formats the request with its ID, and the response size', () => {
     const put = { kind: 'put', request: PutRequest.create({ key, value }) } as const;
     const request = { ...put, id: 7n, identity: NOBODY };
     const header = ResponseHeader.create({ revision: 3 });

@@ -16,12 +16,12 @@ const PARENT = 'b7ad6b7169203331';
 const SAMPLED = `00-${TRACE}-${PARENT}-01`;
 const CONFIG = { address: '', serviceName: 'etcd', instanceId: 'a', samplingRate: 0 };
 
-function called(headers: Record<string, string> = {}, part: Partial<EndedCall> = {}): EndedCall {
+function callWith(headers: Record<string, string> = {}, part: Partial<EndedCall> = {}): EndedCall {
   return endedCall({ startMs: 10, metadata: (name) => headers[name], ...part });
 }
 
-/** Opens tracing with a collector that answers a request only when the test calls `settle`. */
-function opened(config: Partial<typeof CONFIG> = {}) {
+/** Sets up tracing with a collector that responds only when the test calls `settle`. */
+function setUp(config: Partial<typeof CONFIG> = {}) {
   const sent: Uint8Array[] = [];
   const waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
   const logger = new RecordingLogger();
@@ -55,9 +55,9 @@ function opened(config: Partial<typeof CONFIG> = {}) {
 }
 
 describe('tracing', () => {
-  it('a call of a sampled trace -> a span in it, with what etcd tells of calls', () => {
-    const { tracing, sent, tick } = opened();
-    tracing.record([called({ traceparent: SAMPLED, tracestate: 'a=b' })], 12.5);
+  it('a call in a sampled trace -> a child span with the same attributes as in etcd', () => {
+    const { tracing, sent, tick } = setUp();
+    tracing.record([callWith({ traceparent: SAMPLED, tracestate: 'a=b' })], 12.5);
     tick();
     const { resource, spans } = readTraces(sent[0] ?? new Uint8Array());
     assert.deepEqual(resource, { 'service.name': 'etcd', 'service.instance.id': 'a' });
@@ -83,19 +83,19 @@ describe('tracing', () => {
   });
 
   it('a call over a unix socket -> a span without a port', () => {
-    const { tracing, spans, tick } = opened();
-    tracing.record([called({ traceparent: SAMPLED }, { peer: '@' })], 12.5);
+    const { tracing, spans, tick } = setUp();
+    tracing.record([callWith({ traceparent: SAMPLED }, { peer: '@' })], 12.5);
     tick();
     assert.equal(spans().length, 1);
     const text = JSON.stringify(spans());
     assert.ok(text.includes('network.peer.address') && !text.includes('network.peer.port'), text);
   });
 
-  it("the server's faults are errors, the client's are not", () => {
-    const { tracing, spans, tick } = opened();
+  it('server errors set the error status of a span; client errors do not', () => {
+    const { tracing, spans, tick } = setUp();
     const codes = ['Unavailable', 'NotFound'] as const;
     const calls = codes.map((code) =>
-      called({ traceparent: SAMPLED }, { failure: { code, message: code } }),
+      callWith({ traceparent: SAMPLED }, { failure: { code, message: code } }),
     );
     tracing.record(calls, 11);
     tick();
@@ -108,10 +108,10 @@ describe('tracing', () => {
     );
   });
 
-  it('as the parent is sampled; without one, by the rate', () => {
-    const unsampled = called({ traceparent: `00-${TRACE}-${PARENT}-00` });
+  it('sampling follows the parent span, or the sampling rate if there is no parent', () => {
+    const unsampled = callWith({ traceparent: `00-${TRACE}-${PARENT}-00` });
     const count = (samplingRate: number, call: EndedCall): number => {
-      const { tracing, spans, tick } = opened({ samplingRate });
+      const { tracing, spans, tick } = setUp({ samplingRate });
       tracing.record(
         Array.from({ length: 400 }, () => call),
         11,
@@ -120,15 +120,15 @@ describe('tracing', () => {
       return spans().length;
     };
     assert.equal(count(1_000_000, unsampled), 0);
-    assert.equal(count(1_000_000, called()), 400);
-    assert.equal(count(0, called()), 0);
-    const half = count(500_000, called());
+    assert.equal(count(1_000_000, callWith()), 400);
+    assert.equal(count(0, callWith()), 0);
+    const half = count(500_000, callWith());
     assert.ok(half > 140 && half < 260, String(half));
   });
 
-  it('RECORDS-I4: a collector that does not answer -> SPANS_WAITING_MAX wait, the others are dropped', async () => {
-    const { tracing, spans, settle } = opened();
-    const calls = Array.from({ length: 512 }, () => called({ traceparent: SAMPLED }));
+  it('RECORDS-I4: unresponsive collector -> queues SPANS_WAITING_MAX spans, drops the rest', async () => {
+    const { tracing, spans, settle } = setUp();
+    const calls = Array.from({ length: 512 }, () => callWith({ traceparent: SAMPLED }));
     for (let i = 0; i < 10; i++) tracing.record(calls, 11);
     assert.equal(spans().length, 512);
     const closed = tracing.close();
@@ -137,21 +137,21 @@ describe('tracing', () => {
     assert.equal(spans().length, 512 + SPANS_WAITING_MAX);
   });
 
-  it('a collector that fails -> told once, and not waited for at the end', async () => {
-    const { tracing, logger, settle, tick } = opened();
+  it('failing collector -> one warning, and close does not wait for it', async () => {
+    const { tracing, logger, settle, tick } = setUp();
     for (let i = 0; i < 2; i++) {
-      tracing.record([called({ traceparent: SAMPLED })], 11);
+      tracing.record([callWith({ traceparent: SAMPLED })], 11);
       tick();
       await settle(new TypeError('down'));
     }
-    tracing.record([called({ traceparent: SAMPLED })], 11);
+    tracing.record([callWith({ traceparent: SAMPLED })], 11);
     await tracing.close();
     assert.deepEqual(logger.warnings, ['TypeError: down']);
   });
 });
 
 describe('traceParent', () => {
-  it('of this version exactly, of later ones what is known', () => {
+  it('parses version 00 strictly, and ignores extra fields of later versions', () => {
     const id = { traceId: Buffer.from(TRACE, 'hex'), spanId: Buffer.from(PARENT, 'hex') };
     assert.deepEqual(traceParent(SAMPLED), { ...id, isSampled: true });
     assert.deepEqual(traceParent(`01-${TRACE}-${PARENT}-02-more`), { ...id, isSampled: false });
