@@ -38,7 +38,7 @@ export async function serve(joined: Joined): Promise<Served> {
   await wait(member.published);
   await wait(selfHealing.start());
   backups?.start();
-  if (config.rootPasswordFile !== '') await wait(serving.enableAuth());
+  if (config.rootPasswordFile !== '') await wait(serving.services.enableAuth());
   if (awaitsAuth) await serving.openConsole(listeners);
   await listeners.serveClients(handlers);
   attempt.throwIfFailed();

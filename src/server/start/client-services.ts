@@ -1,0 +1,159 @@
+/** The gRPC services, with their auth, rate limits, request log and connection threads. */
+import { readFile } from 'node:fs/promises';
+import { InvariantError } from '../../base/assert.ts';
+import { isCorruption } from '../../base/ports/backend.ts';
+import { CallCounters, type ServiceTable } from '../../grpc/index.ts';
+import { Callers } from '../api/callers.ts';
+import { ClientRequests } from '../api/client-requests.ts';
+import { LeaderWatch, OpenCalls } from '../api/open-calls.ts';
+import { RateLimiter } from '../api/rate-limit/rate-limiter.ts';
+import { withMainThreadMethods } from '../api/relayed/main-thread-methods.ts';
+import { type ServiceOptions, serviceTable } from '../api/service-table.ts';
+import { PasswordChecks } from '../authn/password-checks.ts';
+import { enableAuth } from '../authn/root-password.ts';
+import { NO_LOGINS, type SignedTokens } from '../authn/signed-tokens.ts';
+import { type Config, electionTimeoutMs } from '../config/config.ts';
+import type { ReloadMeters } from '../metrics/reload-series.ts';
+import { AuditFile } from '../platform/logging/audit-file.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
+import { PasswordThreads } from '../platform/password-threads.ts';
+import { realRandom, realScheduler } from '../platform/real-ports.ts';
+import type { LiveSettings } from '../reload/live-settings.ts';
+import { openRequestLog, type RequestLog } from '../request-log/request-log.ts';
+import { ConnectionThreads } from '../threads/connection-threads.ts';
+import type { ServingParts } from './serving-parts.ts';
+
+export class ClientServices {
+  settings: LiveSettings;
+  readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
+  readonly calls: OpenCalls = new OpenCalls();
+  readonly requests: ClientRequests = new ClientRequests();
+  readonly counters: CallCounters;
+  readonly limits: RateLimiter;
+  readonly requestLog: RequestLog;
+  readonly table: ServiceTable;
+  readonly threads: ConnectionThreads;
+  readonly leaderWatch: LeaderWatch;
+  readonly passwords: PasswordChecks;
+  readonly callers: Callers;
+  readonly #config: Config;
+  readonly #parts: ServingParts;
+  readonly #bcrypt: PasswordThreads;
+  #audit: AuditFile | undefined;
+  #isClosed = false;
+
+  /** Throws the system's error if the audit log cannot be opened; nothing else has been by then. */
+  constructor(settings: LiveSettings, parts: ServingParts) {
+    const { config } = settings;
+    const { member } = parts;
+    const { meters } = member;
+    const logger = parts.logger.named('rpc');
+    const writeAudit = (lines: string): void => this.#audit?.write(lines);
+    this.#audit = openAuditFile(config, logger);
+    this.settings = settings;
+    this.#config = config;
+    this.#parts = parts;
+    this.counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
+    this.requestLog = openRequestLog(config, { logger, meters, writeAudit });
+    this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
+    this.passwords = new PasswordChecks(this.#bcrypt);
+    const options: ServiceOptions = {
+      ...config,
+      trustsCommonNames: config.clientTls?.clientCertAuth ?? false,
+      signedTokens: this.#signedTokens(),
+    };
+    this.callers = new Callers(options, member);
+    this.limits = new RateLimiter({
+      member,
+      logger,
+      callers: this.callers,
+      scheduler: realScheduler,
+    });
+    this.table = serviceTable(options, {
+      member,
+      limits: this.limits,
+      passwords: this.passwords,
+      scheduler: realScheduler,
+      random: realRandom,
+      calls: this.calls,
+      requests: this.requests,
+      streams: this.requestLog.streams,
+    });
+    this.threads = new ConnectionThreads(config, {
+      member,
+      meters,
+      writeAudit,
+      table: withMainThreadMethods(this.table, options, { member, callers: this.callers }),
+      counters: this.counters,
+      requests: this.requests,
+      loggers: { 'etcd-ts': parts.logger, rpc: logger },
+      onHandlerError: this.onHandlerError,
+      fatal: (error) => member.fatal(error),
+    });
+    this.#apply(settings);
+    this.leaderWatch = new LeaderWatch(
+      { electionTimeoutMs: electionTimeoutMs(config) },
+      {
+        scheduler: realScheduler,
+        raft: member.raft,
+        leaderWait: member.peers.leaderWait,
+        calls: this.calls,
+      },
+    );
+  }
+
+  async use(settings: LiveSettings): Promise<void> {
+    const { auditLog } = settings.config;
+    const logger = this.#parts.logger.named('rpc');
+    const opened = auditLog && (await AuditFile.open(auditLog.path, auditLog.rotation, logger));
+    if (this.#isClosed) return opened?.close();
+    const previous = this.#audit;
+    this.#audit = opened;
+    void previous?.close();
+    this.#apply(settings);
+  }
+
+  #apply(settings: LiveSettings): void {
+    const { member, logger } = this.#parts;
+    const { config, limits } = settings;
+    this.settings = settings;
+    logger.setLevel(config.logLevel);
+    member.quota.bytes = config.quotaBackendBytes;
+    this.limits.use(limits);
+    this.requestLog.use(config);
+    this.threads.use(config);
+  }
+
+  /** Those of the settings as they are at each use. */
+  #signedTokens(): SignedTokens | undefined {
+    const now = (): SignedTokens => this.settings.signedTokens ?? NO_LOGINS;
+    if (this.#config.tokens.kind !== 'jwt') return this.settings.signedTokens;
+    return {
+      find: (token, done) => now().find(token, done),
+      sign: (identity) => now().sign(identity),
+    };
+  }
+
+  /** To be called when the member is published, and before it serves clients. */
+  enableAuth(): Promise<void> {
+    const { member, logger } = this.#parts;
+    const ports = { member, passwords: this.passwords, scheduler: realScheduler, readFile };
+    return enableAuth(this.#config.rootPasswordFile, { ...ports, logger: logger.named('auth') });
+  }
+
+  /** Resolves when the request log and the audit log are written. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([this.requestLog.close(), this.#audit?.close(), this.#bcrypt.close()]);
+  }
+
+  /** An invariant of ours that broke stops the member; anything else ends the one call only. */
+  readonly onHandlerError = (error: unknown, path: string): void => {
+    this.#parts.logger.error('a request handler failed', { path, error });
+    if (error instanceof InvariantError || isCorruption(error)) this.#parts.member.fatal(error);
+  };
+}
+
+function openAuditFile({ auditLog }: Config, logger: NamedLogger): AuditFile | undefined {
+  return auditLog && new AuditFile(auditLog.path, auditLog.rotation, logger);
+}

@@ -1,0 +1,49 @@
+/** Creates self-healing and continuous backup. `serve.ts` starts them. */
+import { Backups } from '../backup/backups.ts';
+import { openStore } from '../backup-stores/open-store.ts';
+import { readRestoredFrom } from '../backup-stores/restored-from.ts';
+import type { Config } from '../config/config.ts';
+import { quarantineState } from '../platform/quarantine.ts';
+import { realRandom, realScheduler } from '../platform/real-ports.ts';
+import { SelfHealing, type SelfHealingPorts } from '../self-healing/self-healing.ts';
+import type { ServingParts } from './serving-parts.ts';
+
+export function openSelfHealing(
+  config: Config,
+  parts: ServingParts,
+  onServing: SelfHealingPorts['onServing'],
+): SelfHealing {
+  const { member, transport, extensionRpc, disk, askPeers, logger } = parts;
+  return new SelfHealing(config.selfHealing, {
+    ...parts.origin,
+    member,
+    askPeers,
+    peers: transport,
+    callPeer: extensionRpc.askText,
+    syncs: disk.wal.syncSeconds,
+    scheduler: realScheduler,
+    logger: logger.named('care'),
+    putAside: (state) => quarantineState(config, state),
+    onServing,
+  });
+}
+
+export function openBackups(
+  config: Config,
+  parts: ServingParts,
+  selfHealing: SelfHealing,
+): Backups | undefined {
+  const { backup, dataDir } = config;
+  const { member, extensionRpc, logger } = parts;
+  const ports = {
+    member,
+    openStore,
+    random: realRandom,
+    restoredFrom: () => readRestoredFrom(dataDir),
+    peers: parts.transport,
+    callPeer: extensionRpc.askText,
+    scheduler: realScheduler,
+    logger: logger.named('care'),
+  };
+  return backup && new Backups(backup, ports, selfHealing.repair);
+}

@@ -1,0 +1,55 @@
+/** Connects the health checks and the metrics to their sources. */
+import type { Backups } from '../backup/backups.ts';
+import type { Config } from '../config/config.ts';
+import { memberHealth } from '../http/health.ts';
+import { backupSeries } from '../metrics/backup-series.ts';
+import { memberMetrics } from '../metrics/member-metrics.ts';
+import { limitSeries, reloadSeries } from '../metrics/reload-series.ts';
+import { selfHealingSeries } from '../metrics/self-healing-series.ts';
+import { v2Series } from '../metrics/v2-series.ts';
+import type { SelfHealing } from '../self-healing/self-healing.ts';
+import type { ClientServices } from './client-services.ts';
+import type { ServingParts } from './serving-parts.ts';
+import type { V2Service } from './v2-service.ts';
+
+export interface MonitoredParts extends ServingParts {
+  readonly services: ClientServices;
+  readonly v2: V2Service;
+  readonly selfHealing: SelfHealing;
+  readonly backups: Backups | undefined;
+}
+
+interface Monitoring {
+  readonly health: ReturnType<typeof memberHealth>;
+  readonly metrics: ReturnType<typeof memberMetrics>;
+}
+
+export function openMonitoring(config: Config, parts: MonitoredParts): Monitoring {
+  const { member, transport, disk, logger, v2, selfHealing, backups } = parts;
+  const { table, counters, requests, threads, limits, autoReload } = parts.services;
+  return {
+    health: memberHealth(member, logger.named('health'), parts.isStarting),
+    metrics: memberMetrics({
+      member,
+      table,
+      disk,
+      calls: counters,
+      requests,
+      peers: transport.meters,
+      features: config.gatedFeatures,
+      more: [
+        threads.metrics,
+        { series: v2Series(() => v2.tree?.replica) },
+        { series: backupSeries(backups) },
+        { series: selfHealingSeries(selfHealing) },
+        {
+          series: readsFilesAgain(config) ? [limitSeries(limits), ...reloadSeries(autoReload)] : [],
+        },
+      ],
+    }),
+  };
+}
+
+function readsFilesAgain({ autoReload, limitsFile }: Config): boolean {
+  return autoReload || limitsFile !== '';
+}

@@ -1,0 +1,68 @@
+/** Builds the request handlers of the client, metrics and peer ports. */
+import { peerServerVersion } from '../cluster/versions.ts';
+import type { Config } from '../config/config.ts';
+import type { VersionView } from '../http/answers.ts';
+import { HttpAccess } from '../http/http-access.ts';
+import { clientHttpServer } from '../http/http-server.ts';
+import { JsonGateway } from '../http/json/json-gateway.ts';
+import { monitoringHandler } from '../http/monitoring-routes.ts';
+import { V2Refusal } from '../http/v2/v2-refusal.ts';
+import type { Member } from '../member/member.ts';
+import type { PortHandlers } from '../net/member-listeners.ts';
+import { peerHttpHandler } from '../peer/serve/peer-http-handler.ts';
+import { memberServices } from '../peer/serve/peer-services.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { type MonitoredParts, openMonitoring } from './open-monitoring.ts';
+
+export function portHandlers(
+  config: Config,
+  parts: MonitoredParts,
+  serveExtensionRpc: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>,
+): PortHandlers {
+  const { member, transport, profiler, logger, v2 } = parts;
+  const { table, counters, threads, requestLog, onHandlerError } = parts.services;
+  const version = versionView(member);
+  const monitoring = openMonitoring(config, parts);
+  const calls = config.logLevel === 'debug' ? { table, counters } : undefined;
+  return {
+    table,
+    counters,
+    threads,
+    onHandlerError,
+    record: requestLog.record,
+    http: (grpc) =>
+      clientHttpServer({
+        access: new HttpAccess(config, () => member.auth),
+        v2: config.enableV2 ? v2 : new V2Refusal(logger.named('http')),
+        gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
+        ...monitoring,
+        version,
+        debug: { raft: member.raft.status, profiler, calls },
+      }),
+    metricsHttp: monitoringHandler(monitoring),
+    peerHttp: peerHttpHandler({
+      transport,
+      answerOwn: serveExtensionRpc,
+      snapshots: member.snapshots,
+      services: memberServices(member, versionView(member, config.maxClusterVersion)),
+      clock: realClock,
+      scheduler: realScheduler,
+      logger: logger.named('peers'),
+      onHandlerError,
+    }),
+  };
+}
+
+function versionView(member: Member, maxClusterVersion?: string): VersionView {
+  return {
+    get serverVersion() {
+      return peerServerVersion(maxClusterVersion, member.cluster.version);
+    },
+    get clusterVersion() {
+      return member.cluster.version;
+    },
+    get storageVersion() {
+      return member.cluster.storageVersion;
+    },
+  };
+}

@@ -1,0 +1,25 @@
+/** What the earlier start phases provide to the services of a member. */
+import type { Row } from '../../v2/index.ts';
+import type { AskPeers } from '../member/corruption/peer-hashes.ts';
+import type { Member } from '../member/member.ts';
+import type { DiskMeters } from '../metrics/disk-series.ts';
+import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
+import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
+import type { MainThreadProfiler } from '../platform/profiler.ts';
+import type { SelfHealingPorts } from '../self-healing/self-healing.ts';
+
+export interface ServingParts {
+  readonly member: Member;
+  readonly transport: HttpPeerTransport;
+  readonly extensionRpc: ExtensionRpcClient;
+  readonly disk: DiskMeters;
+  readonly askPeers: AskPeers;
+  readonly origin: Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
+  /** Whether the client port is not served yet. */
+  readonly isStarting: () => boolean;
+  readonly profiler: MainThreadProfiler | undefined;
+  /** Keys of the v2 API that a real etcd has left. */
+  readonly pendingV2Rows: readonly Row[];
+  readonly logger: NamedLogger;
+}

@@ -1,0 +1,64 @@
+/** Runs the v2 API, if `--enable-v2` is set, and reopens it after a state repair. */
+import type { Row } from '../../v2/index.ts';
+import { failureOf } from '../api/rpc-errors.ts';
+import type { PasswordChecks } from '../authn/password-checks.ts';
+import type { Config } from '../config/config.ts';
+import { sendText } from '../http/answers.ts';
+import { type OpenedV2, openV2 } from '../http/v2/open-v2.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
+import type { ServingParts } from './serving-parts.ts';
+
+export class V2Service {
+  readonly #config: Config;
+  readonly #parts: ServingParts;
+  readonly #passwords: PasswordChecks;
+  #opened: OpenedV2 | undefined;
+
+  constructor(config: Config, parts: ServingParts, passwords: PasswordChecks) {
+    this.#config = config;
+    this.#parts = parts;
+    this.#passwords = passwords;
+    this.#opened = this.#open(parts.pendingV2Rows);
+  }
+
+  get tree(): OpenedV2['tree'] | undefined {
+    return this.#opened?.tree;
+  }
+
+  readonly answer: OpenedV2['api']['answer'] = (request, response) => {
+    if (this.#opened === undefined)
+      sendText(response, 503, `${failureOf('API_REPAIRING').message}\n`);
+    else this.#opened.api.answer(request, response);
+  };
+
+  /** The v2 tree is a copy of the state, so it is discarded and rebuilt if that has diverged. */
+  setServing(serves: boolean): void {
+    this.stop();
+    this.#opened = serves ? this.#open([]) : undefined;
+  }
+
+  stop(): void {
+    this.#opened?.stop();
+  }
+
+  #open(pendingV2Rows: readonly Row[]): OpenedV2 | undefined {
+    if (!this.#config.enableV2) return undefined;
+    const { member, transport } = this.#parts;
+    const logger = this.#parts.logger.named('v2');
+    if (this.#config.autoCompactionRetention === undefined) {
+      logger.warn('v2 API writes add key history, which fills the quota unless it is compacted', {
+        hint: 'set --auto-compaction-retention=1h',
+      });
+    }
+    return openV2({
+      member,
+      passwords: this.#passwords,
+      pendingV2Rows,
+      logger,
+      peers: transport.meters,
+      clock: realClock,
+      scheduler: realScheduler,
+      trustsCommonNames: this.#config.clientTls?.clientCertAuth ?? false,
+    });
+  }
+}
