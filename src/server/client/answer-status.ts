@@ -1,4 +1,4 @@
-/** Finds out how the answer to a gRPC call ended, with a trailer or without one. */
+/** Derives the gRPC status of a response from its headers, its trailers or a stream reset. */
 import { constants, type IncomingHttpHeaders, type IncomingHttpStatusHeader } from 'node:http2';
 import { messageOf } from '../../base/error-text.ts';
 import {
@@ -14,7 +14,7 @@ const NAMES: ReadonlyMap<string, StatusCodeName> = new Map(
   Object.entries(StatusCode).map(([name, code]) => [String(code), name as StatusCodeName]),
 );
 
-/** gRPC's codes for the HTTP statuses of servers that are no gRPC servers; else Unknown. */
+/** Maps the HTTP status of a non-gRPC response to a gRPC code. Others map to Unknown. */
 const HTTP_CODES: ReadonlyMap<number, FailureCode> = new Map([
   [400, 'Internal'],
   [401, 'Unauthenticated'],
@@ -26,7 +26,7 @@ const HTTP_CODES: ReadonlyMap<number, FailureCode> = new Map([
   [504, 'Unavailable'],
 ]);
 
-/** gRPC's codes for the codes by which HTTP/2 streams are reset; for all others it is Internal. */
+/** Maps RST_STREAM error codes to gRPC codes. Others map to Internal. */
 const RESET_CODES: ReadonlyMap<number, FailureCode> = new Map([
   [constants.NGHTTP2_REFUSED_STREAM, 'Unavailable'],
   [constants.NGHTTP2_CANCEL, 'Canceled'],
@@ -35,10 +35,10 @@ const RESET_CODES: ReadonlyMap<number, FailureCode> = new Map([
 ]);
 
 export class AnswerStatus {
-  /** The status that the server has told; undefined until it has. */
-  #told: RpcFailure | 'OK' | undefined = undefined;
-  /** Why the stream ended, if the server has told no status. */
-  #problem = 'EOF';
+  /** The status that the server sent, if any. */
+  #received: RpcFailure | 'OK' | undefined = undefined;
+  /** Why the stream closed, in case the server sent no status. */
+  #errorText = 'EOF';
 
   takeHeader(header: IncomingHttpHeaders & IncomingHttpStatusHeader): void {
     const httpStatus = header[':status'] ?? 0;
@@ -46,7 +46,7 @@ export class AnswerStatus {
       this.takeTrailer(header);
     } else if (httpStatus !== 200) {
       const message = `unexpected HTTP status code received from server: ${httpStatus}`;
-      this.#told = { code: HTTP_CODES.get(httpStatus) ?? 'Unknown', message };
+      this.#received = { code: HTTP_CODES.get(httpStatus) ?? 'Unknown', message };
     }
   }
 
@@ -55,22 +55,22 @@ export class AnswerStatus {
     if (status === undefined) return;
     const code = NAMES.get(String(status)) ?? 'Unknown';
     const message = decodeStatusMessage(String(trailer['grpc-message'] ?? ''));
-    this.#told = code === 'OK' ? code : { code, message };
+    this.#received = code === 'OK' ? code : { code, message };
   }
 
-  /** Notes what Node says of a stream that ended out of order. */
+  /** Records a stream error, to be reported if the server sends no status. */
   takeError(error: unknown): void {
-    this.#problem = messageOf(error);
+    this.#errorText = messageOf(error);
   }
 
   /**
-   * How the call failed; undefined if its status is OK. An answer without a status is judged by the
-   * code with which HTTP/2 reset the stream, and by whether the connection is lost.
+   * Returns undefined if the status is OK. If the server sent no status, the failure is derived
+   * from the RST_STREAM code and from whether the connection was lost.
    */
   failure(resetCode: number, isLost: boolean): RpcFailure | undefined {
-    if (this.#told !== undefined) return this.#told === 'OK' ? undefined : this.#told;
+    if (this.#received !== undefined) return this.#received === 'OK' ? undefined : this.#received;
     if (isLost || resetCode === 0) {
-      return { code: 'Unavailable', message: `error reading from server: ${this.#problem}` };
+      return { code: 'Unavailable', message: `error reading from server: ${this.#errorText}` };
     }
     const message = `stream terminated by RST_STREAM with error code: ${resetCode}`;
     return { code: RESET_CODES.get(resetCode) ?? 'Internal', message };

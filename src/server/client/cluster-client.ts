@@ -1,4 +1,4 @@
-/** A gRPC client of another etcd cluster, whose calls go to the servers of the cluster in turn. */
+/** A gRPC client for another etcd cluster, with round-robin load balancing over its endpoints. */
 import { copyBytes } from '../../base/bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
@@ -16,7 +16,7 @@ import {
 export interface ClusterClientOptions extends ConnectionRules {
   /** The servers, at least one: `host:port`, `http://…`, `https://…`, `unix://…` or `unixs://…`. */
   readonly endpoints: readonly string[];
-  /** The largest answer that is taken, in bytes. */
+  /** The maximum size of a response message. */
   readonly messageBytesMax?: number;
 }
 
@@ -26,12 +26,12 @@ export interface ClusterClientPorts {
 }
 
 export interface UnaryOptions extends CallOptions {
-  /** Whether the call may run twice: then another server is asked when the first one is lost. */
+  /** Marks the call as idempotent, so that it is retried on another endpoint after Unavailable. */
   readonly isRepeatable?: boolean;
 }
 
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
-/** How long servers that are lost are left alone, while others are ready. */
+/** The minimum interval between redials of failed endpoints while others are ready. */
 const REDIAL_PAUSE_MS = 1000;
 
 export class ClusterClient {
@@ -39,16 +39,16 @@ export class ClusterClient {
   readonly #ports: ClusterClientPorts;
   readonly #scope: CallScope;
   #connections: readonly Connection[] = [];
-  /** Connections to endpoints that are no longer wanted, whose calls still go on. */
+  /** Connections to removed endpoints that may still have calls in flight. */
   #retired: readonly Connection[] = [];
-  /** From when on a new call also dials the servers that are lost, though others are ready. */
+  /** After this time, a new call redials failed endpoints even if others are ready. */
   #redialAtMs = 0;
-  /** Whose turn it is: the number of a connection, modulo their count. */
-  #turn = 0;
+  /** The round-robin position in `#connections`, modulo their count. */
+  #nextIndex = 0;
   /** Calls that wait for a connection; they fail when every endpoint has failed. */
   readonly #waiting = new Set<RemoteCall>();
 
-  /** Connects with the first call. Throws CLIENT_ENDPOINT for an endpoint that is none. */
+  /** Connects lazily, on the first call. Throws CLIENT_ENDPOINT for an invalid endpoint. */
   constructor(options: ClusterClientOptions, ports: ClusterClientPorts) {
     this.#rules = options;
     this.#ports = ports;
@@ -59,39 +59,43 @@ export class ClusterClient {
     this.useEndpoints(options.endpoints);
   }
 
-  /** Sends new calls to these endpoints; others go on where they are. Throws CLIENT_ENDPOINT. */
+  /** Replaces the endpoints without affecting calls in flight. Throws CLIENT_ENDPOINT. */
   useEndpoints(texts: readonly string[]): void {
     const endpoints = texts.map(parseEndpoint);
-    const former = new Map(this.#connections.map((one) => [one.endpoint.text, one]));
+    const previous = new Map(this.#connections.map((one) => [one.endpoint.text, one]));
     this.#connections = endpoints.map((endpoint) => {
-      const kept = former.get(endpoint.text);
-      former.delete(endpoint.text);
+      const kept = previous.get(endpoint.text);
+      previous.delete(endpoint.text);
       return kept ?? this.#connectionTo(endpoint);
     });
-    for (const unwanted of former.values()) unwanted.retire();
-    this.#retired = [...this.#retired, ...former.values()].filter((one) => one.isOpen);
+    for (const removed of previous.values()) removed.retire();
+    this.#retired = [...this.#retired, ...previous.values()].filter((one) => one.isOpen);
     if (this.#waiting.size > 0) this.#dial();
   }
 
   /**
-   * Makes a call with one request and one answer. Rejects with `RpcError`. Another server is asked
-   * when the first has not begun with the call, and, if it is repeatable, when that server is lost.
+   * Makes a unary call. Rejects with `RpcError`. Retries on the next endpoint after REFUSED_STREAM
+   * and, if the call is repeatable, after Unavailable.
    */
   async call(path: string, request: Uint8Array, options: UnaryOptions = {}): Promise<Uint8Array> {
     const { clock } = this.#ports;
     const startedMs = clock.monotonicMs();
     for (let triesLeft = this.#connections.length; ; triesLeft--) {
-      const answer = await this.#once(path, request, remaining(options, startedMs, clock));
-      if (answer instanceof Uint8Array) return answer;
-      if (triesLeft === 0 || !mayRepeat(answer, options)) {
-        throw new RpcError(answer.code, answer.message);
+      const response = await this.#callOnce(
+        path,
+        request,
+        withRemainingTimeout(options, startedMs, clock),
+      );
+      if (response instanceof Uint8Array) return response;
+      if (triesLeft === 0 || !mayRepeat(response, options)) {
+        throw new RpcError(response.code, response.message);
       }
     }
   }
 
   /**
-   * Begins a call with any number of messages both ways. It ends as Unavailable when its server is
-   * lost, or when none can be reached.
+   * Opens a streaming call. It fails with Unavailable if its connection is lost or no endpoint is
+   * reachable.
    */
   open(path: string, options: CallOptions, events: CallEvents): RemoteCall {
     const call = new RemoteCall(path, options, events, this.#scope);
@@ -106,51 +110,54 @@ export class ClusterClient {
     return call;
   }
 
-  /** Ends all calls; later ones fail at once. */
+  /** Fails all calls in flight. Later calls fail immediately. */
   close(): void {
     for (const connection of [...this.#connections, ...this.#retired]) connection.destroy();
     this.#connections = [];
-    this.#settle();
+    this.#dispatchWaiting();
   }
 
   #connectionTo(endpoint: Endpoint): Connection {
     const { scheduler } = this.#ports;
-    return new Connection(endpoint, this.#rules, { scheduler, onDialled: () => this.#settle() });
+    return new Connection(endpoint, this.#rules, {
+      scheduler,
+      onDialled: () => this.#dispatchWaiting(),
+    });
   }
 
   #dial(): void {
     this.#redialAtMs = this.#ports.clock.monotonicMs() + REDIAL_PAUSE_MS;
     for (const connection of this.#connections) connection.dial();
-    if (!this.#isDialling) this.#ports.scheduler.defer(() => this.#settle());
+    if (!this.#isDialling) this.#ports.scheduler.defer(() => this.#dispatchWaiting());
   }
 
   get #isDialling(): boolean {
     return this.#connections.some((connection) => connection.isDialling);
   }
 
-  /** The connection whose turn it is, of those that are ready; undefined if none is. */
+  /** The next ready connection in round-robin order, if any. */
   #next(): Connection | undefined {
     const { length } = this.#connections;
     for (let tried = 0; tried < length; tried++) {
-      const connection = this.#connections[this.#turn++ % length];
+      const connection = this.#connections[this.#nextIndex++ % length];
       if (connection?.isReady === true) return connection;
     }
     return undefined;
   }
 
-  /** Begins the calls that wait, or ends them when no server is ready and none is being dialled. */
-  #settle(): void {
+  /** Starts the waiting calls, or fails them if no connection is ready or being dialled. */
+  #dispatchWaiting(): void {
     for (const call of this.#waiting) {
       const ready = this.#next();
       if (ready === undefined && this.#isDialling) return;
       this.#waiting.delete(call);
       if (call.isEnded) continue;
-      if (ready === undefined) call.fail(this.#unreached());
+      if (ready === undefined) call.fail(this.#dialFailure());
       else ready.begin(call);
     }
   }
 
-  #unreached(): CallFailure {
+  #dialFailure(): CallFailure {
     const problems = this.#connections.map(({ problem }) => problem);
     const why =
       problems.length === 0
@@ -159,18 +166,18 @@ export class ClusterClient {
     return { code: 'Unavailable', message: why, progress: 'unreached' };
   }
 
-  #once(
+  #callOnce(
     path: string,
     request: Uint8Array,
     options: CallOptions,
   ): Promise<Uint8Array | CallFailure> {
     return new Promise((resolve) => {
-      let answer: Uint8Array | undefined;
+      let response: Uint8Array | undefined;
       const call = this.open(path, options, {
         onMessage: (message) => {
-          answer = copyBytes(message);
+          response = copyBytes(message);
         },
-        onEnd: (failure) => resolve(failure ?? answer ?? NO_ANSWER),
+        onEnd: (failure) => resolve(failure ?? response ?? NO_RESPONSE),
       });
       call.send(request);
       call.halfClose();
@@ -178,7 +185,7 @@ export class ClusterClient {
   }
 }
 
-const NO_ANSWER: CallFailure = {
+const NO_RESPONSE: CallFailure = {
   code: 'Internal',
   message: 'the server closed the stream without a response',
   progress: 'taken',
@@ -189,8 +196,8 @@ function mayRepeat({ code, progress }: CallFailure, { isRepeatable }: UnaryOptio
   return progress === 'untaken';
 }
 
-/** The options for another try, with what is left of the call's time. */
-function remaining(
+/** The options for a retry: the timeout is reduced by the time already spent. */
+function withRemainingTimeout(
   options: CallOptions,
   startedMs: number,
   clock: Pick<Clock, 'monotonicMs'>,

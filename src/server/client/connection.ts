@@ -1,4 +1,4 @@
-/** The connection to one server: dialled when there are calls for it, and again when lost. */
+/** The HTTP/2 connection to one endpoint, dialled and redialled on demand. */
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
@@ -8,30 +8,27 @@ import { DIALLING, prepared } from '../platform/dialling.ts';
 import type { Endpoint } from './endpoint.ts';
 import { ClientError } from './errors.ts';
 import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
-import { type DialTls, usualTls } from './peer-agents.ts';
+import { type DialTls, defaultDialTls } from './peer-agents.ts';
 import type { RemoteCall } from './remote-call.ts';
 
 export interface ConnectionRules {
-  /**
-   * TLS of secure connections. If it is given, endpoints without a scheme (`host:port`) are secure,
-   * too; `https://…` always is.
-   */
+  /** If set, endpoints without a scheme (`host:port`) use TLS too. `https://…` always does. */
   readonly tls?: DialTls | undefined;
-  /** How long it may take to connect, with TLS, until the server's HTTP/2 settings are there. */
+  /** Covers the TCP and TLS handshakes and the wait for the server's SETTINGS frame. */
   readonly dialTimeoutMs: number;
   readonly keepAlive?: KeepAliveRules | undefined;
 }
 
 export interface ConnectionPorts {
   readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
-  /** Called when a dialled connection is ready, or has failed: then `problem` says why. */
+  /** Called when a dial succeeds or fails. After a failure, `problem` has the cause. */
   readonly onDialled: () => void;
 }
 
-/** How many bytes a server may send ahead: of one answer, and of all answers together. */
+/** The HTTP/2 flow-control windows for responses. */
 const STREAM_WINDOW_BYTES = 1024 * 1024;
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024;
-/** Node's own bound on a connection's memory, in megabytes: far above the windows. */
+/** Node's `maxSessionMemory`, set far above the flow-control windows. */
 const SESSION_MEMORY_MB = 1024;
 
 export class Connection {
@@ -41,12 +38,12 @@ export class Connection {
   /** The session for new calls, from the moment it is dialled until it is lost. */
   #session: ClientHttp2Session | undefined = undefined;
   #isReady = false;
-  /** All sessions that are not closed yet: on former ones calls may go on, but none can begin. */
+  /** All open sessions, including previous ones that are still draining. */
   readonly #open = new Set<ClientHttp2Session>();
-  /** How many calls are going on. */
+  /** The number of calls in flight. */
   #calls = 0;
   #keepAlive: Timer | undefined = undefined;
-  /** Why the last session was lost, or did not come about; empty before the first. */
+  /** Why the last session closed or failed to connect. Empty before the first dial. */
   problem = '';
 
   constructor(endpoint: Endpoint, rules: ConnectionRules, ports: ConnectionPorts) {
@@ -64,7 +61,7 @@ export class Connection {
     return this.#session !== undefined && !this.#isReady;
   }
 
-  /** Whether calls may still go on, even if none can begin. */
+  /** Whether any session is open, including one that is only draining. */
   get isOpen(): boolean {
     return this.#open.size > 0;
   }
@@ -75,7 +72,7 @@ export class Connection {
     try {
       this.#start(this.#connect());
     } catch (error) {
-      // The files for TLS cannot be used now.
+      // The TLS files are currently unreadable or invalid.
       this.problem = messageOf(error);
     }
   }
@@ -89,15 +86,15 @@ export class Connection {
     });
   }
 
-  /** Takes no more calls; those that run may end. */
+  /** Closes gracefully: accepts no new calls, but lets those in flight complete. */
   retire(): void {
     this.#session?.close();
-    this.#forget();
+    this.#clearSession();
   }
 
-  /** Ends all calls. */
+  /** Closes immediately, failing all calls in flight. */
   destroy(): void {
-    this.#forget();
+    this.#clearSession();
     for (const session of this.#open) session.destroy();
   }
 
@@ -106,7 +103,7 @@ export class Connection {
     const { tls } = this.#rules;
     const to = { ...address, ...DIALLING };
     if (!(isSecure ?? tls !== undefined)) return prepared(connect(to));
-    return prepared((tls ?? usualTls)({ ...to, ALPNProtocols: ['h2'] }).setNoDelay(true));
+    return prepared((tls ?? defaultDialTls)({ ...to, ALPNProtocols: ['h2'] }).setNoDelay(true));
   }
 
   #start(socket: Socket): void {
@@ -122,24 +119,23 @@ export class Connection {
     this.#session = session;
     this.#open.add(session);
     this.problem = 'the connection was closed';
-    // A server of HTTP/2 sends its settings first: whatever does not is no such server.
+    // The SETTINGS frame is the server's connection preface, and proves that it speaks HTTP/2.
     session.once('remoteSettings', () => {
       timer.cancel();
-      this.#greeted(session);
+      this.#markReady(session);
     });
     session.on('error', (error) => {
       this.problem = messageOf(error);
     });
-    session.once('goaway', () => this.#lose(session));
+    session.once('goaway', () => this.#onSessionLost(session));
     session.once('close', () => {
       timer.cancel();
       this.#open.delete(session);
-      this.#lose(session);
+      this.#onSessionLost(session);
     });
   }
 
-  /** The server has answered: calls can begin. */
-  #greeted(session: ClientHttp2Session): void {
+  #markReady(session: ClientHttp2Session): void {
     if (session !== this.#session) return;
     const { scheduler, onDialled } = this.#ports;
     const hasCalls = (): boolean => this.#calls > 0;
@@ -151,14 +147,14 @@ export class Connection {
     onDialled();
   }
 
-  #lose(session: ClientHttp2Session): void {
+  #onSessionLost(session: ClientHttp2Session): void {
     if (session !== this.#session) return;
     const wasDialling = this.isDialling;
-    this.#forget();
+    this.#clearSession();
     if (wasDialling) this.#ports.onDialled();
   }
 
-  #forget(): void {
+  #clearSession(): void {
     this.#session = undefined;
     this.#isReady = false;
     this.#keepAlive?.cancel();

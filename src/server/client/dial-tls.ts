@@ -4,8 +4,8 @@ import { PeerTls } from '../net/tls/peer-tls.ts';
 import type { DialTls } from './peer-agents.ts';
 
 /**
- * Opens TLS for connections to other clusters. Its files are read again when they change. Rejects
- * with TlsError.
+ * Creates the TLS dialler for other clusters. It reloads certificate files when they change.
+ * Rejects with TlsError.
  */
 export async function clientDialTls(client: ClientTls, logger: Logger): Promise<DialTls> {
   const dialling = {

@@ -11,11 +11,11 @@ import type { DialTls } from './peer-agents.ts';
 
 export interface ClientDiscovery {
   readonly domain: string;
-  /** The end of the service's name, `x` for `_etcd-client-x._tcp`; may be empty. */
+  /** The service name suffix: `x` for `_etcd-client-x._tcp`. May be empty. */
   readonly serviceName: string;
-  /** Whether to take endpoints that have no trusted certificate for the domain. */
+  /** Whether to accept endpoints without a trusted certificate for the domain. */
   readonly isInsecure: boolean;
-  /** Authorities that must have signed those certificates; empty for those that the system trusts. */
+  /** The CA bundle that verifies the endpoints' certificates; empty for the system's CAs. */
   readonly trustedCaFile: string;
 }
 
@@ -23,7 +23,7 @@ export interface DiscoveredEndpoint extends ServiceRecord {
   readonly url: string;
 }
 
-const PROOF_TIMEOUT_MS = 5000;
+const VERIFY_TIMEOUT_MS = 5000;
 
 /**
  * Resolves with the endpoints that may be used: none, if no server has a certificate for the
@@ -33,26 +33,26 @@ export async function discoverEndpoints(
   discovery: ClientDiscovery,
   { names, logger }: { readonly names: Pick<NameResolver, 'services'>; readonly logger: Logger },
 ): Promise<readonly DiscoveredEndpoint[]> {
-  const found = await namedEndpoints(discovery, names);
+  const found = await lookUpEndpoints(discovery, names);
   const fields = { 'srv-server': discovery.domain };
   logger.info('discovered cluster from SRV', { ...fields, endpoints: found.map(({ url }) => url) });
   if (discovery.isInsecure) return found;
   const { domain: serverName, trustedCaFile } = discovery;
   const rules = { shown: undefined, trustedCaFile, serverName, verifiesServer: true };
   const tls = await clientDialTls(rules, logger);
-  const problems = await Promise.all(found.map((endpoint) => problemOf(endpoint, tls)));
-  const proven = found.filter((_, at) => problems[at] === undefined);
-  const endpoints = proven.map(({ url }) => url);
-  if (proven.length === found.length) {
+  const problems = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, tls)));
+  const verified = found.filter((_, at) => problems[at] === undefined);
+  const endpoints = verified.map(({ url }) => url);
+  if (verified.length === found.length) {
     logger.info('using validated discovered SRV endpoints', { ...fields, endpoints });
   } else {
     const error = problems.filter((problem) => problem !== undefined).join(',');
     logger.warn('failed to validate discovered endpoints', { ...fields, endpoints, error });
   }
-  return proven;
+  return verified;
 }
 
-async function namedEndpoints(
+async function lookUpEndpoints(
   { domain, serviceName }: ClientDiscovery,
   names: Pick<NameResolver, 'services'>,
 ): Promise<DiscoveredEndpoint[]> {
@@ -78,8 +78,8 @@ async function namedEndpoints(
   throw new ClientError('CLIENT_NO_ENDPOINTS', `dns lookup errors: ${problems.join(' and ')}`);
 }
 
-/** Says why the endpoint has no trusted certificate for the domain; undefined if it has one. */
-async function problemOf(
+/** Verifies the endpoint's certificate for the domain. Resolves to an error text, or undefined. */
+async function verifyEndpoint(
   { url, target, port }: DiscoveredEndpoint,
   tls: DialTls,
 ): Promise<string | undefined> {
@@ -87,9 +87,9 @@ async function problemOf(
   if (!url.startsWith('https:')) return `${shown} is insecure`;
   return new Promise((resolve) => {
     const socket = tls({ host: target, port, ...DIALLING });
-    socket.setTimeout(PROOF_TIMEOUT_MS, () => {
+    socket.setTimeout(VERIFY_TIMEOUT_MS, () => {
       socket.destroy(
-        new ClientError('CLIENT_TIMEOUT', `no response within ${PROOF_TIMEOUT_MS} ms`),
+        new ClientError('CLIENT_TIMEOUT', `no response within ${VERIFY_TIMEOUT_MS} ms`),
       );
     });
     socket.once('secureConnect', () => {

@@ -1,4 +1,4 @@
-/** Parses addresses of servers as etcd's clients take them: `host:port`, a URL or a unix socket. */
+/** Parses endpoints in the forms that etcd's clients accept: `host:port`, URL or Unix socket. */
 import type { NetConnectOpts } from 'node:net';
 import { SOCKET_PATH_BYTES_MAX } from '../platform/dialling.ts';
 import { ClientError } from './errors.ts';
@@ -18,7 +18,7 @@ const HOST_PORT =
   /^(?:http(?<secure>s?):\/\/)?(?<authority>(?:\[(?<ip6>[\da-f:.%\w]+)\]|(?<host>[^:/[\]@\s]+)):(?<port>\d{1,5}))\/?$/i;
 const PORT_MAX = 0xffff;
 
-/** Parses one endpoint. Throws CLIENT_ENDPOINT for a text that is none. */
+/** Throws CLIENT_ENDPOINT if the endpoint is invalid. */
 export function parseEndpoint(given: string): Endpoint {
   const text = given.trim();
   const socket = SOCKET.exec(text)?.groups;

@@ -1,14 +1,14 @@
 import { CodedError } from '../../base/coded-error.ts';
 
 export type ClientErrorCode =
-  /** The text of an endpoint is no address of a server. */
+  /** An endpoint cannot be parsed. */
   | 'CLIENT_ENDPOINT'
   /** DNS has no endpoint for the domain. */
   | 'CLIENT_NO_ENDPOINTS'
   /** A server did not respond in time to a connection attempt, a ping or an HTTP request. */
   | 'CLIENT_TIMEOUT';
 
-/** Thrown when a client cannot be made or connected; calls that fail end with an `RpcError`. */
+/** Thrown when a client cannot be created or cannot connect. Failed calls use `RpcError`. */
 export class ClientError extends CodedError<ClientErrorCode> {
   override readonly name = 'ClientError';
 

@@ -1,6 +1,5 @@
 /**
- * Pings a silent server, to find out whether it is still there: calls to a machine that has
- * vanished would wait for ever.
+ * gRPC keepalive: pings a silent server, since calls to a dead host would otherwise hang forever.
  */
 import type { ClientHttp2Session } from 'node:http2';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
@@ -9,16 +8,16 @@ import { ClientError } from './errors.ts';
 export interface KeepAliveRules {
   /** How long the server may be silent, while calls are open, before it is pinged. */
   readonly timeMs: number;
-  /** How long the server may take to answer a ping. */
+  /** How long to wait for the PING ACK. */
   readonly timeoutMs: number;
   /** Whether to ping while no call is open, too. */
   readonly withoutCalls?: boolean;
 }
 
-/** The shortest time between pings, as in Go's clients: servers take more of them for an attack. */
+/** The minimum ping interval, as in grpc-go. Servers disconnect clients that ping too often. */
 const TIME_MS_MIN = 10_000;
 
-/** Watches a session until the timer is cancelled; destroys it when the server is gone. */
+/** Monitors the session until the returned timer is cancelled. Destroys it if a ping times out. */
 export function keepAlive(
   session: ClientHttp2Session,
   rules: KeepAliveRules,
@@ -27,25 +26,25 @@ export function keepAlive(
     hasCalls,
   }: { scheduler: Pick<Scheduler, 'after' | 'every'>; hasCalls: () => boolean },
 ): Timer {
-  let heardBytes = 0;
-  let limit: Timer | undefined;
-  const rounds = scheduler.every(Math.max(rules.timeMs, TIME_MS_MIN), () => {
-    const wasSilent = session.socket.bytesRead === heardBytes;
-    heardBytes = session.socket.bytesRead;
-    const isWanted = rules.withoutCalls === true || hasCalls();
-    if (!wasSilent || !isWanted || limit !== undefined) return;
-    limit = scheduler.after(rules.timeoutMs, () => {
+  let lastBytesRead = 0;
+  let ackTimer: Timer | undefined;
+  const interval = scheduler.every(Math.max(rules.timeMs, TIME_MS_MIN), () => {
+    const wasSilent = session.socket.bytesRead === lastBytesRead;
+    lastBytesRead = session.socket.bytesRead;
+    const mayPing = rules.withoutCalls === true || hasCalls();
+    if (!wasSilent || !mayPing || ackTimer !== undefined) return;
+    ackTimer = scheduler.after(rules.timeoutMs, () => {
       session.destroy(new ClientError('CLIENT_TIMEOUT', 'keepalive ping failed to receive ACK'));
     });
     session.ping(() => {
-      limit?.cancel();
-      limit = undefined;
+      ackTimer?.cancel();
+      ackTimer = undefined;
     });
   });
   return {
     cancel: () => {
-      rounds.cancel();
-      limit?.cancel();
+      interval.cancel();
+      ackTimer?.cancel();
     },
   };
 }

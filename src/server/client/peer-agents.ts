@@ -12,13 +12,13 @@ import { systemAuthorities } from '../net/tls/system-authorities.ts';
 import { DIALLING, prepared, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
 
 /**
- * Begins a TLS connection to the address in Node's options. What is written to it at once is sent
- * only to a server whose certificate does. Throws TlsError when its files cannot be used.
+ * Opens a TLS connection. Data may be written immediately, but is sent only after the server's
+ * certificate is verified. Throws TlsError if the TLS files are unusable.
  */
 export type DialTls = (to: ConnectionOptions) => TLSSocket;
 
-/** Shows no certificate, and trusts the authorities that the system trusts. */
-export const usualTls: DialTls = (to) => {
+/** Presents no client certificate, and trusts the system's CAs. */
+export const defaultDialTls: DialTls = (to) => {
   const allowed = { allowedCommonNames: [], allowedHostnames: [] };
   return dialTls(to, { context: {}, trusted: systemAuthorities(), serverName: '', allowed });
 };
@@ -28,16 +28,16 @@ export class PeerAgents {
   readonly #secure: TlsAgent;
   readonly #tls: DialTls;
 
-  /** Without `tls`, secure connections are made by {@link usualTls}. */
+  /** Without `tls`, secure connections are made by {@link defaultDialTls}. */
   constructor(tls: DialTls | undefined, options: AgentOptions = {}) {
-    // Node sets this time on kept connections itself: without it, to one second.
+    // Node resets the TCP keepalive delay of pooled sockets to this value, by default one second.
     const all = { ...options, ...DIALLING, keepAliveMsecs: TCP_KEEPALIVE_MS };
     this.#plain = new PlainAgent(all);
-    this.#tls = tls ?? usualTls;
+    this.#tls = tls ?? defaultDialTls;
     this.#secure = new TlsAgent(this.#tls, all);
   }
 
-  /** The part of a request's options that leads it to `url`. */
+  /** The request options that select the address, protocol and agent for `url`. */
   to(url: MemberUrl): RequestOptions {
     return {
       ...('path' in url ? { socketPath: url.path } : { host: url.host, port: url.port }),
@@ -47,7 +47,7 @@ export class PeerAgents {
     };
   }
 
-  /** Opens a connection to `url` that no agent keeps. Throws TlsError. */
+  /** Opens an unpooled connection to `url`. Throws TlsError. */
   connect(url: MemberUrl): Socket {
     const to = 'path' in url ? { path: url.path } : { host: url.host, port: url.port };
     return prepared((isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING }));
@@ -61,9 +61,9 @@ export class PeerAgents {
 
 class PlainAgent extends Agent {
   override createConnection(
-    ...asked: Parameters<Agent['createConnection']>
+    ...args: Parameters<Agent['createConnection']>
   ): ReturnType<Agent['createConnection']> {
-    return completed(super.createConnection(...asked));
+    return configureIfSocket(super.createConnection(...args));
   }
 }
 
@@ -80,7 +80,7 @@ class TlsAgent extends HttpsAgent {
     done: (error: Error | null, connection?: Duplex) => void,
   ): Duplex | null | undefined {
     try {
-      return completed(this.#tls(options as ConnectionOptions));
+      return configureIfSocket(this.#tls(options as ConnectionOptions));
     } catch (error) {
       if (!(error instanceof CodedError)) throw error;
       done(error);
@@ -89,7 +89,7 @@ class TlsAgent extends HttpsAgent {
   }
 }
 
-function completed<Opened extends Duplex | null | undefined>(connection: Opened): Opened {
+function configureIfSocket<Opened extends Duplex | null | undefined>(connection: Opened): Opened {
   if (connection instanceof Socket) prepared(connection);
   return connection;
 }

@@ -54,8 +54,8 @@ export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<P
 
 function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   const { path, method, headers, timeoutMs } = options;
-  const there = agents.to(parseMemberUrl(options.peerURL));
-  const request = startRequest({ ...there, path, method, headers });
+  const target = agents.to(parseMemberUrl(options.peerURL));
+  const request = startRequest({ ...target, path, method, headers });
   // Not `AbortSignal.timeout`: its timer outlives the request, and lease renewals make thousands of
   // requests per second.
   const timer = setTimeout(() => {
@@ -77,8 +77,8 @@ function limitDial(request: ClientRequest, timeoutMs: number): void {
 
 async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
   // With a known length, chunks are copied as they arrive, instead of all in the last turn.
-  const announced = Number(response.headers['content-length']);
-  const whole = announced <= bytesMax ? Buffer.alloc(announced) : undefined;
+  const contentLength = Number(response.headers['content-length']);
+  const whole = contentLength <= bytesMax ? Buffer.alloc(contentLength) : undefined;
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

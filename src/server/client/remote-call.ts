@@ -1,4 +1,4 @@
-/** One gRPC call to another server: messages both ways, and how it ended. */
+/** The client side of one gRPC call, unary or streaming. */
 import { type ClientHttp2Session, type ClientHttp2Stream, constants } from 'node:http2';
 import { assert } from '../../base/assert.ts';
 import {
@@ -12,30 +12,30 @@ import {
 import { AnswerStatus } from './answer-status.ts';
 
 export interface CallOptions {
-  /** More fields for the request's header, with names in lower case. */
+  /** Additional request metadata, with lower-case keys. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** How long the call may take, with the wait for a connection; without it, any time. */
+  /** Includes the wait for a connection. By default there is no timeout. */
   readonly timeoutMs?: number;
 }
 
 export interface CallFailure extends RpcFailure {
   /**
-   * How far the call has come:
+   * How far the call got:
    *
-   * - `unreached`: no server could be reached
-   * - `untaken`: the server said that it has not begun with the call, which can be made again
-   * - `taken`: the call may have had its effects
+   * - `unreached`: no server was reachable
+   * - `untaken`: the server sent REFUSED_STREAM, so a retry is safe
+   * - `taken`: the call may have taken effect
    */
   readonly progress: 'unreached' | 'untaken' | 'taken';
 }
 
-/** The events of a call. Nothing follows `onEnd`, nor a `cancel` of the user's own. */
+/** The events of a call. None is emitted after `onEnd` or after `cancel()`. */
 export interface CallEvents {
-  /** A message has come: a view of all that was read with it, so copy it to keep it. */
+  /** `message` is a view into the receive buffer: copy it to keep it. */
   onMessage(message: Uint8Array): void;
-  /** There is room for messages again, after `send` has returned false. */
+  /** Sending may resume after `send` returned false. */
   onDrain?(): void;
-  /** The call has ended: with status OK if `failure` is undefined. */
+  /** The call has completed. `failure` is undefined for status OK. */
   onEnd(failure: CallFailure | undefined): void;
 }
 
@@ -65,7 +65,7 @@ export class RemoteCall implements Expiring {
   #waiting: Uint8Array[] = [];
   #isHalfClosed = false;
   #isPaused = false;
-  /** Set when the call has ended while it was paused: tells its end, on {@link resume}. */
+  /** Set if the stream closed while paused: delivers `onEnd` on {@link resume}. */
   #onResumed: (() => void) | undefined = undefined;
   #isEnded = false;
 
@@ -83,11 +83,11 @@ export class RemoteCall implements Expiring {
   }
 
   /**
-   * Sends a copy of the message. Returns false when many bytes wait to be sent: then send no more
-   * before `onDrain`, as they would pile up without bound.
+   * Sends a copy of the message. Returns false to signal backpressure: wait for `onDrain` then,
+   * since the send buffer is unbounded.
    */
   send(message: Uint8Array): boolean {
-    assert(!this.#isHalfClosed, 'a call: nothing is sent behind its last message');
+    assert(!this.#isHalfClosed, 'no message is sent after halfClose');
     if (this.#isEnded) return true;
     const frame = framedMessage(0, message);
     if (this.#stream !== undefined) return this.#stream.write(frame);
@@ -102,7 +102,7 @@ export class RemoteCall implements Expiring {
     this.#stream?.end();
   }
 
-  /** Stops `onMessage`; once the buffers on the way are full, the server has to wait. */
+  /** Suspends `onMessage`. Once the buffers are full, flow control blocks the server. */
   pause(): void {
     this.#isPaused = true;
     this.#stream?.pause();
@@ -117,14 +117,14 @@ export class RemoteCall implements Expiring {
     this.#onResumed?.();
   }
 
-  /** Gives the call up: the server is told, and the user hears no more of it. */
+  /** Resets the stream with CANCEL. No further events are emitted, not even `onEnd`. */
   cancel(): void {
     if (this.#isEnded) return;
     this.#end();
     this.#stream?.close(NGHTTP2_CANCEL);
   }
 
-  /** Ends the call for a reason on our side, which `onEnd` tells. */
+  /** Cancels the call for a client-side failure, and reports that through `onEnd`. */
   fail(failure: CallFailure): void {
     if (this.#isEnded) return;
     this.cancel();
@@ -136,9 +136,9 @@ export class RemoteCall implements Expiring {
     this.fail({ code: 'DeadlineExceeded', message: 'context deadline exceeded', progress });
   }
 
-  /** Makes the call on a connection, and sends the messages that wait. To be called once. */
+  /** Opens the HTTP/2 stream and sends the queued messages. Call only once. */
   begin(session: ClientHttp2Session, authority: string): ClientHttp2Stream {
-    assert(this.#stream === undefined, 'a call: begun once');
+    assert(this.#stream === undefined, 'a call is started only once');
     const { metadata, timeoutMs } = this.#options;
     const stream = session.request({
       ':method': 'POST',
@@ -152,11 +152,11 @@ export class RemoteCall implements Expiring {
     });
     this.#stream = stream;
     this.#listen(stream, session);
-    const waited = this.#waiting;
+    const queued = this.#waiting;
     this.#waiting = [];
-    for (const frame of waited) stream.write(frame);
+    for (const frame of queued) stream.write(frame);
     if (this.#isHalfClosed) stream.end();
-    else if (waited.length > 0 && !stream.writableNeedDrain) this.#events.onDrain?.();
+    else if (queued.length > 0 && !stream.writableNeedDrain) this.#events.onDrain?.();
     return stream;
   }
 
@@ -171,24 +171,24 @@ export class RemoteCall implements Expiring {
     stream.on('drain', () => {
       if (!this.#isEnded) this.#events.onDrain?.();
     });
-    // The user is told of the error at 'close', which follows.
+    // The error is reported on the 'close' event that follows.
     stream.on('error', (error) => this.#status.takeError(error));
     stream.on('close', () => {
-      // Node resets the streams of a lost connection as a server might.
+      // Node also sets a reset code when the connection is lost, so `rstCode` is ambiguous.
       const isLost = session.destroyed;
       if (this.#isPaused) this.#onResumed = () => this.#complete(stream, isLost);
       else this.#complete(stream, isLost);
     });
-    // A server that has ended its answer takes no more messages.
+    // Once its response is complete, the server accepts no more messages.
     stream.on('end', () => stream.close(this.#isHalfClosed ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL));
     if (this.#isPaused) stream.pause();
   }
 
-  /** Hands the messages that are there to `onMessage`, until the call is paused. */
+  /** Passes buffered messages to `onMessage` until the call is paused. */
   #deliver(): void {
     while (!this.#isPaused && !this.#isEnded && this.#reader.read()) {
       if (this.#reader.flag === 0) this.#events.onMessage(this.#reader.message);
-      else this.#refuse('grpc: compressed flag set with identity or empty encoding');
+      else this.#failInternal('grpc: compressed flag set with identity or empty encoding');
     }
     const { failure } = this.#reader;
     if (failure !== undefined) this.fail({ ...failure, progress: 'taken' });
@@ -199,7 +199,7 @@ export class RemoteCall implements Expiring {
     if (this.#isEnded) return;
     const failure = this.#status.failure(rstCode, isLost);
     if (failure === undefined && this.#reader.isInMessage) {
-      this.#refuse('unexpected EOF');
+      this.#failInternal('unexpected EOF');
       return;
     }
     this.#end();
@@ -207,7 +207,7 @@ export class RemoteCall implements Expiring {
     this.#events.onEnd(failure && { ...failure, progress });
   }
 
-  #refuse(message: string): void {
+  #failInternal(message: string): void {
     this.fail({ code: 'Internal', message, progress: 'taken' });
   }
 

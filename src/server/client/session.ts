@@ -1,4 +1,4 @@
-/** Typed calls to a cluster in the name of one user, for commands. */
+/** A typed client for CLI commands that authenticates as one user. */
 import { RpcError } from '../../grpc/index.ts';
 import { AuthService, type MethodDescriptor } from '../../pb/index.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -23,7 +23,7 @@ export class Session {
     this.#client = new ClusterClient(options, { clock: realClock, scheduler: realScheduler });
   }
 
-  /** Rejects with RpcError. Logs in again when the token has ended. */
+  /** Rejects with RpcError. Authenticates again if the token has expired or is stale. */
   async call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: NoInfer<Partial<Request>>,

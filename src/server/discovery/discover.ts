@@ -12,30 +12,30 @@ import type { Registry } from './registry.ts';
 import { V2Registry } from './v2-registry.ts';
 
 /**
- * Enters `own` at the service and waits until all members of the cluster have done so. Resolves to
- * what each has entered; rejects with DiscoveryError, ClientError or TlsError.
+ * Registers `own` with the discovery service and waits until all members have registered. Resolves
+ * to each member's `name=URL` list. Rejects with DiscoveryError, ClientError or TlsError.
  */
 export function discover(
   config: DiscoveryConfig,
   own: Registration,
   logger: Logger,
 ): Promise<readonly string[]> {
-  return atService(config, logger, async (registry, ports) => {
+  return withRegistry(config, logger, async (registry, ports) => {
     const cluster = await joinRegistry(registry, own, ports);
     logger.info('discovery joined cluster successfully', { cluster });
     return cluster;
   });
 }
 
-/** The same for a proxy, which is no member: it enters nothing, and may come late. */
+/** Like {@link discover}, but for a proxy: it does not register, so a full cluster is no error. */
 export function discoverMembers(
   config: DiscoveryConfig,
   logger: Logger,
 ): Promise<readonly string[]> {
-  return atService(config, logger, readRegistry);
+  return withRegistry(config, logger, readRegistry);
 }
 
-async function atService<T>(
+async function withRegistry<T>(
   config: DiscoveryConfig,
   logger: Logger,
   use: (registry: Registry, ports: JoinPorts) => Promise<T>,

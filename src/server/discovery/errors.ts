@@ -1,25 +1,22 @@
 import { CodedError } from '../../base/coded-error.ts';
 
 export type DiscoveryErrorCode =
-  /** The token has no cluster size: nobody has prepared it for a cluster. */
+  /** No cluster size is configured for the discovery token. */
   | 'DISCOVERY_NO_SIZE'
-  /** The size that the token has is no number of members. */
+  /** The configured cluster size is not a positive integer. */
   | 'DISCOVERY_BAD_SIZE'
-  /** Other members have taken all places of the cluster. */
+  /** The configured number of members has already registered. */
   | 'DISCOVERY_FULL'
   /** The service does not know the user, or the password is wrong. */
   | 'DISCOVERY_LOGIN'
-  /** This member has entered itself before, and has lost its data since. */
+  /** This member registered before, and has since lost its data. */
   | 'DISCOVERY_ID_TAKEN'
-  /** The address answers, but not as a discovery service does. */
+  /** The endpoint responds, but is not a discovery service. */
   | 'DISCOVERY_BAD_ENDPOINT'
-  /** The service cannot answer now. */
+  /** The service is temporarily unavailable. */
   | 'DISCOVERY_UNAVAILABLE';
 
-/**
- * Thrown when discovery fails; the text is etcd's. Only after DISCOVERY_UNAVAILABLE another try can
- * help.
- */
+/** Thrown when discovery fails, with etcd's text. Only DISCOVERY_UNAVAILABLE is retryable. */
 export class DiscoveryError extends CodedError<DiscoveryErrorCode> {
   override readonly name = 'DiscoveryError';
 

@@ -1,4 +1,4 @@
-/** A registry in the keys of another etcd cluster: the same keys as etcd's members use. */
+/** The v3 discovery protocol: a registry stored in another etcd cluster, with etcd's key layout. */
 
 import { posix } from 'node:path';
 import { RpcError } from '../../grpc/index.ts';
@@ -26,10 +26,10 @@ const ROOT = '/_etcd/registry';
 export class EtcdRegistry implements Registry {
   readonly #client: ClusterClient;
   readonly #config: Pick<V3DiscoveryConfig, 'token' | 'requestTimeoutMs' | 'user'>;
-  /** Metadata of calls with the token of the user; undefined before the login. */
+  /** Request metadata with the auth token; undefined until authenticated. */
   #login: Readonly<Record<string, string>> | undefined;
 
-  /** `client` belongs to the registry from now on: `close` closes it. */
+  /** Takes ownership of `client`: `close` closes it. */
   constructor(
     client: ClusterClient,
     config: Pick<V3DiscoveryConfig, 'token' | 'requestTimeoutMs' | 'user'>,
@@ -40,13 +40,13 @@ export class EtcdRegistry implements Registry {
 
   async size(): Promise<string | undefined> {
     const key = this.#key('_config/size');
-    const { kvs } = await this.#ask(KVService.methods.Range, RangeRequest.create({ key }));
+    const { kvs } = await this.#call(KVService.methods.Range, RangeRequest.create({ key }));
     return kvs[0] && textOf(KeyValue.decode(kvs[0]).value);
   }
 
   async members(): Promise<Registrations> {
     const range = RangeRequest.create(this.#members);
-    const { kvs, header } = await this.#ask(KVService.methods.Range, range);
+    const { kvs, header } = await this.#call(KVService.methods.Range, range);
     const members = kvs
       .map((kv) => KeyValue.decode(kv))
       .sort((a, b) => a.createRevision - b.createRevision)
@@ -56,7 +56,7 @@ export class EtcdRegistry implements Registry {
 
   async register({ id, peers }: Registration): Promise<void> {
     const put = PutRequest.create({ key: this.#key(`members/${id}`), value: Buffer.from(peers) });
-    await this.#ask(KVService.methods.Put, put);
+    await this.#call(KVService.methods.Put, put);
   }
 
   async change(revision: number): Promise<void> {
@@ -65,7 +65,7 @@ export class EtcdRegistry implements Registry {
       startRevision: revision + 1,
     });
     // A member without a leader would accept the watch and never report anything.
-    const metadata = { ...(await this.#loggedIn()), hasleader: 'true' };
+    const metadata = { ...(await this.#authMetadata()), hasleader: 'true' };
     await new Promise<void>((resolve, reject) => {
       const watch = this.#client.open(
         WatchService.methods.Watch.path,
@@ -101,11 +101,11 @@ export class EtcdRegistry implements Registry {
     return Buffer.from(posix.join(ROOT, this.#config.token, name));
   }
 
-  async #ask<Request, Response>(
+  async #call<Request, Response>(
     { path, request, response }: MethodDescriptor<Request, Response>,
     message: Request,
   ): Promise<Response> {
-    const metadata = await this.#loggedIn();
+    const metadata = await this.#authMetadata();
     const timeoutMs = this.#config.requestTimeoutMs;
     try {
       const options = { metadata, timeoutMs, isRepeatable: true };
@@ -117,7 +117,7 @@ export class EtcdRegistry implements Registry {
     }
   }
 
-  async #loggedIn(): Promise<Readonly<Record<string, string>>> {
+  async #authMetadata(): Promise<Readonly<Record<string, string>>> {
     this.#login ??= await this.#logIn();
     return this.#login;
   }
@@ -128,8 +128,8 @@ export class EtcdRegistry implements Registry {
     const { path, response } = AuthService.methods.Authenticate;
     const request = AuthenticateRequest.encode(AuthenticateRequest.create(user));
     try {
-      const answer = await this.#client.call(path, request, { timeoutMs, isRepeatable: true });
-      return { token: response.decode(answer).token };
+      const encoded = await this.#client.call(path, request, { timeoutMs, isRepeatable: true });
+      return { token: response.decode(encoded).token };
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       // The cluster has no authentication, so a login is not needed.

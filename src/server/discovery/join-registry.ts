@@ -1,6 +1,6 @@
 /**
- * Joins a new cluster through a registry: the member enters itself under the cluster's token and
- * waits until all places are taken. Members that come later are refused.
+ * Bootstraps a cluster through a registry: the member registers under the discovery token and waits
+ * until the cluster size is reached. Members that register later are rejected.
  */
 
 import type { Logger } from '../../base/ports/logger.ts';
@@ -11,57 +11,56 @@ import type { Registrations, Registry } from './registry.ts';
 
 export interface JoinPorts {
   readonly logger: Logger;
-  /** Resolves after this time. */
   readonly pause: (ms: number) => Promise<void>;
 }
 
-/** After the nth failure in a row the wait is 2^n seconds; n ends here, so 256 s at most. */
+/** The backoff after n consecutive failures is 2^n seconds, capped at 256 s. */
 const DOUBLINGS_MAX = 8;
 
 /**
- * Resolves to what all members have entered, once all have come, which may take for ever. Rejects
- * with DiscoveryError.
+ * Registers `own`, waits without a timeout for all other members, and resolves to each member's
+ * `name=URL` list. Rejects with DiscoveryError.
  */
 export async function joinRegistry(
   registry: Registry,
   own: Registration,
   ports: JoinPorts,
 ): Promise<readonly string[]> {
-  const look = async (): Promise<Places> => withPlace(own, await placesIn(registry));
-  await persistently('cluster status check', look, ports);
-  await persistently('register member itself', () => registry.register(own), ports);
-  return whenAllHaveCome(registry, look, ports);
+  const poll = async (): Promise<Slots> => checkNotFull(own, await readSlots(registry));
+  await withRetries('cluster status check', poll, ports);
+  await withRetries('register member itself', () => registry.register(own), ports);
+  return waitForPeers(registry, poll, ports);
 }
 
-/** The same for somebody who is no member, and enters nothing. */
+/** Like {@link joinRegistry}, but without registering. */
 export function readRegistry(registry: Registry, ports: JoinPorts): Promise<readonly string[]> {
-  return whenAllHaveCome(registry, () => placesIn(registry), ports);
+  return waitForPeers(registry, () => readSlots(registry), ports);
 }
 
-async function whenAllHaveCome(
+async function waitForPeers(
   registry: Registry,
-  look: () => Promise<Places>,
+  poll: () => Promise<Slots>,
   ports: JoinPorts,
 ): Promise<readonly string[]> {
   for (;;) {
-    const { size, taken, revision } = await persistently('cluster status check', look, ports);
+    const { size, taken, revision } = await withRetries('cluster status check', poll, ports);
     if (taken.length === size) return taken.map(({ peers }) => peers);
     ports.logger.info('waiting for peers from discovery service', {
       clusterSize: size,
       'found-peers': taken.length,
     });
-    await persistently('wait for peers', () => registry.change(revision), ports);
+    await withRetries('wait for peers', () => registry.change(revision), ports);
   }
 }
 
-interface Places {
+interface Slots {
   readonly size: number;
-  /** The members that have a place, in the order in which they came. */
+  /** The first `size` valid registrations, in registration order. */
   readonly taken: readonly Registration[];
   readonly revision: number;
 }
 
-async function placesIn(registry: Registry): Promise<Places> {
+async function readSlots(registry: Registry): Promise<Slots> {
   const size = sizeOf(await registry.size());
   const { members, revision }: Registrations = await registry.members();
   return {
@@ -71,13 +70,13 @@ async function placesIn(registry: Registry): Promise<Places> {
   };
 }
 
-/** Throws DISCOVERY_FULL when others have taken all places. */
-function withPlace({ id }: Registration, places: Places): Places {
-  const { size, taken } = places;
+/** Throws DISCOVERY_FULL if other members have taken all slots. */
+function checkNotFull({ id }: Registration, slots: Slots): Slots {
+  const { size, taken } = slots;
   if (taken.length === size && taken.every((member) => member.id !== id)) {
     throw new DiscoveryError('DISCOVERY_FULL', 'discovery: cluster is full');
   }
-  return places;
+  return slots;
 }
 
 function sizeOf(text: string | undefined): number {
@@ -90,7 +89,7 @@ function sizeOf(text: string | undefined): number {
 }
 
 /** Repeats `attempt` until it succeeds, or fails with an error that a retry cannot fix. */
-function persistently<T>(
+function withRetries<T>(
   reason: string,
   attempt: () => Promise<T>,
   { logger, pause }: JoinPorts,

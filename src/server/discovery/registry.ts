@@ -2,10 +2,10 @@ import type { Registration } from '../storage/bootstrap-plan.ts';
 
 /** The entries that a discovery service keeps for one new cluster. */
 export interface Registry {
-  /** Number of members that the cluster will have, as text; undefined when nobody has set it. */
+  /** The configured cluster size, unparsed; undefined if it is not set. */
   size(): Promise<string | undefined>;
   members(): Promise<Registrations>;
-  /** Enters a member. One that is there already stays as it is. */
+  /** Registers a member. An existing registration keeps its position. */
   register(member: Registration): Promise<void>;
   /** Resolves when the entries may have changed since `revision`. */
   change(revision: number): Promise<void>;
@@ -13,7 +13,7 @@ export interface Registry {
 }
 
 export interface Registrations {
-  /** The entered members, in the order in which they came. */
+  /** In registration order. */
   readonly members: readonly Registration[];
   readonly revision: number;
 }

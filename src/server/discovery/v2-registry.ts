@@ -1,4 +1,4 @@
-/** A registry in the keys of etcd's v2 API, as members of 3.5 use it (discovery.etcd.io). */
+/** The v2 discovery protocol, which etcd 3.5 and discovery.etcd.io use. */
 
 import { posix } from 'node:path';
 import { ClientError } from '../client/errors.ts';
@@ -9,14 +9,14 @@ import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
 
 const REQUEST_TIMEOUT_MS = 5000;
-/** Longest wait for the answer to a question for changes; then it is asked again. */
+/** The timeout of one long poll for changes, after which the caller polls again. */
 const CHANGE_TIMEOUT_MS = 5 * 60 * 1000;
 
-/** Error codes of the v2 API: the key does not exist, or it does already. */
+/** The v2 API's error codes for "Key not found" and "Key already exists". */
 const NOT_FOUND = 100;
 const EXISTS = 105;
 
-/** A key in an answer of the v2 API. Other services may leave out any of its fields. */
+/** A node in a v2 response. Third-party discovery services may omit any field. */
 interface V2Node {
   readonly key?: string;
   readonly value?: string;
@@ -24,7 +24,7 @@ interface V2Node {
   readonly nodes?: readonly V2Node[];
 }
 
-interface V2Answer {
+interface V2Body {
   readonly errorCode?: number;
   readonly message?: string;
   readonly node?: V2Node;
@@ -34,10 +34,10 @@ export class V2Registry implements Registry {
   readonly #agents = new PeerAgents(undefined);
   readonly #origin: string;
   readonly #path: string;
-  /** An attempt had no answer: the service may have entered this member nevertheless. */
-  #mayBeEntered = false;
+  /** Set after a failed attempt to register, which the service may have applied nevertheless. */
+  #mayBeRegistered = false;
 
-  /** `url`: address of the cluster's token, below which all its keys are. */
+  /** `url` is the discovery URL, including the token. All keys are under its path. */
   constructor(url: URL) {
     const port = url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : url.port;
     this.#origin = `${url.protocol}//${url.hostname}:${port}`;
@@ -45,13 +45,13 @@ export class V2Registry implements Registry {
   }
 
   async size(): Promise<string | undefined> {
-    const answer = answerOf(await this.#ask('GET', '/_config/size'));
-    return answer.errorCode === NOT_FOUND ? undefined : nodeOf(answer).value;
+    const parsed = parseBody(await this.#request('GET', '/_config/size'));
+    return parsed.errorCode === NOT_FOUND ? undefined : nodeOf(parsed).value;
   }
 
   async members(): Promise<Registrations> {
-    const response = await this.#ask('GET', '?recursive=true');
-    const members = [...(nodeOf(answerOf(response)).nodes ?? [])]
+    const response = await this.#request('GET', '?recursive=true');
+    const members = [...(nodeOf(parseBody(response)).nodes ?? [])]
       // Keys of the service itself begin with `_`, such as `_config`.
       .filter(({ key = '_' }) => !posix.basename(key).startsWith('_'))
       .sort((a, b) => (a.createdIndex ?? 0) - (b.createdIndex ?? 0))
@@ -64,15 +64,15 @@ export class V2Registry implements Registry {
       body: Buffer.from(new URLSearchParams({ value: peers }).toString()),
       headers: { 'content-type': 'application/x-www-form-urlencoded' },
     };
-    let answer: V2Answer;
+    let parsed: V2Body;
     try {
-      answer = answerOf(await this.#ask('PUT', `/${id}?prevExist=false`, form));
+      parsed = parseBody(await this.#request('PUT', `/${id}?prevExist=false`, form));
     } catch (error) {
-      this.#mayBeEntered = true;
+      this.#mayBeRegistered = true;
       throw error;
     }
-    if (answer.errorCode !== EXISTS) nodeOf(answer);
-    else if (!this.#mayBeEntered) {
+    if (parsed.errorCode !== EXISTS) nodeOf(parsed);
+    else if (!this.#mayBeRegistered) {
       throw new DiscoveryError('DISCOVERY_ID_TAKEN', 'discovery: found duplicate id');
     }
   }
@@ -80,7 +80,7 @@ export class V2Registry implements Registry {
   async change(revision: number): Promise<void> {
     const query = `?wait=true&recursive=true&waitIndex=${revision + 1}`;
     try {
-      await this.#ask('GET', query, { timeoutMs: CHANGE_TIMEOUT_MS });
+      await this.#request('GET', query, { timeoutMs: CHANGE_TIMEOUT_MS });
     } catch (error) {
       if (!(error instanceof ClientError && error.code === 'CLIENT_TIMEOUT')) throw error;
     }
@@ -90,7 +90,7 @@ export class V2Registry implements Registry {
     this.#agents.destroy();
   }
 
-  #ask(
+  #request(
     method: PeerRequest['method'],
     rest: string,
     more: Partial<PeerRequest> = {},
@@ -100,22 +100,22 @@ export class V2Registry implements Registry {
   }
 }
 
-function answerOf({ status, body }: PeerResponse): V2Answer {
+function parseBody({ status, body }: PeerResponse): V2Body {
   if (status >= 500)
     throw new DiscoveryError(
       'DISCOVERY_UNAVAILABLE',
       `the discovery service responded with HTTP status ${status}`,
     );
   try {
-    const answer: unknown = JSON.parse(body.toString());
-    if (typeof answer === 'object' && answer !== null) return answer;
+    const parsed: unknown = JSON.parse(body.toString());
+    if (typeof parsed === 'object' && parsed !== null) return parsed;
   } catch {
     // Most likely an HTML page.
   }
   throw new DiscoveryError('DISCOVERY_BAD_ENDPOINT', 'discovery: bad discovery endpoint');
 }
 
-function nodeOf({ node, errorCode = 0, message = '' }: V2Answer): V2Node {
+function nodeOf({ node, errorCode = 0, message = '' }: V2Body): V2Node {
   if (node !== undefined) return node;
   throw new DiscoveryError('DISCOVERY_UNAVAILABLE', `error ${errorCode}: ${message}`);
 }

@@ -1,4 +1,4 @@
-/** Edits for a copied database: who is in the cluster, and which entry the state ends with. */
+/** Edits that set the membership and the consistent index of a copied database. */
 import { writeU64Be } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { MetaKey } from '../../mvcc/index.ts';
@@ -7,8 +7,8 @@ import { confStateJson } from '../apply/conf-state-json.ts';
 import { type ClusterMember, hexId, memberJson } from '../cluster/member.ts';
 import type { BucketEdit, DatabaseEdits } from '../snapshot/write-database.ts';
 
-/** Makes `members` the only ones that the cluster has or ever had. */
-export function foundingEdits(members: readonly ClusterMember[]): DatabaseEdits {
+/** Replaces the member list with `members`, and clears the list of removed members. */
+export function membershipEdits(members: readonly ClusterMember[]): DatabaseEdits {
   const rows = members.map((member) => ({
     key: utf8Bytes(hexId(member.id)),
     value: utf8Bytes(memberJson(member)),
@@ -19,8 +19,8 @@ export function foundingEdits(members: readonly ClusterMember[]): DatabaseEdits 
   ]);
 }
 
-/** Stores in bucket `meta` which entry the state ends with, and who votes at that point. */
-export function placeRows({ index, term, confState }: SnapshotMetadata): BucketEdit {
+/** Sets the consistent index, term and ConfState in the `meta` bucket. */
+export function appliedIndexRows({ index, term, confState }: SnapshotMetadata): BucketEdit {
   return {
     put: [
       { key: MetaKey.consistentIndex, value: counter(index) },

@@ -5,8 +5,8 @@ import { type DatabaseSource, SLICE_ROWS } from '../snapshot/backend-source.ts';
 import { OfflineError } from './errors.ts';
 
 /**
- * Reads a database file, with buckets that are not etcd's, too. Throws BboltError; reading rows
- * rejects with it, with FileError, and with OFFLINE_NESTED_BUCKET.
+ * Reads all buckets of a bbolt file, including unknown ones. Throws BboltError. Reading rows
+ * rejects with BboltError, FileError or OFFLINE_NESTED_BUCKET.
  */
 export function fileSource(file: BboltFile): DatabaseSource {
   return {

@@ -1,4 +1,4 @@
-/** Defragments the state of a stopped member: the space of removed rows goes back to the disk. */
+/** Defragments a stopped member's backend, to reclaim the disk space of deleted rows. */
 import { dirname } from 'node:path';
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
@@ -11,12 +11,12 @@ import { type DataDirPaths, layoutOf, withDatabase } from './open-data-dir.ts';
 import type { OfflinePorts } from './ports.ts';
 import { checkPages } from './snapshot-status.ts';
 
-/** The new database until it is whole. A start of etcd removes files that begin like this. */
+/** The temporary name of the new database. etcd removes `db.tmp*` files at startup. */
 const TEMPORARY = 'db.tmp.defrag';
 
 interface Sizes {
   readonly bytes: number;
-  /** Bytes that hold rows; undefined for our backend, which cannot tell. */
+  /** Undefined for the etcd-ts backend, which does not report it. */
   readonly inUseBytes?: number;
 }
 
@@ -25,9 +25,9 @@ interface DefragmentPorts extends Omit<OfflinePorts, 'names' | 'pause'> {
 }
 
 /**
- * Defragments the state that counts (`layoutOf`). Rejects with OFFLINE_REFUSED and BACKEND_LOCKED
- * while a process works on it, with FileError, BboltError and BackendError; the state is unchanged
- * then. A crash leaves the former database or the new one.
+ * Defragments the backend that `layoutOf` selects. Rejects with OFFLINE_REFUSED or BACKEND_LOCKED
+ * if it is in use, or with FileError, BboltError or BackendError; the data is then unchanged. A
+ * crash leaves either the old database or the new one.
  */
 export async function defragment(paths: DataDirPaths, ports: DefragmentPorts): Promise<void> {
   const layout = await layoutOf(paths, ports);
@@ -36,7 +36,7 @@ export async function defragment(paths: DataDirPaths, ports: DefragmentPorts): P
 }
 
 async function compactBackend(path: string, ports: DefragmentPorts): Promise<void> {
-  // Opened as by a start, which also removes unfinished states that lie beside the current one.
+  // As at startup, this also removes incomplete backends next to the current one.
   const backend = await openStateDir(path, ports.files, ports.openBackend);
   try {
     const sizes = async (): Promise<Sizes> => ({ bytes: await backend.sizeBytes() });
@@ -45,7 +45,7 @@ async function compactBackend(path: string, ports: DefragmentPorts): Promise<voi
       await backend.compact({});
       return sizes();
     };
-    await logged({ path, before }, compact, ports);
+    await runAndLog({ path, before }, compact, ports);
   } finally {
     await backend.close();
   }
@@ -57,14 +57,14 @@ async function rewriteDatabase(path: string, ports: DefragmentPorts): Promise<vo
     const bytes = files.stat(path)?.sizeBytes ?? file.sizeBytes;
     const { pagesInUse } = await checkPages(file, yieldTurn);
     const before = { bytes, inUseBytes: pagesInUse * file.meta.pageBytes };
-    await logged({ path, before }, () => rewrite(file, path, files), ports);
+    await runAndLog({ path, before }, () => rewrite(file, path, files), ports);
   });
 }
 
-/** Copies all rows into a new file, which then takes the place of the old one. */
+/** Copies all rows into a new file, then renames it over the old one. */
 async function rewrite(file: BboltFile, path: string, files: FileSystem): Promise<Sizes> {
-  const folder = dirname(path);
-  const temporary = `${folder}/${TEMPORARY}`;
+  const directory = dirname(path);
+  const temporary = `${directory}/${TEMPORARY}`;
   files.removeTree(temporary);
   try {
     const output = files.open(temporary, 'create');
@@ -72,7 +72,7 @@ async function rewrite(file: BboltFile, path: string, files: FileSystem): Promis
       await writeDatabase(fileSource(file), new Map(), output);
       const bytes = output.sizeBytes();
       files.rename(temporary, path);
-      files.syncDirectory(folder);
+      files.syncDirectory(directory);
       return { bytes, inUseBytes: bytes };
     } finally {
       output.close();
@@ -83,7 +83,7 @@ async function rewrite(file: BboltFile, path: string, files: FileSystem): Promis
   }
 }
 
-async function logged(
+async function runAndLog(
   { path, before }: { path: string; before: Sizes },
   work: () => Promise<Sizes>,
   { clock, logger }: DefragmentPorts,

@@ -2,9 +2,9 @@
 import { CodedError } from '../../base/coded-error.ts';
 
 /**
- * - `OFFLINE_NESTED_BUCKET`: a bucket lies inside another one, which etcd never makes
- * - `OFFLINE_REFUSED`: the command would overwrite or mix data that is there; or the files are in
- *   use, or are not those of a member
+ * - `OFFLINE_NESTED_BUCKET`: the database has a nested bucket, which etcd never creates
+ * - `OFFLINE_REFUSED`: the command would overwrite or mix existing data, or the files are in use or
+ * are not a member's
  */
 export type OfflineErrorCode = 'OFFLINE_NESTED_BUCKET' | 'OFFLINE_REFUSED';
 

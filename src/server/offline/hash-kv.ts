@@ -1,4 +1,4 @@
-/** Computes the hash by which members compare their keys (the HashKV call) from files at rest. */
+/** Computes the hash of the HashKV RPC offline, from files. */
 import { equalBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import {
@@ -17,10 +17,9 @@ import type { StoppedPorts } from './ports.ts';
 const COMPACTIONS = [MetaKey.scheduledCompactRev, MetaKey.finishedCompactRev];
 
 /**
- * The hash of all revisions up to `revision`; 0 stands for the last one. `path` is a database file,
- * a snapshot file or a data directory, whose log is not looked at. Rejects with OFFLINE_REFUSED
- * while a process works on it, with BboltError, BackendError, FileError and for rows that are not
- * etcd's.
+ * Hashes all revisions up to `revision`; 0 means the latest. `path` is a database file, a snapshot
+ * file or a data directory, whose WAL is ignored. Rejects with OFFLINE_REFUSED if it is in use,
+ * with BboltError, BackendError or FileError, and on malformed rows.
  */
 export async function hashKv(
   path: string,
@@ -32,7 +31,7 @@ export async function hashKv(
   }
   const state = await openStoppedState(dataDirPaths(path), ports);
   try {
-    // Rejects for a state that lacks a batch.
+    // Rejects if the backend has lost a write batch.
     if (state.layout === 'etcd-ts') await loadMeta(state.backend);
     return await hashOf(state.source, revision);
   } finally {

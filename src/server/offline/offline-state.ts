@@ -1,4 +1,4 @@
-/** A state to which entries are applied without a member: by the code that one uses, and in the same batches. */
+/** A state machine that applies entries offline, with a running member's code and batch format. */
 
 import { NO_TOKENS } from '../../auth/index.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -20,42 +20,42 @@ export interface OfflineStatePorts {
 type StoredState = Pick<OpenedStorage, 'backend' | 'meta' | 'member' | 'cluster' | 'confState'>;
 
 /**
- * Seconds to which etcd raises shorter TTLs unless its ticks are configured. The member may have
- * run with another value, which is stored nowhere.
+ * etcd's minimum lease TTL with the default election timeout. The member may have run with another
+ * minimum, but that is not persisted.
  */
 const LEASE_TTL_S_MIN = 2;
 /** Entries applied in one turn of the event loop. */
 const SLICE_ENTRIES = 100;
 
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
 const NO_WATCHERS: ChangeSink = {
   interest: () => 'none',
-  stage: nothing,
-  committed: nothing,
-  compacted: nothing,
+  stage: noop,
+  committed: noop,
+  compacted: noop,
 };
 
 /** Ignores the outcomes of entries: no client waits for them here. */
-const NOBODY: ApplyEvents = {
+const IGNORED_EVENTS: ApplyEvents = {
   isAwaited: () => false,
-  applied: nothing,
-  settled: nothing,
-  outgrown: nothing,
-  termStarted: nothing,
-  reconfigured: nothing,
-  versionSet: nothing,
-  removed: nothing,
+  applied: noop,
+  settled: noop,
+  outgrown: noop,
+  termStarted: noop,
+  reconfigured: noop,
+  versionSet: noop,
+  removed: noop,
 };
 
 export class OfflineState implements ConfChangeTarget {
   readonly state: MemberState;
-  /** Who votes after the last applied entry. */
+  /** The raft configuration as of the last applied entry. */
   confState: ConfState;
   readonly #ports: OfflineStatePorts;
   readonly #failures: readonly unknown[];
 
-  /** Rejects with what a start rejects with. */
+  /** Rejects with the same errors as member startup. */
   static async open(stored: StoredState, ports: OfflineStatePorts): Promise<OfflineState> {
     const { backend, meta, member: local, cluster, confState } = stored;
     const { logger, yieldTurn } = ports;
@@ -74,7 +74,7 @@ export class OfflineState implements ConfChangeTarget {
       hub: NO_WATCHERS,
       tokens: NO_TOKENS,
       compactionPause: yieldTurn,
-      compactions: { began: nothing, slice: (_part, work) => work(), ended: nothing },
+      compactions: { began: noop, slice: (_part, work) => work(), ended: noop },
       fatal: (error) => failures.push(error),
     });
     return new OfflineState(state, confState, failures, ports);
@@ -97,7 +97,14 @@ export class OfflineState implements ConfChangeTarget {
     const { buffer } = state;
     const { logger, yieldTurn } = this.#ports;
     const quota = { hasRoomFor: (): boolean => true };
-    const applier = new Applier({ state, buffer, raft: this, quota, events: NOBODY, logger });
+    const applier = new Applier({
+      state,
+      buffer,
+      raft: this,
+      quota,
+      events: IGNORED_EVENTS,
+      logger,
+    });
     let count = 0;
     for await (const entry of entries) {
       const steps = applier.apply(entry, 0);

@@ -1,9 +1,9 @@
 /**
- * Opens the data directory of a stopped member: one of ours, whose state is in `member/kv`, or a
- * real etcd's, whose state is `member/snap/db`. The log and the .snap files are the same in both.
+ * Opens a stopped member's data directory. The backend is `member/kv` for etcd-ts and
+ * `member/snap/db` for etcd; the WAL and the .snap files have the same format in both.
  *
- * Our state is locked by LevelDB (docs/decisions/0004) from opening it to `close`. A real etcd
- * locks its files while it runs; the system is asked whether one does, where it can tell.
+ * LevelDB locks `member/kv` until `close` (docs/decisions/0004). A running etcd is detected by its
+ * file locks, on systems that list them.
  */
 
 import { join } from 'node:path';
@@ -18,20 +18,20 @@ import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
 import type { StoppedPorts } from './ports.ts';
 
-/** The layout of a data directory. Ours and a real etcd's differ only in the state. */
+/** The paths in a data directory. etcd-ts and etcd differ only in the backend. */
 export interface DataDirPaths {
   readonly dataDir: string;
   readonly member: string;
-  /** The folder of our state. */
+  /** The directory of the etcd-ts backend. */
   readonly kv: string;
-  /** The folder of the .snap files. */
+  /** The directory of the .snap files. */
   readonly snapshots: string;
-  /** The database file in which a real etcd has its state. */
+  /** etcd's bbolt database. */
   readonly database: string;
   readonly wal: string;
 }
 
-/** `walDir` is given when the log lies outside the data directory. */
+/** `walDir` is needed only if the WAL is outside the data directory. */
 export function dataDirPaths(dataDir: string, walDir?: string): DataDirPaths {
   const member = join(dataDir, 'member');
   return {
@@ -65,12 +65,11 @@ export interface EtcdState extends OpenedState {
 export type StoppedState = OwnState | EtcdState;
 
 /**
- * Tells whose state in a directory counts. There can be two: ours, and a real etcd's when one has
- * run on the directory before or after. The one with more entries counts, ours when both have as
- * many.
+ * Decides which backend to use. A directory can have two if both etcd and etcd-ts have run on it.
+ * The higher consistent index wins, and etcd-ts wins a tie.
  *
- * Rejects with OFFLINE_REFUSED when a member runs on the directory or it has no state, and with
- * BackendError, BboltError and FileError.
+ * Rejects with OFFLINE_REFUSED if the directory is in use or has no backend, or with BackendError,
+ * BboltError or FileError.
  */
 export async function layoutOf(paths: DataDirPaths, ports: StoppedPorts): Promise<Layout> {
   const { files } = ports;
@@ -86,13 +85,13 @@ export async function layoutOf(paths: DataDirPaths, ports: StoppedPorts): Promis
   try {
     return own >= (await appliedIndex(await openEtcdState(paths, ports))) ? 'etcd-ts' : 'etcd';
   } catch (error) {
-    // As at a start, a damaged copy does not stand in the way of the state.
+    // As at startup, a corrupt `member/snap/db` does not prevent using `member/kv`.
     if (own > 0 && error instanceof BboltError) return 'etcd-ts';
     throw error;
   }
 }
 
-/** Opens the state that counts by {@link layoutOf}, and rejects as that does. */
+/** Opens the backend that {@link layoutOf} selects, and rejects with the same errors. */
 export async function openStoppedState(
   paths: DataDirPaths,
   ports: StoppedPorts,
@@ -107,7 +106,7 @@ export async function openOwnState(
   { files, openBackend }: StoppedPorts,
 ): Promise<OwnState> {
   const number = readPointer(files, paths.kv);
-  const backend = await inUse(() => openBackend(`${paths.kv}/${number}`, 'existing'));
+  const backend = await rejectIfLocked(() => openBackend(`${paths.kv}/${number}`, 'existing'));
   if (readPointer(files, paths.kv) !== number) {
     await backend.close();
     throw new OfflineError('OFFLINE_REFUSED', `${paths.kv} is in use by another process`);
@@ -116,7 +115,7 @@ export async function openOwnState(
   return { layout: 'etcd-ts', paths, backend, source, close: () => backend.close() };
 }
 
-async function inUse<T>(open: () => Promise<T>): Promise<T> {
+async function rejectIfLocked<T>(open: () => Promise<T>): Promise<T> {
   try {
     return await open();
   } catch (error) {
@@ -131,8 +130,8 @@ async function openEtcdState(paths: DataDirPaths, ports: StoppedPorts): Promise<
 }
 
 /**
- * Opens a database file for `use`, and closes it. Rejects with OFFLINE_REFUSED while a process works
- * on it, such as an etcd that runs; with FileError and BboltError.
+ * Opens a database file for the duration of `use`. Rejects with OFFLINE_REFUSED if another process,
+ * such as etcd, has locked it, or with FileError or BboltError.
  */
 export async function withDatabase<T>(
   path: string,
@@ -178,7 +177,7 @@ export async function textRows(
   return found;
 }
 
-/** Reads the index of the last entry that is in a state, 0 for none, and closes the state. */
+/** Reads a backend's consistent index (0 if it has none), then closes the backend. */
 async function appliedIndex({ source, close }: StoppedState): Promise<LogIndex> {
   try {
     const meta = await textRows(source, 'meta');

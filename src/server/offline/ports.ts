@@ -1,4 +1,4 @@
-/** Interfaces to the machine for commands that work on the files of a stopped member. */
+/** The injected dependencies of the offline commands. */
 import type { Backend } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
@@ -7,28 +7,28 @@ import type { OpenBackend } from '../backend/state-dir.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import type { FileLocks } from '../storage/file-locks.ts';
 
-/** Enough to open a data directory. */
+/** The dependencies needed to open a data directory. */
 export interface StoppedPorts {
   readonly files: FileSystem;
   /**
-   * Opens one store of our state (`member/kv/<n>`), and holds its lock. Rejects with BACKEND_LOCKED
-   * while a member runs on it.
+   * Opens and locks an etcd-ts backend (`member/kv/<n>`). Rejects with BACKEND_LOCKED if a member
+   * is running on it.
    */
   readonly openBackend: OpenBackend<Backend>;
-  /** Tells whether a real etcd works on its files. */
+  /** Detects a running etcd by its file locks. */
   readonly locks: FileLocks;
-  /** Waits while a real etcd works on a file, but not for ever; without it nothing is waited for. */
+  /** Waits, with a timeout, for etcd to unlock a file. If absent, a locked file fails at once. */
   readonly untilUnlocked?: (path: string) => Promise<void>;
 }
 
 /** All that a command of `etcdutl-ts` can use. */
 export interface OfflinePorts extends StoppedPorts {
-  /** Resolves in a later turn of the event loop: long work calls it now and then. */
+  /** Yields to the event loop. Long-running work calls it periodically. */
   readonly yieldTurn: () => Promise<void>;
   readonly pause: (ms: number) => Promise<void>;
   /** Asks the operator a yes-or-no question; undefined without a terminal. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
-  /** Keeps etcd and etcd-ts away from a WAL until the returned function is called. Throws if one runs. */
+  /** Locks a WAL against etcd and etcd-ts, and returns the unlock function. Throws if in use. */
   readonly lockWal?: (directory: string, logger: Logger) => () => void;
   readonly names: NameResolver;
   readonly clock: Clock;

@@ -15,14 +15,14 @@ import { type ClusterMember, hexId, memberJson } from '../cluster/member.ts';
 import type { InitialCluster } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { type BucketEdit, type DatabaseEdits, writeDatabase } from '../snapshot/write-database.ts';
-import { foundingEdits, placeRows } from './database-edits.ts';
+import { appliedIndexRows, membershipEdits } from './database-edits.ts';
 import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
 import { checkFree, type DataDirPlan, type DataDirPorts, writeDataDir } from './write-data-dir.ts';
 
 /**
- * A snapshot file ends with its SHA-256. A database is whole sectors long, so the length tells
- * whether there is one.
+ * A snapshot file ends with its SHA-256. A database's size is a multiple of the sector size, so the
+ * file size shows whether the digest is present.
  */
 const DIGEST_BYTES = 32;
 const SECTOR_BYTES = 512;
@@ -36,27 +36,27 @@ export interface RestoreOptions {
   readonly token: string;
   /** Accepts a file without a digest, or with a wrong one. */
   readonly skipsDigest: boolean;
-  /** Raises the revision by so much and marks all older ones as compacted; 0 changes nothing. */
+  /** `--bump-revision`: added to the revision, and older ones are marked compacted. 0 disables. */
   readonly bumpsRevision: number;
   /** Goes into the cluster ID, so that members with different states reject one another's messages. */
   readonly stateId?: string;
   readonly memberFiles?: DataDirPlan['memberFiles'];
-  /** Size of the log's segments; tests use a small one. */
+  /** The WAL segment size; tests use a small one. */
   readonly segmentBytes?: number;
   /** Fields of the log lines: paths as the user gave them. */
   readonly logFields: Readonly<Record<string, unknown>>;
 }
 
 /**
- * Rejects with OFFLINE_REFUSED when something is in the way or the digest is wrong, and with
- * FileError, BboltError and WalError. Nothing of the directory is left then.
+ * Rejects with OFFLINE_REFUSED if the destination is not empty or the digest is wrong, or with
+ * FileError, BboltError or WalError. A failure leaves no partial directory.
  */
 export async function restoreSnapshot(options: RestoreOptions, ports: DataDirPorts): Promise<void> {
   const { files, logger } = ports;
   checkFree(options, files);
   logger.info('restoring snapshot', options.logFields);
   if (files.stat(options.path)?.isDirectory === true) {
-    throw refused(`read ${options.path}: is a directory`);
+    throw offlineError(`read ${options.path}: is a directory`);
   }
   const handle = files.open(options.path, 'read');
   try {
@@ -71,16 +71,16 @@ export async function restoreSnapshot(options: RestoreOptions, ports: DataDirPor
 
 function checkDigest(file: FileHandle): void {
   const sizeBytes = file.sizeBytes();
-  if (sizeBytes < DIGEST_BYTES) throw refused(`seek ${file.path}: invalid argument`);
+  if (sizeBytes < DIGEST_BYTES) throw offlineError(`seek ${file.path}: invalid argument`);
   if (sizeBytes % SECTOR_BYTES !== DIGEST_BYTES) {
-    throw refused('snapshot missing hash but --skip-hash-check=false');
+    throw offlineError('snapshot missing hash but --skip-hash-check=false');
   }
   const end = sizeBytes - DIGEST_BYTES;
   const hash = createHash('sha256');
   const buffer = new Uint8Array(READ_BYTES);
   for (let at = 0; at < end; ) {
     const read = file.read(buffer.subarray(0, Math.min(READ_BYTES, end - at)), at);
-    if (read === 0) throw refused(`${file.path} was truncated while it was being read`);
+    if (read === 0) throw offlineError(`${file.path} was truncated while it was being read`);
     hash.update(buffer.subarray(0, read));
     at += read;
   }
@@ -88,7 +88,7 @@ function checkDigest(file: FileHandle): void {
   file.read(expected, end);
   const found = new Uint8Array(hash.digest());
   if (equalBytes(expected, found)) return;
-  throw refused(`expected sha256 [${expected.join(' ')}], got [${found.join(' ')}]`);
+  throw offlineError(`expected sha256 [${expected.join(' ')}], got [${found.join(' ')}]`);
 }
 
 function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataDirPlan {
@@ -112,7 +112,7 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
     member: own.id,
     cluster,
     place,
-    // etcd votes for the first member. In a term that is over it does not matter who got the vote.
+    // Like etcd, record a vote for the first member. The term is over, so the choice is harmless.
     hardState: { ...hardState, vote: ids[0] ?? 0n },
     entries,
     membership: { members, removed: [], version: undefined },
@@ -139,14 +139,16 @@ interface Restored {
 
 function editsOf({ file, members, place, bumpsRevision }: Restored, logger: Logger): DatabaseEdits {
   logger.info('Trimming membership information from the backend...');
-  const meta = placeRows(place);
-  const edits = new Map<string, BucketEdit>([...foundingEdits(members), ['meta', meta]]);
+  const meta = appliedIndexRows(place);
+  const edits = new Map<string, BucketEdit>([...membershipEdits(members), ['meta', meta]]);
   if (bumpsRevision === 0) return edits;
   const last = file.bucket(utf8Bytes('key'))?.last();
   const latest: Revision = last === undefined ? 0 : readRevisionKey(last.key).main;
   const bumped = latest + bumpsRevision;
   if (!Number.isSafeInteger(bumped)) {
-    throw refused(`cannot bump revision ${latest} by ${bumpsRevision}: the result is too large`);
+    throw offlineError(
+      `cannot bump revision ${latest} by ${bumpsRevision}: the result is too large`,
+    );
   }
   logger.info('bumping latest revision', {
     'latest-revision': latest,
@@ -171,6 +173,6 @@ function logAdded(cluster: bigint, { id, peerURLs }: ClusterMember, logger: Logg
   });
 }
 
-function refused(message: string): OfflineError {
+function offlineError(message: string): OfflineError {
   return new OfflineError('OFFLINE_REFUSED', message);
 }

@@ -1,4 +1,4 @@
-/** Reads what etcd's `snapshot status` tells of a database file, and checks its pages. */
+/** Computes the fields of `etcdutl snapshot status` for a database file, and checks its pages. */
 import { latin1 } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -10,7 +10,7 @@ import { KeyValue, WireError } from '../../pb/index.ts';
 import { type DatabaseRow } from '../snapshot/backend-source.ts';
 import { fileSource } from './database-source.ts';
 
-/** Rows whose pages are looked at in one turn of the event loop. */
+/** Rows checked per turn of the event loop. */
 const SLICE_ROWS = 1000;
 
 export interface SnapshotStatus {
@@ -43,8 +43,7 @@ export async function checkPages(
 }
 
 /**
- * Reads the whole file. Rejects with BboltError, OFFLINE_NESTED_BUCKET, and for rows that are not
- * etcd's.
+ * Reads the whole file. Rejects with BboltError or OFFLINE_NESTED_BUCKET, and on malformed rows.
  */
 export async function snapshotStatus(file: BboltFile): Promise<SnapshotStatus> {
   const source = fileSource(file);
@@ -70,8 +69,8 @@ export async function snapshotStatus(file: BboltFile): Promise<SnapshotStatus> {
 }
 
 /**
- * Counts the keys that exist at the end. Takes the rows of bucket `key` in order, and keeps all
- * existing keys in memory.
+ * Counts the live keys at the last revision, from the rows of the `key` bucket in order. Keeps all
+ * live keys in memory.
  */
 class LiveKeys {
   revision: Revision = 0;

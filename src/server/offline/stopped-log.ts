@@ -1,4 +1,4 @@
-/** Reads the log of a stopped member as a start would, and changes nothing. */
+/** Reads a stopped member's WAL as at startup, but without modifying it. */
 
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Snapshot } from '../../pb/index.ts';
@@ -21,7 +21,7 @@ export interface StoppedLog extends WalContents {
 export function readStoppedLog(paths: DataDirPaths, files: FileSystem): StoppedLog {
   const { wal: directory } = paths;
   const recorded = validSnapshots(files, directory);
-  const file = soundSnapshots(paths, files).findLast(({ metadata: { index, term } }) =>
+  const file = readIntactSnapshots(paths, files).findLast(({ metadata: { index, term } }) =>
     recorded.some((id) => id.index === index && id.term === term),
   );
   const snapshot = startSnapshot({ files, directory }, recorded, file);
@@ -31,8 +31,8 @@ export function readStoppedLog(paths: DataDirPaths, files: FileSystem): StoppedL
 
 const SNAPSHOT_NAME = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
 
-/** Reads the .snap files, oldest first. A damaged one is passed over, as by a start. */
-function soundSnapshots({ snapshots }: DataDirPaths, files: FileSystem): Snapshot[] {
+/** Reads the .snap files, oldest first. Corrupt files are skipped, as at startup. */
+function readIntactSnapshots({ snapshots }: DataDirPaths, files: FileSystem): Snapshot[] {
   const names = files.stat(snapshots) === undefined ? [] : files.list(snapshots);
   return names
     .filter((name) => SNAPSHOT_NAME.test(name))

@@ -1,7 +1,7 @@
 /**
- * Writes a data directory with a real etcd's layout: database, log, and the snapshot that ties them
- * together. All of it is made under names that no start looks at, and renamed last: a crash or a
- * full disk leaves no directory that only looks whole.
+ * Writes a data directory in etcd's layout: database, WAL and .snap file. Everything is written
+ * under temporary names and renamed last, so that a crash or a full disk cannot leave a partial
+ * directory that looks complete.
  */
 import { dirname, join, resolve } from 'node:path';
 import type { ClusterId, MemberId } from '../../base/ids.ts';
@@ -21,35 +21,35 @@ import { v2StoreJson } from '../cluster/v2-store-json.ts';
 import { mkdirDurable } from '../storage/durable-mkdir.ts';
 import { OfflineError } from './errors.ts';
 
-/** Ending of the names of folders that are not whole yet. */
+/** The suffix of directories that are still being written. */
 const UNFINISHED = '.unfinished';
 
 export interface DataDirPlan {
   /** Created if it does not exist; must be empty if it does. */
   readonly dataDir: string;
-  /** Folder for the log, which must not exist yet; undefined: inside the data directory. */
+  /** The WAL directory, which must not exist yet; by default inside the data directory. */
   readonly walDir?: string | undefined;
   readonly member: MemberId;
   readonly cluster: ClusterId;
-  /** The entry that the database ends with, and who votes there; index 0: there is no snapshot. */
+  /** The database's consistent index, term and ConfState. With index 0, no snapshot is written. */
   readonly place: SnapshotMetadata;
-  /** State of raft for the log. Its `commit` is at least `place.index`. */
+  /** Written to the WAL. Its `commit` is at least `place.index`. */
   readonly hardState: HardState;
-  /** Entries for the log: from index 1 on, or only those behind `place`. */
+  /** The WAL entries, starting at index 1 or right after `place.index`. */
   readonly entries: readonly Entry[];
-  /** Members and version as of `place`. Members up to 3.6 read them from the snapshot. */
+  /** The members and cluster version as of `place`. etcd up to 3.6 reads them from the snapshot. */
   readonly membership: {
     readonly members: readonly ClusterMember[];
     readonly removed: readonly MemberId[];
     readonly version: string | undefined;
   };
-  /** The document of the snapshot, when it has to say more than `membership`. */
+  /** The snapshot's v2 store JSON; by default generated from `membership`. */
   readonly document?: Uint8Array | undefined;
   /** Writes the database into a new file and syncs it, as `writeDatabase` does. */
   readonly database: (file: FileHandle) => Promise<unknown>;
   /** Further files for `member/`, by name. */
   readonly memberFiles?: ReadonlyMap<string, Uint8Array> | undefined;
-  /** Size of the log's segment; tests use a small one. */
+  /** The WAL segment size; tests use a small one. */
   readonly segmentBytes?: number;
 }
 
@@ -59,8 +59,8 @@ export interface DataDirPorts {
 }
 
 /**
- * Throws OFFLINE_REFUSED when something is where `writeDataDir` would write. After a crash of an
- * earlier run the text says what to remove.
+ * Throws OFFLINE_REFUSED if the data directory is not empty or the WAL directory exists. If an
+ * earlier run crashed, the message says what to remove.
  */
 export function checkFree(
   { dataDir, walDir }: Pick<DataDirPlan, 'dataDir' | 'walDir'>,
@@ -69,63 +69,62 @@ export function checkFree(
   const found = files.stat(dataDir);
   const names = found?.isDirectory === true ? files.list(dataDir) : [];
   if (names.includes(`member${UNFINISHED}`)) {
-    throw interrupted(join(dataDir, `member${UNFINISHED}`));
+    throw leftoverError(join(dataDir, `member${UNFINISHED}`));
   }
   if (walDir !== undefined && files.stat(`${resolve(walDir)}${UNFINISHED}`) !== undefined) {
-    throw interrupted(`${walDir}${UNFINISHED}`);
+    throw leftoverError(`${walDir}${UNFINISHED}`);
   }
   if (found !== undefined && (!found.isDirectory || names.length > 0)) {
-    throw refused(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
+    throw offlineError(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
   if (walDir !== undefined && files.stat(walDir) !== undefined) {
-    throw refused(`wal-dir ${JSON.stringify(walDir)} exists`);
+    throw offlineError(`wal-dir ${JSON.stringify(walDir)} exists`);
   }
 }
 
 /**
- * Makes the directory; all of it is on disk when this resolves. Rejects with OFFLINE_REFUSED
- * (`checkFree`), FileError, WalError and with what `database` rejects with; nothing of the
- * directory is left then.
+ * Creates the directory, and resolves once it is durable. Rejects with OFFLINE_REFUSED
+ * (`checkFree`), FileError, WalError or the error of `database`, after removing what it wrote.
  */
 export async function writeDataDir(plan: DataDirPlan, ports: DataDirPorts): Promise<void> {
   const { files } = ports;
   checkFree(plan, files);
-  const folders = foldersOf(plan);
-  const wasThere = files.stat(folders.dataDir) !== undefined;
+  const directories = directoriesOf(plan);
+  const existed = files.stat(directories.dataDir) !== undefined;
   try {
-    mkdirDurable(files, folders.dataDir);
-    files.makeDirectory(folders.snap);
-    await writeFile(`${folders.snap}/db`, plan.database, files);
+    mkdirDurable(files, directories.dataDir);
+    files.makeDirectory(directories.snap);
+    await writeFile(`${directories.snap}/db`, plan.database, files);
     for (const [name, bytes] of plan.memberFiles ?? []) {
       const fill = async (file: FileHandle): Promise<void> => {
         file.write(bytes, 0);
         file.dataSync();
       };
-      await writeFile(`${folders.member}/${name}`, fill, files);
+      await writeFile(`${directories.member}/${name}`, fill, files);
     }
-    mkdirDurable(files, dirname(folders.wal));
-    writeLog(plan, folders, ports);
-    files.syncDirectory(folders.snap);
-    files.syncDirectory(folders.member);
-    giveNames(folders, files);
+    mkdirDurable(files, dirname(directories.wal));
+    writeLog(plan, directories, ports);
+    files.syncDirectory(directories.snap);
+    files.syncDirectory(directories.member);
+    renameIntoPlace(directories, files);
   } catch (error) {
-    discard(folders, wasThere, ports);
+    discard(directories, existed, ports);
     throw error;
   }
 }
 
-interface Folders {
+interface Directories {
   readonly dataDir: string;
-  /** The folder `member` under the name that it has until it is whole. */
+  /** The temporary path of the `member` directory. */
   readonly member: string;
   readonly snap: string;
-  /** The folder of the log under the name that it has until it is whole. */
+  /** The temporary path of the WAL directory. */
   readonly wal: string;
-  /** Final path of the log; undefined when it lies inside `member`. */
+  /** The final path of the WAL; undefined if it is inside `member`. */
   readonly walDir: string | undefined;
 }
 
-function foldersOf(plan: DataDirPlan): Folders {
+function directoriesOf(plan: DataDirPlan): Directories {
   const dataDir = resolve(plan.dataDir);
   const member = `${dataDir}/member${UNFINISHED}`;
   const snap = `${member}/snap`;
@@ -147,16 +146,19 @@ async function writeFile(
   }
 }
 
-function writeLog(plan: DataDirPlan, folders: Folders, { files, logger }: DataDirPorts): void {
+function writeLog(
+  plan: DataDirPlan,
+  directories: Directories,
+  { files, logger }: DataDirPorts,
+): void {
   const segments = plan.segmentBytes === undefined ? {} : { segmentBytes: plan.segmentBytes };
   const metadata = WalMetadata.encode({ nodeID: plan.member, clusterID: plan.cluster });
-  const position = createWal({ ...segments, files, directory: folders.wal, metadata });
-  const snapshotDirectory = folders.snap;
+  const position = createWal({ ...segments, files, directory: directories.wal, metadata });
+  const snapshotDirectory = directories.snap;
   const log = new LogSession({ ...segments, files, logger, position, snapshotDirectory });
   const batch = { kind: 'append', batch: batchOf(plan) } as const;
   const snapshot = { kind: 'snapshot', bytes: Snapshot.encode(snapshotOf(plan)) } as const;
-  // A log that begins behind the snapshot needs the snapshot's record first: else its entries would
-  // follow nothing.
+  // If the entries start after the snapshot, its record must come first, or the WAL has a gap.
   const beginsAtFirst = plan.entries[0]?.index === 1;
   const both = beginsAtFirst ? [batch, snapshot] : [snapshot, batch];
   const content = plan.place.index === 0 ? [batch] : both;
@@ -173,10 +175,10 @@ function snapshotOf({ membership, place, document }: DataDirPlan): Snapshot {
 }
 
 /**
- * Gives the folders their final names, the log last: without its database it would start as an
- * empty store, while our start refuses a database without a log.
+ * Renames the WAL last: a WAL without its database would start as an empty store, whereas etcd-ts
+ * fails to start on a database without a WAL.
  */
-function giveNames({ dataDir, member, wal, walDir }: Folders, files: FileSystem): void {
+function renameIntoPlace({ dataDir, member, wal, walDir }: Directories, files: FileSystem): void {
   files.rename(member, `${dataDir}/member`);
   files.syncDirectory(dataDir);
   if (walDir === undefined) return;
@@ -184,28 +186,28 @@ function giveNames({ dataDir, member, wal, walDir }: Folders, files: FileSystem)
   files.syncDirectory(dirname(walDir));
 }
 
-/** Removes what was written. `checkFree` found these places empty, so all in them is ours. */
+/** Removes what was written. `checkFree` found these paths empty, so no other data is lost. */
 function discard(
-  { dataDir, member, wal, walDir = wal }: Folders,
-  wasThere: boolean,
+  { dataDir, member, wal, walDir = wal }: Directories,
+  existed: boolean,
   { files, logger }: DataDirPorts,
 ): void {
   try {
     for (const log of [walDir, wal, `${wal}.tmp`]) files.removeTree(log);
-    for (const folder of [member, `${dataDir}/member`]) files.removeTree(folder);
-    if (!wasThere && files.list(dataDir).length === 0) files.removeTree(dataDir);
+    for (const directory of [member, `${dataDir}/member`]) files.removeTree(directory);
+    if (!existed && files.list(dataDir).length === 0) files.removeTree(dataDir);
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     logger.warn('failed to remove the incomplete data directory', { path: error.path, error });
   }
 }
 
-function interrupted(path: string): OfflineError {
-  return refused(
+function leftoverError(path: string): OfflineError {
+  return offlineError(
     `${path} is left over from an interrupted run: remove it and the contents of the data directory, then run this command again`,
   );
 }
 
-function refused(message: string): OfflineError {
+function offlineError(message: string): OfflineError {
   return new OfflineError('OFFLINE_REFUSED', message);
 }

@@ -1,8 +1,8 @@
-/** Versions and platform of this program, in the lines and metrics that etcd has for its own. */
+/** Version and platform information for `--version`, the log and the metrics, in etcd's format. */
 import { arch, platform, version } from 'node:process';
 import { ETCD_VERSION, PRODUCT_VERSION } from '../cluster/release.ts';
 
-/** Go's names of architectures, by Node's, where the two differ. */
+/** Maps `process.arch` to GOARCH where the two differ. */
 const GO_ARCH: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
 export interface BuildFacts {
@@ -23,7 +23,7 @@ export function buildFacts(): BuildFacts {
   };
 }
 
-/** The answer to `etcd --version`. */
+/** The output of `etcd --version`. */
 export function buildText(): string {
   const facts = buildFacts();
   return [

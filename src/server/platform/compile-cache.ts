@@ -1,6 +1,6 @@
 /**
  * Keeps V8's compiled code between starts, on Node.js 22 and later. Node checks each entry against
- * its source and the version of V8. Like `node-version.ts`, this file must be readable for Node 12.
+ * its source and the V8 version. Like `node-version.ts`, this file must parse on Node 12.
  */
 import { existsSync, lstatSync, mkdirSync } from 'node:fs';
 import nodeModule from 'node:module';
@@ -14,7 +14,7 @@ interface CompileCacheApi {
 
 /**
  * Calls `load` with the cache in `directory`, or without it if that directory is unusable. The
- * cache holds executable code, so it belongs into the installation, not into Node's default under
+ * cache holds executable code, so it belongs in the installation, not into Node's default under
  * `/tmp`, which another user could create first. `NODE_COMPILE_CACHE` and
  * `NODE_DISABLE_COMPILE_CACHE` take precedence.
  */
@@ -27,7 +27,7 @@ export function withCompileCache(
   if (enableCompileCache !== undefined && makePrivateDirectory(directory))
     enableCompileCache(directory);
   load();
-  // Node would write the cache at exit, but a server usually ends by a signal.
+  // Node would write the cache at exit, but a server is usually terminated by a signal.
   if (flushCompileCache !== undefined) flushCompileCache();
 }
 

@@ -6,7 +6,7 @@ import type { Config } from '../config/config.ts';
 import { probeDirectory, quarantine, rehearseQuarantine } from '../storage/quarantine.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
-/** Files in the format of fstab: what is mounted, and what is to be. */
+/** Mount tables in fstab format. */
 const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
 
 export class DataVolumes {
@@ -22,9 +22,9 @@ export class DataVolumes {
     this.#tables = tables;
   }
 
-  /** The mount points above the data, except the root. */
+  /** The mount points that contain the data directories, except `/`. */
   get mountPoints(): readonly string[] {
-    return this.#aboveData(readMountPoints(this.#tables.mounted));
+    return this.#containingData(readMountPoints(this.#tables.mounted));
   }
 
   hasWal(): boolean {
@@ -34,7 +34,7 @@ export class DataVolumes {
   unmounted(expected: readonly string[]): readonly string[] {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
-    const configured = this.#aboveData(readMountPoints(this.#tables.configured).map(realPath));
+    const configured = this.#containingData(readMountPoints(this.#tables.configured).map(realPath));
     return [...expected, ...configured].filter((point) => !mounted.includes(point));
   }
 
@@ -44,18 +44,18 @@ export class DataVolumes {
       probeDirectory(this.#files, directory, SEGMENT_BYTES);
   }
 
-  /** Leaves the member without data; returns where that is now. Throws FileError. */
+  /** Moves the data directories aside and returns their new paths. Throws FileError. */
   quarantine(): string[] {
     return quarantine(this.#files, this.#directories);
   }
 
-  #aboveData(points: readonly string[]): string[] {
+  #containingData(points: readonly string[]): string[] {
     const paths = [this.#wal, ...this.#directories].map((path) => `${realPath(path)}/`);
     return [...new Set(points)].filter((point) => paths.some((one) => one.startsWith(`${point}/`)));
   }
 }
 
-/** None where the system has no such table. */
+/** Returns an empty list if the table cannot be read. */
 function readMountPoints(table: string): string[] {
   let text = '';
   try {

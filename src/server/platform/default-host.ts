@@ -5,8 +5,8 @@ import { networkInterfaces } from 'node:os';
 const ROUTES = '/proc/net/route';
 
 /**
- * The first IPv4 address of the interface that the default route goes through; undefined when there
- * is no such route, or the system does not tell.
+ * The first IPv4 address of the default route's interface. Undefined if there is no default route
+ * or the routing table cannot be read.
  */
 export function findDefaultHost(): string | undefined {
   let routes: string;
@@ -21,8 +21,8 @@ export function findDefaultHost(): string | undefined {
 }
 
 /**
- * The interface of the default route, such as `eth0`, by the text of `/proc/net/route`; if there
- * are several such routes, that of the least metric.
+ * Finds the default route's interface, such as `eth0`, in the text of `/proc/net/route`. Among
+ * several default routes, the lowest metric wins.
  */
 export function defaultInterface(routes: string): string | undefined {
   return routes

@@ -5,7 +5,7 @@
 import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
-import { firstKnown, searchedNames, systemFile } from './dns-resolver.ts';
+import { firstResolved, searchedNames, systemFile } from './dns-resolver.ts';
 
 /** `servers` (`address:port`) replaces the system's name servers; `read` returns a file's text. */
 export function directLookup(
@@ -13,14 +13,14 @@ export function directLookup(
   read: (path: string) => string = systemFile,
 ): LookupFunction {
   const find = async (name: string, family: number): Promise<LookupAddress[]> => {
-    const isWanted = (address: string): boolean =>
+    const matchesFamily = (address: string): boolean =>
       isIP(address) !== 0 && (family === 0 || isIP(address) === family);
-    let addresses = hostsEntries(name, read('/etc/hosts')).filter(isWanted);
+    let addresses = hostsEntries(name, read('/etc/hosts')).filter(matchesFamily);
     if (addresses.length === 0) {
       const resolver = new Resolver();
       if (servers !== undefined) resolver.setServers(servers);
       const names = searchedNames(name, read('/etc/resolv.conf'));
-      addresses = await firstKnown(names, (each) => query(resolver, each, family));
+      addresses = await firstResolved(names, (each) => query(resolver, each, family));
     }
     return addresses.map((address) => ({ address, family: isIP(address) }));
   };
@@ -36,16 +36,16 @@ export function directLookup(
   };
 }
 
-/** The first fields of all lines of a hosts file that list `name`. */
+/** The addresses that a hosts file lists for `name`. */
 function hostsEntries(name: string, hosts: string): string[] {
-  const wanted = name.toLowerCase().replace(/\.$/, '');
+  const normalized = name.toLowerCase().replace(/\.$/, '');
   return hosts.split('\n').flatMap((line) => {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
-    return names.some((each) => each.toLowerCase() === wanted) ? [address] : [];
+    return names.some((each) => each.toLowerCase() === normalized) ? [address] : [];
   });
 }
 
-/** Resolves to at least one address, those of IPv4 first. `family` is 4, 6, or 0 for both. */
+/** Resolves to at least one address, IPv4 first. `family` is 4, 6, or 0 for both. */
 async function query(resolver: Resolver, name: string, family: number): Promise<string[]> {
   const queries = [
     ...(family === 6 ? [] : [resolver.resolve4(name)]),

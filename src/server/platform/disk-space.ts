@@ -1,13 +1,13 @@
 /**
- * Keeps optional writes from filling the disk. If they did, even for a moment, a write of the WAL
- * or of the backend could fail, which ends the member.
+ * Keeps optional writes from filling the disk. If they did, even briefly, a WAL or backend write
+ * could fail, which is fatal to the member.
  */
 import { type StatsFs, statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { humanBytes } from '../../base/human-bytes.ts';
 import { FileError } from '../../base/ports/file-system.ts';
 
-/** Free space that optional files leave: a full batch of the backend, or LevelDB's next table. */
+/** Space that optional files must leave free: enough for a backend batch or a LevelDB table. */
 export const SPACE_MARGIN_BYTES: number = 8 * 1024 * 1024;
 
 /** Free bytes of the file system of `path`, as `df` reports them; Infinity if that is unknown. */
@@ -34,7 +34,7 @@ export function freeBytesAsync(path: string): Promise<number> {
   return statfs(path).then(freeBytesOf, () => Infinity);
 }
 
-/** The cause of an error for lack of space, in the words that operators search for. */
+/** Describes a lack of space with the standard ENOSPC text, which operators search for. */
 export function noSpaceText(neededBytes: number, free: number): string {
   return `no space left on device (${humanBytes(neededBytes)} needed, ${humanBytes(free)} free)`;
 }

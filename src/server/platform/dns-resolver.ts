@@ -1,4 +1,4 @@
-/** Resolves host names and SRV records: the {@link NameResolver} of real processes. */
+/** The production {@link NameResolver}: resolves host names and SRV records. */
 import { lookup, Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -9,8 +9,8 @@ import type { NameResolver } from '../config/name-resolver.ts';
 const RESOLV_CONF = '/etc/resolv.conf';
 
 /**
- * Asks `servers` (`address:port`) for SRV records; without them, those of the system. `settings`
- * gives the text of `/etc/resolv.conf`, whose domains complete short names.
+ * `servers` (`address:port`) replaces the system's name servers for SRV queries. `settings` returns
+ * the text of `/etc/resolv.conf`, for its search domains.
  */
 export function dnsNames(
   servers?: readonly string[],
@@ -19,12 +19,12 @@ export function dnsNames(
   const resolver = new Resolver();
   if (servers !== undefined) resolver.setServers(servers);
   return {
-    address: async (host) => (await known(host, lookup(host))).address,
+    address: async (host) => (await wrapLookupError(host, lookup(host))).address,
     services: async (service, domain) => {
       const name = `_${service}._tcp.${domain}`;
-      const records = await known(
+      const records = await wrapLookupError(
         name,
-        firstKnown(searchedNames(name, settings()), (each) => resolver.resolveSrv(each)),
+        firstResolved(searchedNames(name, settings()), (each) => resolver.resolveSrv(each)),
       );
       return records
         .sort((a, b) => a.priority - b.priority || b.weight - a.weight)
@@ -49,8 +49,8 @@ const NDOTS_MAX = 15;
 const NAME_LENGTH_MAX = 254;
 
 /**
- * The names to ask for in place of `name`, in Go's order, by the text of `/etc/resolv.conf`. Node
- * reads its domains for host names only. A dot at the end keeps a name as it is.
+ * Expands `name` with the search domains of `/etc/resolv.conf`, in Go's order. Node does that for
+ * host lookups only. A name with a trailing dot is absolute and is not expanded.
  */
 export function searchedNames(name: string, settings: string): string[] {
   if (name.endsWith('.')) return [name];
@@ -61,8 +61,8 @@ export function searchedNames(name: string, settings: string): string[] {
     if (keyword === 'domain') domains = words.slice(0, 1);
     if (keyword === 'search') domains = words;
     if (keyword !== 'options') continue;
-    const given = words.findLast((word) => /^ndots:\d+$/.test(word));
-    if (given !== undefined) ndots = Math.min(Number(given.slice('ndots:'.length)), NDOTS_MAX);
+    const option = words.findLast((word) => /^ndots:\d+$/.test(word));
+    if (option !== undefined) ndots = Math.min(Number(option.slice('ndots:'.length)), NDOTS_MAX);
   }
   const completed = domains
     .map((domain) => domain.replace(/\.$/, ''))
@@ -73,15 +73,15 @@ export function searchedNames(name: string, settings: string): string[] {
   return dots >= ndots ? [`${name}.`, ...completed] : [...completed, `${name}.`];
 }
 
-/** The first answer; rejects with the last error when no name has one. */
-export async function firstKnown<T>(
+/** Queries `names` in order and returns the first success. Rejects with the last error. */
+export async function firstResolved<T>(
   names: readonly string[],
-  ask: (name: string) => Promise<T>,
+  query: (name: string) => Promise<T>,
 ): Promise<T> {
   let last: unknown;
   for (const name of names) {
     try {
-      return await ask(name);
+      return await query(name);
     } catch (error) {
       last = error;
     }
@@ -89,10 +89,10 @@ export async function firstKnown<T>(
   throw last;
 }
 
-/** Waits for an answer; rejects with CONFIG_INVALID, in Go's words, if `name` has none. */
-async function known<T>(name: string, answer: Promise<T>): Promise<T> {
+/** Converts a failed lookup of `name` to CONFIG_INVALID with Go's error text. */
+async function wrapLookupError<T>(name: string, result: Promise<T>): Promise<T> {
   try {
-    return await answer;
+    return await result;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const isUnknown = code === 'ENOTFOUND' || code === 'ENODATA';

@@ -1,12 +1,12 @@
 import { statSync } from 'node:fs';
 
-/** Text that differs when the file has changed, or another one stands behind its path. */
+/** A fingerprint that changes when the file is modified or replaced. */
 export function stampOf(path: string): string {
   try {
     const { dev, ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
     return `${dev}:${ino}:${size}:${mtimeNs}:${ctimeNs}`;
   } catch {
-    // The reason is told when the file is read.
+    // The cause is reported when the file is read.
     return 'unreadable';
   }
 }

@@ -19,8 +19,8 @@ function loadAddon(): CrcAddon | undefined {
 }
 
 /**
- * Has this thread compute CRC-32C of long inputs with the addon. Returns false without it:
- * JavaScript then computes the same.
+ * Makes this thread use the addon for the CRC-32C of long inputs. Returns false if the addon is
+ * unavailable, in which case the JavaScript implementation stays in use.
  */
 export function useHardwareCrc(): boolean {
   const addon = loadAddon();
@@ -28,7 +28,7 @@ export function useHardwareCrc(): boolean {
   return addon !== undefined;
 }
 
-/** The same as `zlib.crc32`, which is the fallback, and takes two to four times as long. */
+/** Equivalent to `zlib.crc32`, which is the fallback and is two to four times slower. */
 export function crc32(bytes: Uint8Array): number {
   chosenCrc32 ??= loadAddon()?.crc32 ?? zlib.crc32;
   return chosenCrc32(bytes);

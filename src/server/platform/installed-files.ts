@@ -23,7 +23,7 @@ export function levelAddonFiles(): string[] {
   return [join(dirname(createRequire(level).resolve('classic-level')), 'package.json')];
 }
 
-/** The files of the console's page by name; none if it was not built. */
+/** The web console's static files by name. Empty if the console was not built. */
 export function readConsoleFiles(): Map<string, Uint8Array> {
   // Relative to `dist/program`, where this module runs.
   const directory = new URL('../console/', import.meta.url);

@@ -12,17 +12,20 @@ import { libcFunction } from './libc.ts';
 const LIMIT_KEY = 'etcd-ts memory limit';
 const MIB = 1024 * 1024;
 const CHECK_INTERVAL_MS = 3;
-/** New buffers that are worth a collection of the young generation, which takes about a millisecond. */
+/** Buffer growth that justifies a minor GC, which takes about a millisecond. */
 const MINOR_BYTES = 4 * MIB;
-/** The same for a full collection. It stops the thread, so a large heap needs half of its own size. */
+/**
+ * Growth that justifies a full GC. As that pauses the thread, half the heap size is required if
+ * that is more.
+ */
 const MAJOR_BYTES = 12 * MIB;
-/** This close to the limit, free pages go back to the kernel at once. */
+/** Within this distance of the limit, `malloc_trim` returns free pages to the kernel. */
 const TRIM_BYTES = 64 * MIB;
 
 export interface CollectorPorts {
-  /** Of this thread, garbage included. */
+  /** This thread's memory usage, including garbage. */
   usage(): { readonly heapBytes: number; readonly bufferBytes: number };
-  /** Of the process. */
+  /** The resident anonymous memory of the whole process. */
   anonymousBytes(): number;
   collect(type: 'minor' | 'major'): void;
 }
@@ -66,7 +69,9 @@ export class LimitCollector {
   }
 }
 
-/** For this thread and all that start later. Only a program that owns its process may call it. */
+/**
+ * Applies to this thread and all later threads. Only a program that owns its process may call it.
+ */
 export function setMemoryLimit(bytes: number): void {
   setEnvironmentData(LIMIT_KEY, bytes);
 }

@@ -1,12 +1,9 @@
-/**
- * Compresses gRPC messages by `node:zlib`. Synchronously: where clients compress at all, their
- * messages are small.
- */
+/** gzip for gRPC messages. Synchronous, since the messages that clients compress are small. */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { type GzipCodec, GzipError } from '../../grpc/index.ts';
 
 export const nodeGzip: GzipCodec = {
-  // At the fastest level, as all other requests wait meanwhile.
+  // Uses the fastest level, because compression blocks the event loop.
   compress: (bytes) => plainBytes(gzipSync(bytes, { level: constants.Z_BEST_SPEED })),
   decompress: (bytes, bytesMax) => {
     try {
@@ -17,7 +14,7 @@ export const nodeGzip: GzipCodec = {
   },
 };
 
-/** The error for zlib's, in the words of Go's gzip as far as zlib tells reasons apart. */
+/** Maps a zlib error to the text of Go's gzip package, where zlib distinguishes the cause. */
 function gzipError(error: NodeJS.ErrnoException): GzipError {
   if (error.code === 'ERR_BUFFER_TOO_LARGE') {
     return new GzipError('GZIP_TOO_LARGE', error.message, error);

@@ -1,14 +1,13 @@
 /**
- * Tells an old Node from one that can load this program. Like all that the files of `bin` import
- * without `import()`, this must be readable for Node 12: no `??`, no `?.`, no await outside of
- * functions.
+ * Checks that Node is new enough to load this program. Like every static import of `bin`, this file
+ * must parse on Node 12: no `??`, no `?.`, no top-level await.
  */
 import * as zlib from 'node:zlib';
 
 /** The versions of Node that `package.json` asks for. */
 const NEEDED = '20.19, or 22.12 and later';
 
-/** Says on stderr what is needed, and returns false, when this version of Node is too old. */
+/** If Node is too old, prints the required version to stderr and returns false. */
 export function isNodeNewEnough(program: string): boolean {
   const major = Number.parseInt(process.versions.node, 10);
   const text = tooOldText(program, { major, hasCrc32: 'crc32' in zlib });
@@ -17,8 +16,8 @@ export function isNodeNewEnough(program: string): boolean {
 }
 
 /**
- * The sentence for a Node that is too old; undefined for one that will do. By the version alone
- * some that work would be refused: `crc32` came to 20.15 and to 22.2, and not to 21.
+ * The error message if Node is too old, else undefined. Detects `zlib.crc32` (in 20.15 and 22.2,
+ * but not in 21), because a strict version check would reject some versions that work.
  */
 export function tooOldText(
   program: string,

@@ -5,11 +5,11 @@ export type PasswordTask =
   | { readonly kind: 'hash'; readonly password: string; readonly cost: number }
   | { readonly kind: 'check'; readonly password: string; readonly hash: string };
 
-/** The hash that was made, or whether the password is the right one. */
-export type PasswordAnswer = string | boolean;
+/** The hash for a `hash` task; whether the password matches for a `check` task. */
+export type PasswordResult = string | boolean;
 
 /** Blocks the event loop for up to 100 ms at a time. */
-export function runPasswordTask(task: PasswordTask): Promise<PasswordAnswer> {
+export function runPasswordTask(task: PasswordTask): Promise<PasswordResult> {
   // No password matches a text that is not a hash.
   if (task.kind === 'check') return compare(task.password, task.hash).catch(() => false);
   // Go writes `2a` where bcryptjs writes `2b`; both mean the same.

@@ -1,7 +1,7 @@
 /**
- * Hashes and checks passwords in threads of their own: bcrypt is slow on purpose, and neither the
- * event loop nor the other work in Node's thread pool is to wait for it. Once a thread has
- * failed no more are started, and if none is left the main thread does the work.
+ * Hashes and checks passwords in dedicated threads: bcrypt is slow by design, and must block
+ * neither the event loop nor Node's thread pool. After a thread has failed no more are started, and
+ * if none is left the main thread does the work.
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
@@ -9,12 +9,12 @@ import type { Logger } from '../../base/ports/logger.ts';
 import type { Caller } from '../../mvcc/index.ts';
 import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../authn/passwords.ts';
 import { callCancelled, ServerError } from '../cluster/server-error.ts';
-import { type PasswordAnswer, type PasswordTask, runPasswordTask } from './password-tasks.ts';
+import { type PasswordResult, type PasswordTask, runPasswordTask } from './password-tasks.ts';
 import { WorkerScript } from './worker-script.ts';
 
 const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
 
-/** Threads at most; on small machines fewer, so that one processor is left to everything else. */
+/** Small machines use fewer threads, to leave one CPU for other work. */
 const THREADS_MAX = 4;
 
 /** Characters of a bcrypt hash: `$2a$10$`, the salt and the hash itself. */
@@ -24,7 +24,7 @@ const COST_MIN = 4;
 const COST_MAX = 31;
 
 export interface PasswordOptions {
-  /** The cost of new hashes, from 4 to 31: each takes 2^cost rounds. Others mean 10. */
+  /** The bcrypt cost of new hashes, 4 to 31 (2^cost rounds). Other values select 10. */
   readonly cost: number;
   readonly logger: Logger;
 }
@@ -32,7 +32,7 @@ export interface PasswordOptions {
 interface Job {
   readonly task: PasswordTask;
   readonly caller: Caller | undefined;
-  readonly resolve: (answer: PasswordAnswer) => void;
+  readonly resolve: (result: PasswordResult) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -64,32 +64,32 @@ export class PasswordThreads implements Bcrypt {
 
   async matches(password: string, stored: Uint8Array | undefined): Promise<boolean> {
     const isHash = stored?.length === HASH_LENGTH;
-    const hash = isHash ? Buffer.from(stored).toString('latin1') : noHash(this.#cost);
-    const isRight = await this.#run({ kind: 'check', password, hash });
-    return isHash && isRight === true;
+    const hash = isHash ? Buffer.from(stored).toString('latin1') : dummyHash(this.#cost);
+    const isMatch = await this.#run({ kind: 'check', password, hash });
+    return isHash && isMatch === true;
   }
 
-  /** Has a thread do the task. A thread is started when all that there are have work. */
-  #run(task: PasswordTask, caller?: Caller): Promise<PasswordAnswer> {
+  /** Queues the task. A new thread is started only if all existing threads are busy. */
+  #run(task: PasswordTask, caller?: Caller): Promise<PasswordResult> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) {
         reject(new ServerError('SERVER_STOPPED', 'server stopped'));
       } else if (this.#waiting.length >= PASSWORDS_WAITING_MAX) {
         reject(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
       } else {
-        // Only `concurrency` checks come at a time, so checks and hashes alternate.
+        // Checks jump the queue. Only `concurrency` come at a time, so hashes do not starve.
         this.#waiting[task.kind === 'check' ? 'unshift' : 'push']({
           task,
           caller,
           resolve,
           reject,
         });
-        this.#next();
+        this.#dispatch();
       }
     });
   }
 
-  #next(): void {
+  #dispatch(): void {
     while (this.#waiting[0]?.caller?.cancelled === true)
       this.#waiting.shift()?.reject(callCancelled());
     const [job] = this.#waiting;
@@ -104,7 +104,7 @@ export class PasswordThreads implements Bcrypt {
         .then(job.resolve, job.reject)
         .then(() => {
           this.#localJob = undefined;
-          this.#next();
+          this.#dispatch();
         });
     }
   }
@@ -124,17 +124,17 @@ export class PasswordThreads implements Bcrypt {
       const change = SCRIPT.findChange();
       if (change !== undefined) this.#drop(thread, change);
     });
-    worker.on('message', (answer: PasswordAnswer) => {
-      thread.job?.resolve(answer);
+    worker.on('message', (result: PasswordResult) => {
+      thread.job?.resolve(result);
       thread.job = undefined;
-      this.#next();
+      this.#dispatch();
     });
     worker.on('error', (error) => this.#drop(thread, error));
     this.#threads.add(thread);
     return thread;
   }
 
-  /** Ends a thread that has failed. Its job is the next to run. */
+  /** Terminates a failed thread and puts its job at the front of the queue. */
   #drop(thread: Thread, error: unknown): void {
     if (this.#isClosed) return;
     this.#noteFailure(error);
@@ -142,7 +142,7 @@ export class PasswordThreads implements Bcrypt {
     if (thread.job !== undefined) this.#waiting.unshift(thread.job);
     thread.job = undefined;
     void thread.worker.terminate();
-    this.#next();
+    this.#dispatch();
   }
 
   #noteFailure(error: unknown): void {
@@ -153,7 +153,7 @@ export class PasswordThreads implements Bcrypt {
     );
   }
 
-  /** Ends the threads; passwords that wait end as SERVER_STOPPED. */
+  /** Terminates the threads. Unfinished jobs reject with SERVER_STOPPED. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const threads = [...this.#threads];
@@ -163,15 +163,15 @@ export class PasswordThreads implements Bcrypt {
   }
 }
 
-/** Whether bcrypt has hashes of this cost. */
+/** Whether `cost` is a valid bcrypt cost. */
 export function isCost(cost: number): boolean {
   return cost >= COST_MIN && cost <= COST_MAX;
 }
 
 /**
- * A hash that no password fits, and that takes as long to check as a real one: so the time that a
- * login takes does not tell whether the user has a password.
+ * A hash that matches no password but takes as long to check as a real one, so that timing does not
+ * reveal whether the user has a password.
  */
-function noHash(cost: number): string {
+function dummyHash(cost: number): string {
   return `$2a$${String(cost).padStart(2, '0')}$`.padEnd(HASH_LENGTH, '.');
 }

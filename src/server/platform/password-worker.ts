@@ -6,5 +6,5 @@ import { type PasswordTask, runPasswordTask } from './password-tasks.ts';
 const port = defined(parentPort ?? undefined, 'it runs as a thread');
 
 port.on('message', (task: PasswordTask) => {
-  void runPasswordTask(task).then((answer) => port.postMessage(answer));
+  void runPasswordTask(task).then((result) => port.postMessage(result));
 });

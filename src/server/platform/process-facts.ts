@@ -1,4 +1,4 @@
-/** Reads numbers about this process that Linux has and Node does not; elsewhere undefined. */
+/** Reads process statistics that Node lacks from `/proc`. They are undefined on other systems. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 
 export interface ProcessFacts {
@@ -9,21 +9,21 @@ export interface ProcessFacts {
   readonly threads: number | undefined;
   /** Size of the main thread's stack. */
   readonly stackBytes: number | undefined;
-  /** Bytes of all processes in our network namespace, over all interfaces; as `sentBytes`. */
+  /** Like `sentBytes`, covers all processes and interfaces of the network namespace. */
   readonly receivedBytes: number | undefined;
   readonly sentBytes: number | undefined;
 }
 
-/** The number for no limit in Go's Prometheus client: all bits of a 64-bit number are set. */
+/** How Go's Prometheus client reports "unlimited": the maximum uint64. */
 const UNLIMITED = 2 ** 64;
 
 /** Synchronous: `/proc` needs no disk, whereas a hung disk can occupy the thread pool. */
-export function readProcessFacts(folder = '/proc/self'): ProcessFacts {
-  const limits = textOf(`${folder}/limits`);
-  const status = textOf(`${folder}/status`);
-  const network = parseNetstat(textOf(`${folder}/net/netstat`));
+export function readProcessFacts(procDir = '/proc/self'): ProcessFacts {
+  const limits = textOf(`${procDir}/limits`);
+  const status = textOf(`${procDir}/status`);
+  const network = parseNetstat(textOf(`${procDir}/net/netstat`));
   return {
-    openFiles: countDescriptors(`${folder}/fd`),
+    openFiles: countDescriptors(`${procDir}/fd`),
     openFilesLimit: parseLimit(limits, 'Max open files'),
     virtualBytes: parseBytes(status, 'VmSize'),
     threads: numberOf(/^Threads:\s+(\d+)$/m.exec(status)?.[1]),
@@ -34,7 +34,7 @@ export function readProcessFacts(folder = '/proc/self'): ProcessFacts {
   };
 }
 
-/** Undefined if the process has too many open files: Node opens one to read it. */
+/** The RSS, or undefined if descriptors are exhausted: Node opens a file to read it. */
 export function residentBytes(): number | undefined {
   try {
     return process.memoryUsage.rss();
@@ -50,7 +50,7 @@ export function parseLimit(limits: string, name: string): number | undefined {
   return soft === 'unlimited' ? UNLIMITED : numberOf(soft);
 }
 
-/** A size in bytes, such as `VmSize`, the address space, by the text of `/proc/self/status`. */
+/** Parses a size such as `VmSize` from the text of `/proc/self/status`, in bytes. */
 export function parseBytes(status: string, name: `Vm${string}`): number | undefined {
   const kibibytes = numberOf(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]);
   return kibibytes === undefined ? undefined : kibibytes * 1024;

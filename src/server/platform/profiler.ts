@@ -4,14 +4,14 @@
  */
 import type { Session } from 'node:inspector/promises';
 
-/** One allocation in so many bytes is noted, on average; as in Go. */
+/** The average number of bytes allocated between two samples, as in Go. */
 const HEAP_SAMPLE_BYTES = 512 * 1024;
 
 export class MainThreadProfiler {
   readonly #session: Session;
   #isSampling = false;
 
-  /** Begins to note a sample of the allocations, for {@link heap}. */
+  /** Starts sampling allocations, for {@link heap}. */
   static async open(): Promise<MainThreadProfiler> {
     const { Session } = await import('node:inspector/promises');
     const session = new Session();
@@ -25,8 +25,8 @@ export class MainThreadProfiler {
   }
 
   /**
-   * Profiles CPU time until `end` resolves; gives the text of a `.cpuprofile`. Gives undefined at
-   * once while another such profile is under way.
+   * Profiles CPU time until `end` resolves, and returns the text of a `.cpuprofile`. Returns
+   * undefined immediately if another CPU profile is in progress.
    */
   async cpu(end: Promise<void>): Promise<string | undefined> {
     if (this.#isSampling) return undefined;
@@ -43,7 +43,7 @@ export class MainThreadProfiler {
     }
   }
 
-  /** Which functions have allocated what is in the heap now, as the text of a `.heapprofile`. */
+  /** The sampled live allocations by function, as the text of a `.heapprofile`. */
   async heap(): Promise<string> {
     const { profile } = await this.#session.post('HeapProfiler.getSamplingProfile');
     return JSON.stringify(profile);

@@ -1,6 +1,6 @@
-/** Clock, timers and random numbers of the machine, for the ports that the core has for them. */
+/** The production implementations of Clock, Scheduler and Random. */
 import { randomInt } from 'node:crypto';
-// The global of that name is a getter, which costs as much as the look at the clock.
+// The global `performance` is a getter that costs as much as the clock read itself.
 import { performance } from 'node:perf_hooks';
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -41,7 +41,7 @@ export const realClock: Clock = {
   wallMs: () => Date.now(),
 };
 
-/** The operating system's random numbers: each draw is independent, so one stream serves all. */
+/** Cryptographic randomness. Values are independent, so all callers can share one instance. */
 export const realRandom: Random = {
   below: (bound) => randomInt(bound),
 };

@@ -15,49 +15,49 @@ const SYSTEM_LOOKUPS_MAX = 2;
 /** A system lookup that takes longer may be waiting for a pool that a hung disk occupies. */
 export const SYSTEM_LOOKUP_WAIT_MS = 500;
 
-type Answered = Parameters<LookupFunction>[2];
-type Lookup = (name: string, options: LookupOptions, answered: Answered) => void;
+type LookupCallback = Parameters<LookupFunction>[2];
+type Lookup = (name: string, options: LookupOptions, callback: LookupCallback) => void;
 
-/** Makes the shared lookup out of `ask`, which does a single one; sockets take it as `lookup`. */
-export function shared(ask: Lookup): LookupFunction {
-  const waiting = new Map<string, Answered[]>();
-  return (name, options, answered) => {
-    const question = JSON.stringify([name, options]);
-    const others = waiting.get(question);
+/** Wraps `lookupOnce` so that concurrent identical lookups share one call (singleflight). */
+export function shared(lookupOnce: Lookup): LookupFunction {
+  const waiting = new Map<string, LookupCallback[]>();
+  return (name, options, callback) => {
+    const key = JSON.stringify([name, options]);
+    const others = waiting.get(key);
     if (others !== undefined) {
-      others.push(answered);
+      others.push(callback);
       return;
     }
-    const all = [answered];
-    waiting.set(question, all);
-    ask(name, options, (error, address, family) => {
-      waiting.delete(question);
-      for (const tell of all) tell(error, address, family);
+    const all = [callback];
+    waiting.set(key, all);
+    lookupOnce(name, options, (error, address, family) => {
+      waiting.delete(key);
+      for (const waiter of all) waiter(error, address, family);
     });
   };
 }
 
 /**
  * Uses `system`, and also `direct` if the system lookup may have to wait for a thread. The first
- * success is the result. Only the system's failure counts, since the system knows more names.
+ * success wins. A failure of `direct` is ignored, since the system has more sources of names.
  */
 export function withBypass(system: Lookup, direct: Lookup): LookupFunction {
   let inFlight = 0;
   const sharedDirect = shared(direct);
-  const sharedSystem = shared((name, options, answered) => {
+  const sharedSystem = shared((name, options, callback) => {
     inFlight++;
     system(name, options, (...result) => {
       inFlight--;
-      answered(...result);
+      callback(...result);
     });
   });
-  return (name, options, answered) => {
+  return (name, options, callback) => {
     let isDone = false;
-    const finish: Answered = (...result) => {
+    const finish: LookupCallback = (...result) => {
       if (isDone) return;
       isDone = true;
       clearTimeout(timer);
-      answered(...result);
+      callback(...result);
     };
     const bypass = (): void => {
       clearTimeout(timer);

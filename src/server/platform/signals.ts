@@ -1,12 +1,12 @@
 /**
- * Has signals do what they do to a Go program such as etcd, where Node would end or open its
- * debugger. Must be readable for old versions of Node, see `node-version.ts`.
+ * Handles signals as a Go program such as etcd does, where Node would exit or open its debugger.
+ * Must parse on old versions of Node; see `node-version.ts`.
  */
 import { readFileSync, readlinkSync } from 'node:fs';
 
 /**
- * Go ignores these unless a program asks for them. Node ends by each but SIGUSR1, which opens a port
- * by which every user of the machine can run code in this process.
+ * Go ignores these by default. Node exits on all but SIGUSR1, which opens the inspector port and
+ * lets any local user run code in this process.
  */
 const IGNORED: readonly NodeJS.Signals[] = [
   'SIGUSR1',
@@ -18,10 +18,10 @@ const IGNORED: readonly NodeJS.Signals[] = [
   'SIGPWR',
 ];
 
-/** Exit code of a Go program that SIGQUIT ends. */
+/** The exit code of a Go program on SIGQUIT. */
 const QUIT_CODE = 2;
 
-/** To be called first of all: until then, signals do what Node has them do. */
+/** Installs the signal handlers. Call it first: Node's defaults apply until then. */
 export function takeSignals(): void {
   for (const signal of IGNORED) process.on(signal, ignore);
   if (isHangupIgnored()) process.on('SIGHUP', ignore);
@@ -32,7 +32,7 @@ export function takeSignals(): void {
 }
 
 function ignore(): void {
-  // A listener is what keeps Node from doing anything itself.
+  // Having a listener disables Node's default action.
 }
 
 /** A report on the process for SIGQUIT, where Go prints the stacks of its goroutines. */
@@ -52,7 +52,7 @@ function stateText(): string {
   return `${JSON.stringify(facts, undefined, 2)}\n`;
 }
 
-/** Traces by which a start under `nohup` is recognized. */
+/** Evidence for detecting that the process was started under `nohup`. */
 export interface LaunchTraces {
   /** The variable `_`, in which bash, zsh and ksh put the program that they start. */
   readonly startedProgram: string;
@@ -65,8 +65,8 @@ export interface LaunchTraces {
 }
 
 /**
- * Whether this process was started with SIGHUP ignored, as by `nohup`. Node has reset that before
- * any of our code runs, so it is told by other traces.
+ * Whether this process was started with SIGHUP ignored, as by `nohup`. Node resets the signal
+ * disposition before any script runs, so it has to be inferred.
  */
 function isHangupIgnored(): boolean {
   const { _: startedProgram = '' } = process.env;
@@ -80,9 +80,9 @@ function isHangupIgnored(): boolean {
 
 export function showsNohup(traces: LaunchTraces): boolean {
   const { startedProgram, parentStatus, stdinInfo, stdout } = traces;
-  // SIGHUP is the first signal, and so the last bit; children inherit that it is ignored.
+  // SIGHUP is the lowest bit of the mask. Children inherit ignored signals.
   const isIgnoredByParent = /^SigIgn:\s*[\da-f]*[13579bdf]$/m.test(parentStatus);
-  // In place of a terminal, nohup gives a stdin that can only be written to.
+  // nohup replaces a terminal on stdin with a write-only descriptor.
   const isStdinUnreadable = /^flags:\s*[0-7]*[15]$/m.test(stdinInfo);
   return (
     /(?:^|\/)nohup$/.test(startedProgram) ||
@@ -92,7 +92,7 @@ export function showsNohup(traces: LaunchTraces): boolean {
   );
 }
 
-/** Empty where the system does not tell. */
+/** Returns '' if `read` throws, as it does without `/proc`. */
 function textOf(read: () => string): string {
   try {
     return read();

@@ -13,7 +13,7 @@ import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { SpoolFile } from '../../base/ports/spool-file.ts';
 import { noSpaceText } from './disk-space.ts';
 
-/** Free space that a write leaves. It also leaves as much as all the files take. */
+/** A write must leave this much space free, or the total size of all spool files if larger. */
 export const FREE_BYTES_MIN: number = 512 * 1024 * 1024;
 export const SPACE_CHECK_MS = 1000;
 
@@ -33,7 +33,7 @@ export interface SpoolFilesPorts {
 export class SpoolFiles {
   readonly #directory: string;
   readonly #ports: SpoolFilesPorts;
-  /** The file that was used longest ago comes first. */
+  /** Least recently used first. */
   readonly #files = new Set<OpenFile>();
   /** Closes the file of a response that is dropped before it is sent. */
   readonly #finalizer = new FinalizationRegistry((file: OpenFile) => this.#close(file));
@@ -102,7 +102,7 @@ export class SpoolFiles {
     return (file.handle ??= this.#open());
   }
 
-  /** One connection can ask for any number of files, so they leave descriptors for all else. */
+  /** Limits descriptor use, since a single connection can cause any number of spool files. */
   async #open(): Promise<FileHandle> {
     const { openFilesLimit: limit = Infinity } = this.#ports;
     const handle = await openUnnamed(this.#directory);
@@ -112,7 +112,7 @@ export class SpoolFiles {
     throw this.#noSpace(`too many open files: the limit of this process is ${limit} (ulimit -n)`);
   }
 
-  /** Deletes files, those of stalled clients first, until half of the usual free space is back. */
+  /** Deletes files, least recently used first, until half of FREE_BYTES_MIN is free. */
   async #checkSpace(): Promise<void> {
     let missing = FREE_BYTES_MIN / 2 - (await this.#ports.freeBytes(this.#directory));
     for (const file of this.#files) {
@@ -127,7 +127,7 @@ export class SpoolFiles {
   #close(file: OpenFile): void {
     if (!this.#files.delete(file)) return;
     this.#bytes -= file.bytes;
-    // A handle waits for its reads and writes. Nothing is lost if it fails to close.
+    // `close` waits for pending reads and writes. Nothing is lost if it fails.
     file.handle?.then((handle) => handle.close()).catch(() => undefined);
     if (this.#files.size > 0) return;
     this.#spaceCheck?.cancel();
@@ -139,7 +139,7 @@ export class SpoolFiles {
   }
 }
 
-/** Linux's flag, which Node does not name. Some of its file systems lack it, such as NFS. */
+/** Missing from Node's constants. Some Linux file systems, such as NFS, do not support it. */
 const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 
 async function openUnnamed(directory: string): Promise<FileHandle> {

@@ -1,11 +1,10 @@
 /**
- * Tells systemd that the process is ready, stops or lives, as `sd_notify` does: by a datagram to
- * the unix socket that NOTIFY_SOCKET names. Node has no such sockets, so that a program of the
- * system sends it.
+ * Implements `sd_notify`: readiness, shutdown and watchdog datagrams to NOTIFY_SOCKET. Node has no
+ * Unix datagram sockets, so an external program sends them.
  *
- * Systemd heeds a service's main process alone, unless the unit says otherwise, and asks the kernel
- * who sent a datagram. A program that runs as root may send in the name of our process; without
- * root the unit needs `NotifyAccess=all`.
+ * By default systemd accepts notifications only from a service's main process, as identified by the
+ * kernel. A program that runs as root can send with this process's PID; otherwise the unit needs
+ * `NotifyAccess=all`.
  */
 import { execFile, spawn } from 'node:child_process';
 
@@ -18,11 +17,11 @@ export interface Notification {
   /** The socket's path, or `@` and the name of an abstract socket. */
   readonly socket: string;
   readonly state: ServiceState;
-  /** How long all programs together may take. */
+  /** The total timeout for all senders. */
   readonly timeoutMs: number;
 }
 
-/** A program that may be on this system, and how it is told to send a notification. */
+/** An external program that can send a notification, if it is installed. */
 interface Sender {
   readonly command: string;
   arguments(notification: Notification): readonly string[];
@@ -49,20 +48,19 @@ defined(send($sender, $state, 0)) or die "send: $!";
 `;
 
 /**
- * Has `systemd-notify` not wait until systemd has dealt with the message; only as root. Without
- * root systemd looks up the unit that the sender itself belongs to: a sender that is gone by then
- * belongs to none, and its message is dropped.
+ * Only root can skip waiting for systemd to process the message. Otherwise systemd looks up the
+ * unit of the sender itself, and drops the message if the sender has already exited.
  */
-const HASTE = process.getuid?.() === 0 ? ['--no-block'] : [];
+const NO_BLOCK_ARGS = process.getuid?.() === 0 ? ['--no-block'] : [];
 
 /** Programs that can send a notification, in the order in which they are tried. */
 export const SENDERS: readonly Sender[] = [
   {
     command: 'systemd-notify',
-    arguments: ({ state }) => [...HASTE, `--pid=${process.pid}`, state],
+    arguments: ({ state }) => [...NO_BLOCK_ARGS, `--pid=${process.pid}`, state],
   },
   {
-    // For versions before 246, which know no `--no-block` and never wait.
+    // For systemd before 246, which has no `--no-block` and never waits.
     command: 'systemd-notify',
     arguments: ({ state }) => [`--pid=${process.pid}`, state],
   },
@@ -73,7 +71,7 @@ export const SENDERS: readonly Sender[] = [
   { command: 'perl', arguments: ({ socket, state }) => ['-MSocket', '-e', PERL, socket, state] },
 ];
 
-/** Sends a notification by the first program that can. Never rejects; takes `timeoutMs` at most. */
+/** Tries `senders` in order until one succeeds. Never rejects; takes at most `timeoutMs`. */
 export async function notifySystemd(
   notification: Notification,
   senders: readonly Sender[] = SENDERS,
@@ -83,15 +81,15 @@ export async function notifySystemd(
   for (const sender of senders) {
     const remainingMs = Math.ceil(deadlineMs - performance.now());
     if (remainingMs <= 0) break;
-    const failure = await failureOf(sender, notification, remainingMs);
+    const failure = await trySend(sender, notification, remainingMs);
     if (failure === undefined) return { sender: sender.command };
     failures.push(`${sender.command}: ${failure}`);
   }
   return { failures };
 }
 
-/** Runs one program. Resolves with why it failed, or with undefined when it has sent. */
-function failureOf(
+/** Runs one sender. Resolves to its error message, or to undefined on success. */
+function trySend(
   sender: Sender,
   notification: Notification,
   timeoutMs: number,
@@ -102,40 +100,35 @@ function failureOf(
     killSignal: 'SIGKILL',
   } as const;
   return new Promise((resolve) => {
-    execFile(
-      sender.command,
-      sender.arguments(notification),
-      options,
-      (error, _output, complaint) => {
-        if (error === null) resolve(undefined);
-        else if (error.killed === true) resolve(`timed out after ${timeoutMs} ms`);
-        else resolve(complaint.trim() || error.message);
-      },
-    );
+    execFile(sender.command, sender.arguments(notification), options, (error, _output, stderr) => {
+      if (error === null) resolve(undefined);
+      else if (error.killed === true) resolve(`timed out after ${timeoutMs} ms`);
+      else resolve(stderr.trim() || error.message);
+    });
   });
 }
 
-/** The messenger's script: sends each line it reads to systemd, in the name of process `$1`. */
-const MESSENGER = 'while read -r state; do systemd-notify "--pid=$1" "$state"; done';
+/** A shell script that forwards each line of stdin to systemd on behalf of PID `$1`. */
+const RELAY_SCRIPT = 'while read -r state; do systemd-notify "--pid=$1" "$state"; done';
 
 /**
- * Keeps systemd's watchdog (`WatchdogSec=` of a unit) content for as long as the event loop turns.
- * Does nothing unless the unit has a watchdog that watches this process.
+ * Pings the systemd watchdog (`WatchdogSec=`) as long as the event loop runs. Does nothing unless
+ * the watchdog is enabled for this process.
  *
- * One messenger, started while our process is small, passes every sign of life on. To start a
- * program for each would hold up requests: by a quarter of a second once our process has 2 GB.
+ * One relay process, spawned while this process is still small, forwards all pings. Forking for
+ * each ping would stall requests, by 250 ms once this process uses 2 GB.
  */
 export function keepWatchdog(environment: Readonly<Record<string, string | undefined>>): void {
   const timeoutUs = Number(environment['WATCHDOG_USEC']);
   const watched = environment['WATCHDOG_PID'] ?? String(process.pid);
   if (!(timeoutUs > 0) || watched !== String(process.pid)) return;
-  const messenger = spawn('/bin/sh', ['-c', MESSENGER, 'sh', watched], {
+  const relay = spawn('/bin/sh', ['-c', RELAY_SCRIPT, 'sh', watched], {
     env: { PATH: environment['PATH'], NOTIFY_SOCKET: environment['NOTIFY_SOCKET'] },
     stdio: ['pipe', 'ignore', 'inherit'],
   });
-  // Systemd ends the messenger together with us. Should it be gone before, systemd hears no more of
-  // us and restarts the service, as it would if we hung.
-  messenger.on('error', () => undefined);
-  messenger.stdin.on('error', () => undefined);
-  setInterval(() => messenger.stdin.write('WATCHDOG=1\n'), timeoutUs / 2000).unref();
+  // systemd stops the relay along with the service. If the relay dies earlier, the pings stop and
+  // systemd restarts the service as if it had hung.
+  relay.on('error', () => undefined);
+  relay.stdin.on('error', () => undefined);
+  setInterval(() => relay.stdin.write('WATCHDOG=1\n'), timeoutUs / 2000).unref();
 }

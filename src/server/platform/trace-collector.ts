@@ -1,4 +1,4 @@
-/** Sends traces to a collector, by OpenTelemetry's gRPC protocol without TLS, as etcd does. */
+/** Exports traces to an OpenTelemetry collector over OTLP/gRPC without TLS, as etcd does. */
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
@@ -9,7 +9,7 @@ const PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
 /** How long the collector may take for one export; the default of OpenTelemetry. */
 export const EXPORT_TIMEOUT_MS = 10_000;
 
-/** Thrown when the collector has not taken the traces. */
+/** Thrown when an export fails or the collector rejects it. */
 export class TraceExportError extends CodedError<'TRACE_EXPORT'> {
   override readonly name = 'TraceExportError';
 
@@ -19,15 +19,15 @@ export class TraceExportError extends CodedError<'TRACE_EXPORT'> {
 }
 
 /**
- * Sends an encoded `ExportTraceServiceRequest` to `address`, a `host:port`. There are few of them,
- * so that each has a connection of its own. Rejects with {@link TraceExportError}.
+ * Sends an encoded `ExportTraceServiceRequest` to `address` (`host:port`). Exports are infrequent,
+ * so each opens its own connection. Rejects with {@link TraceExportError}.
  */
 export async function sendTraces(
   address: string,
   request: Uint8Array,
   timeoutMs: number = EXPORT_TIMEOUT_MS,
 ): Promise<void> {
-  const session = connectedTo(address);
+  const session = connectTo(address);
   const timer = setTimeout(() => session.destroy(new TraceExportError('timed out')), timeoutMs);
   try {
     await new Promise<void>((resolve, reject) => {
@@ -48,9 +48,9 @@ export async function sendTraces(
         status = headers;
       });
       stream.on('close', () => {
-        const answer = [status['grpc-status'] ?? 'nothing', status['grpc-message'] ?? ''].join(' ');
+        const detail = [status['grpc-status'] ?? 'nothing', status['grpc-message'] ?? ''].join(' ');
         if (status['grpc-status'] === '0') resolve();
-        else reject(new TraceExportError(`the collector responded with gRPC status ${answer}`));
+        else reject(new TraceExportError(`the collector responded with gRPC status ${detail}`));
       });
       stream.resume();
       stream.end(framedMessage(0, request));
@@ -61,7 +61,7 @@ export async function sendTraces(
   }
 }
 
-function connectedTo(address: string): ClientHttp2Session {
+function connectTo(address: string): ClientHttp2Session {
   try {
     return connect(`http://${address}`, { ...DIALLING });
   } catch (error) {

@@ -1,22 +1,22 @@
 /**
- * Decides whether bytes are copied to another thread, or their buffer is given away. Once a thread has
- * given one away, V8 checks for that at each access to any typed array: 6 % of a put of a short value,
- * which is more than its copy costs.
+ * Decides whether `postMessage` copies or transfers a buffer. After a thread's first transfer, V8
+ * checks for a detached buffer on every typed array access. That costs 6% of a small put, which is
+ * more than the copy.
  */
 import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
 
-/** Bytes of a message, and of each request in it, from which on a copy costs more than those checks. */
-const FIRST_BYTES = 131_072;
+/** The first transfer pays off only from these sizes: per message, and per request in it. */
+const FIRST_TRANSFER_BYTES = 131_072;
 const REQUEST_BYTES = 2048;
-/** Fewer bytes are copied in less time than a buffer changes hands. */
-const LATER_BYTES = 4096;
+/** Below this size, a copy is faster than a transfer. */
+const TRANSFER_BYTES_MIN = 4096;
 
-let hasGiven = false;
+let hasTransferred = false;
 
 /** The second argument of `postMessage`, for `bytes` that own their buffer. */
 export function transferList({ length, buffer }: Uint8Array, requests = 1): TransferListItem[] {
-  hasGiven ||= length >= Math.max(FIRST_BYTES, requests * REQUEST_BYTES);
-  return hasGiven && length >= LATER_BYTES ? [buffer as ArrayBuffer] : [];
+  hasTransferred ||= length >= Math.max(FIRST_TRANSFER_BYTES, requests * REQUEST_BYTES);
+  return hasTransferred && length >= TRANSFER_BYTES_MIN ? [buffer as ArrayBuffer] : [];
 }
 
 let closedPort: MessagePort | undefined;
@@ -26,7 +26,7 @@ let closedPort: MessagePort | undefined;
  * but allocates few objects, and so seldom collects garbage.
  */
 export function freeBuffer({ length, buffer }: Uint8Array): void {
-  if (length < LATER_BYTES) return;
+  if (length < TRANSFER_BYTES_MIN) return;
   if (closedPort === undefined) {
     closedPort = new MessageChannel().port1;
     closedPort.close();

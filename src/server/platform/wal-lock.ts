@@ -16,7 +16,7 @@ import { ServerError } from '../cluster/server-error.ts';
 import { HAS_ADVISORY_LOCKS } from './file-rules.ts';
 import { requirePackage } from './installed-files.ts';
 
-/** Two, so that an etcd that listed the directory just before the lock moved still meets it. */
+/** Two, so that an etcd that listed the directory just before the lock moved still hits a lock. */
 const SEGMENTS_LOCKED = 2;
 
 interface LockAddon {

@@ -1,6 +1,6 @@
 /**
- * The script of a worker thread, which may start long after the process. By then an upgrade may have
- * removed or replaced the install directory, and code of another version must not join this one.
+ * The script of a worker thread, which may start long after the process. By then an upgrade may
+ * have removed or replaced the install directory, and two versions must not run in one process.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -14,8 +14,8 @@ export class WorkerScript {
   readonly #digests: ReadonlyMap<string, string | undefined>;
 
   /**
-   * To be called while the process starts. The script stands for the chunks that it loads, as the
-   * build names those by their content. `dependencies` are further files that must not change.
+   * Call this at process start. The script's digest also covers the chunks that it loads, since
+   * their names contain content hashes. `dependencies` are further files that must not change.
    */
   constructor(url: URL, dependencies: readonly string[] = []) {
     this.#url = url;
@@ -24,8 +24,8 @@ export class WorkerScript {
   }
 
   /**
-   * Throws as {@link findChange} reports, or if the system has no thread to give. Files can still
-   * change while the thread loads them: call `findChange` again at the thread's first message.
+   * Throws the error of {@link findChange}, or if no thread can be created. Files can still change
+   * while the thread loads them: call `findChange` again at the thread's first message.
    */
   start(options: WorkerOptions): Worker {
     const change = this.findChange();
@@ -35,7 +35,7 @@ export class WorkerScript {
     return new Worker(this.#url, { ...options, execArgv });
   }
 
-  /** An error that names a file which is no longer that of the running version, if there is one. */
+  /** Returns an error for the first file that is unreadable or has changed since process start. */
   findChange(): FileError | undefined {
     for (const [path, digest] of this.#digests) {
       if (digest !== undefined && digestOf(path) === digest) continue;

@@ -10,16 +10,13 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
 
-/**
- * `bytes` is for both halves of the young generation together. The limit applies once `due` has
- * resolved. To be called once.
- */
+/** `bytes` covers both semi-spaces. The limit applies once `due` has resolved. Call only once. */
 export function limitYoungGeneration(bytes: number, due: Promise<void> = Promise.resolve()): void {
   let mayGrow = true;
   const check = (): void => {
     // V8 doubles the size, and shrinks it again in an idle process.
     const fits = 4 * semiSpaceBytes() <= bytes;
-    // Repeated while it is off: in Node 20 and 22, the start of any thread switches it on again.
+    // Disable growth repeatedly: on Node 20 and 22, starting any thread enables it again.
     if (!fits || !mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
     mayGrow = fits;
   };

@@ -81,13 +81,13 @@ export class ConnectionThread {
 
   /** Starts the worker. Throws if the script has changed, or the OS cannot create a thread. */
   constructor(
-    given: Omit<ConnectionThreadData, 'plan' | 'handoff' | 'connections'>,
+    data: Omit<ConnectionThreadData, 'plan' | 'handoff' | 'connections'>,
     ports: ConnectionThreadPorts,
   ) {
-    this.number = given.number;
+    this.number = data.number;
     this.#ports = ports;
-    // A batch counts until the thread has received it, and counts its responses itself.
-    const held = new MemoryBudget(given.config.memory.shares.clientBuffers, given.held);
+    // A batch is charged to the budget until the thread receives it and accounts for its responses.
+    const held = new MemoryBudget(data.config.memory.shares.clientBuffers, data.held);
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
       clock: realClock,
       scheduler: realScheduler,
@@ -99,17 +99,17 @@ export class ConnectionThread {
       onHandlerError: ports.onHandlerError,
     });
     const workerData: ConnectionThreadData = {
-      ...given,
+      ...data,
       plan: this.#relay.plan,
       handoff: this.#sender.handoff,
       connections: this.#connections,
     };
     try {
-      // V8 counts three halves for it: the third is for large objects.
-      const maxYoungGenerationSizeMb = (1.5 * given.config.memory.shares.youngGeneration) / 2 ** 20;
+      // V8's limit covers three semi-spaces rather than two: the third is for large objects.
+      const maxYoungGenerationSizeMb = (1.5 * data.config.memory.shares.youngGeneration) / 2 ** 20;
       this.#worker = SCRIPT.start({
         workerData,
-        name: `connections ${given.number}`,
+        name: `connections ${data.number}`,
         resourceLimits: { maxYoungGenerationSizeMb },
       });
     } catch (error) {

@@ -50,11 +50,11 @@ export class ConnectionThreads implements ClientThreads {
   constructor(config: Config, ports: ConnectionThreadsPorts) {
     const { connectionThreads: configured } = config;
     const affordable = config.memory.connectionThreadsMax;
-    const wanted =
+    const requested =
       configured === 'auto' ? Math.min(threadsFor(usableCores()), affordable) : configured;
     this.#config = config;
     this.#ports = ports;
-    this.#count = wanted > 0 && canPassSockets() ? wanted : 0;
+    this.#count = requested > 0 && canPassSockets() ? requested : 0;
     if (configured === 'auto' || this.#count === configured) return;
     const facts = { system: process.platform, 'node-version': process.version };
     ports.loggers['etcd-ts'].warn('--connection-threads has no effect on this system', facts);

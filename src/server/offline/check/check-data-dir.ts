@@ -1,7 +1,7 @@
 /**
- * Checks whether all data of a stopped member is sound: the log, the .snap files, the state, and
- * whether they belong together. Whatever makes a start refuse the directory is a fault here, too;
- * more faults are found than by a start, which reads only what it needs.
+ * The integrity check of a stopped member's data: the WAL, the .snap files, the backend, and their
+ * consistency with each other. It finds everything that would make a start fail, and more, since a
+ * start reads only what it needs.
  */
 
 import { CodedError } from '../../../base/coded-error.ts';
@@ -29,16 +29,16 @@ import { Findings } from './findings.ts';
 export interface CheckPorts extends StoppedPorts {
   readonly logger: Logger;
   readonly yieldTurn: () => Promise<void>;
-  /** Called from time to time with the number of rows of the history that have been checked. */
+  /** Called periodically with the number of `key` bucket rows checked so far. */
   readonly onProgress: (rows: number) => void;
 }
 
 export interface CheckReport {
   readonly paths: DataDirPaths;
   readonly findings: Findings;
-  /** Undefined when the state could not be opened. */
+  /** Undefined if the backend could not be opened. */
   readonly state: StateFacts | undefined;
-  /** Undefined when the log could not be read. */
+  /** Undefined if the WAL could not be read. */
   readonly log: LogFacts | undefined;
 }
 
@@ -49,21 +49,22 @@ export interface StateFacts {
 }
 
 /**
- * Checks the directory and changes nothing, but that opening LevelDB begins a new log and manifest.
- * Rejects with OFFLINE_REFUSED when a process works on the directory or it holds no member's state;
- * everything else that is wrong is in the report.
+ * Read-only, except that opening LevelDB starts a new LevelDB log and manifest. Rejects with
+ * OFFLINE_REFUSED if the directory is in use or has no backend. All other faults are in the report.
  */
 export async function checkDataDir(paths: DataDirPaths, ports: CheckPorts): Promise<CheckReport> {
   const findings = new Findings();
-  const opened = await openedState(paths, ports, findings);
+  const opened = await tryOpenState(paths, ports, findings);
   try {
     const log = await checkLog(paths, ports.files, findings);
     const state = opened === undefined ? undefined : await checkState(opened, ports, findings);
     if (log !== undefined && state !== undefined) {
-      await checkFit(log, state, { paths, ports, findings });
+      await checkWalMatchesBackend(log, state, { paths, ports, findings });
     }
     if (log !== undefined && opened?.layout === 'etcd-ts' && findings.count === 0) {
-      await findings.of(paths.database, () => checkDatabaseFit(opened.backend, log, paths, ports));
+      await findings.of(paths.database, () =>
+        checkDatabaseMatchesWal(opened.backend, log, paths, ports),
+      );
     }
     return { paths, findings, state, log };
   } finally {
@@ -72,10 +73,10 @@ export async function checkDataDir(paths: DataDirPaths, ports: CheckPorts): Prom
 }
 
 /**
- * Opens the state. One that cannot be opened is a fault; a directory that is in use or has no state
- * makes this reject with OFFLINE_REFUSED.
+ * Records a backend that cannot be opened as a fault. Rejects with OFFLINE_REFUSED if the directory
+ * is in use or has no backend.
  */
-async function openedState(
+async function tryOpenState(
   paths: DataDirPaths,
   ports: CheckPorts,
   findings: Findings,
@@ -101,9 +102,9 @@ async function checkState(
     await findings.of(paths.database, () => checkPages(opened.file, yieldTurn));
   else await findings.of(paths.kv, () => loadMeta(opened.backend));
   const rows = await checkSmallRows(opened.source, findings, yieldTurn);
-  const floor = floorOf(rows, findings);
+  const compactRevision = checkCompactRevision(rows, findings);
   const history = await findings.of('key', () =>
-    checkHistory(opened.source, floor, { ...ports, findings }),
+    checkHistory(opened.source, compactRevision, { ...ports, findings }),
   );
   if (layout === 'etcd-ts') {
     const alone = rows.members.size === 1;
@@ -115,7 +116,7 @@ async function checkState(
   return { layout, history, rows };
 }
 
-function floorOf(
+function checkCompactRevision(
   { scheduledCompactRev: scheduled, finishedCompactRev: finished }: SmallFacts,
   findings: Findings,
 ): number | undefined {
@@ -127,7 +128,7 @@ function floorOf(
   return Math.max(scheduled, finished);
 }
 
-/** Notes members that vote but are not listed, and listed ones that should vote but do not. */
+/** Notes differences between the voters in the raft configuration and in the member list. */
 function checkMembers({ voters, members, consistentIndex }: SmallFacts, findings: Findings): void {
   if (voters === undefined || consistentIndex === 0) return;
   const full = [...members.values()].filter(({ isLearner }) => !isLearner).map(({ id }) => id);
@@ -146,10 +147,10 @@ function checkMembers({ voters, members, consistentIndex }: SmallFacts, findings
 }
 
 /**
- * Checks that log and state belong together, as a start does: the entry that the state ends with
- * must be in the log, with the same term.
+ * Checks that the WAL and the backend match, as at startup: the WAL must contain the entry at the
+ * backend's consistent index, with the same term.
  */
-async function checkFit(
+async function checkWalMatchesBackend(
   log: LogFacts,
   { rows }: StateFacts,
   context: { paths: DataDirPaths; ports: CheckPorts; findings: Findings },
@@ -178,8 +179,10 @@ async function checkFit(
     );
 }
 
-/** Rejects as a start does if `member/snap/db` is neither known to the backend nor fits the WAL. */
-async function checkDatabaseFit(
+/**
+ * Rejects, as at startup, if `member/snap/db` is unknown to the backend and does not match the WAL.
+ */
+async function checkDatabaseMatchesWal(
   backend: Backend,
   { snapshot, lastIndex }: LogFacts,
   paths: DataDirPaths,
@@ -193,8 +196,8 @@ async function checkDatabaseFit(
 }
 
 /**
- * Checks a snapshot that came from the leader and that a crash kept from becoming the state. The
- * next start installs it.
+ * Checks a snapshot that was received from the leader but not installed before a crash. The next
+ * start installs it.
  */
 async function checkReceived(
   received: ReceivedSnapshots,

@@ -1,7 +1,7 @@
 /**
- * Checks the rows of bucket `key`, each by itself and as part of the history of its key. A start
- * looks at less: here each version of a key must follow the one before it. Above the revision of
- * the last compaction no row may be missing; up to it, at most one row of each key is left.
+ * Checks each row of the `key` bucket, alone and against the history of its key. Stricter than
+ * startup: each version of a key must follow the previous one. No revision may be missing above the
+ * compact revision; up to it, compaction leaves at most one row per key.
  */
 import { InvariantError } from '../../../base/assert.ts';
 import type { Revision } from '../../../base/ids.ts';
@@ -13,7 +13,7 @@ import type { Findings } from './findings.ts';
 
 /** Revision of an empty store; the first write gets the next one. */
 const REVISION_EMPTY = 1;
-/** Bytes of a key that a finding shows; the rest is cut off. */
+/** Keys in findings are truncated to this length. */
 const SHOWN_BYTES = 64;
 
 export interface HistoryFacts {
@@ -30,15 +30,15 @@ export interface HistoryPorts {
 }
 
 /**
- * Reads the whole bucket and adds what is wrong to the findings. `floor`: the revision of the last
- * compaction, begun or done; undefined before the first.
+ * Scans the whole bucket and records faults in `findings`. `compactRevision` is that of the last
+ * compaction, scheduled or finished; undefined if there was none.
  */
 export async function checkHistory(
   source: DatabaseSource,
-  floor: Revision | undefined,
+  compactRevision: Revision | undefined,
   { findings, yieldTurn, onProgress }: HistoryPorts,
 ): Promise<HistoryFacts> {
-  const history = new HistoryCheck(floor ?? 0, findings);
+  const history = new HistoryCheck(compactRevision ?? 0, findings);
   for await (const rows of source.rows('key')) {
     for (const { key, value } of rows) history.add(key, value);
     onProgress(history.rows);
@@ -52,12 +52,12 @@ export async function checkHistory(
 class HistoryCheck {
   rows = 0;
   revision: Revision = REVISION_EMPTY;
-  readonly #floor: Revision;
+  readonly #compactRevision: Revision;
   readonly #findings: Findings;
   readonly #index = new KeyIndex();
 
-  constructor(floor: Revision, findings: Findings) {
-    this.#floor = floor;
+  constructor(compactRevision: Revision, findings: Findings) {
+    this.#compactRevision = compactRevision;
     this.#findings = findings;
   }
 
@@ -75,8 +75,8 @@ class HistoryCheck {
       this.#findings.add(`key/${hex(key)}`, `invalid revision key of ${key.length} bytes`);
       return;
     }
-    this.#follow(at.main);
-    const kv = this.#decoded(at, value);
+    this.#advanceTo(at.main);
+    const kv = this.#decode(at, value);
     if (kv !== undefined) this.#record(at, kv);
   }
 
@@ -89,9 +89,9 @@ class HistoryCheck {
     }
   }
 
-  /** Checks that no revision is missing before `main`: above the floor each one has a row. */
-  #follow(main: Revision): void {
-    const next = Math.max(this.revision, this.#floor) + 1;
+  /** Checks for a gap before `main`: every revision above the compact revision must have a row. */
+  #advanceTo(main: Revision): void {
+    const next = Math.max(this.revision, this.#compactRevision) + 1;
     if (main > next) {
       const missing =
         main - 1 === next ? `revision ${next} is` : `revisions ${next} to ${main - 1} are`;
@@ -100,12 +100,12 @@ class HistoryCheck {
     this.revision = main;
   }
 
-  #decoded(at: RevisionKey, value: Uint8Array): KeyValue | undefined {
+  #decode(at: RevisionKey, value: Uint8Array): KeyValue | undefined {
     try {
       return KeyValue.decode(value);
     } catch (error) {
-      const because = error instanceof Error ? error.message : String(error);
-      this.#findings.add(nameOf(at), `failed to decode the KeyValue: ${because}`);
+      const cause = error instanceof Error ? error.message : String(error);
+      this.#findings.add(nameOf(at), `failed to decode the KeyValue: ${cause}`);
       return undefined;
     }
   }
@@ -115,26 +115,26 @@ class HistoryCheck {
     // `snapshot restore --bump-revision` leaves a row without a key, which only raises the
     // revision.
     if (kv.key.length === 0 && kv.modRevision === 0) return;
-    const wrong = tombstone ? this.#wrongInTombstone(at, kv) : this.#wrongInPut(at, kv);
-    if (wrong !== undefined) this.#findings.add(nameOf(at), `${wrong} (key ${shown(kv.key)})`);
+    const fault = tombstone ? this.#tombstoneFault(at, kv) : this.#putFault(at, kv);
+    if (fault !== undefined) this.#findings.add(nameOf(at), `${fault} (key ${shown(kv.key)})`);
     const { createRevision: createMain, version } = kv;
     this.#index.restore(kv.key, { main, sub: at.sub, tombstone, createMain, version });
   }
 
-  #wrongInTombstone({ main }: RevisionKey, kv: KeyValue): string | undefined {
+  #tombstoneFault({ main }: RevisionKey, kv: KeyValue): string | undefined {
     if (kv.modRevision !== 0 || kv.createRevision !== 0 || kv.version !== 0 || kv.value.length > 0)
       return 'the tombstone has a value, version or revision';
-    if (main <= this.#floor || this.#isLive(kv.key)) return undefined;
+    if (main <= this.#compactRevision || this.#isLive(kv.key)) return undefined;
     return 'tombstone for a key that does not exist';
   }
 
-  #wrongInPut({ main }: RevisionKey, kv: KeyValue): string | undefined {
+  #putFault({ main }: RevisionKey, kv: KeyValue): string | undefined {
     const { modRevision, createRevision, version } = kv;
     if (modRevision !== main)
       return `mod_revision ${modRevision} does not match the revision at which it is stored`;
     if (createRevision < 1 || createRevision > main || version < 1)
       return `invalid version ${version} or create_revision ${createRevision}`;
-    if (main <= this.#floor) return undefined;
+    if (main <= this.#compactRevision) return undefined;
     const slot = this.#index.find(kv.key);
     const isNew = slot === NO_SLOT || !this.#index.isLive(slot);
     const expected = isNew

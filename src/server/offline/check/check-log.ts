@@ -1,6 +1,6 @@
 /**
- * Checks the log and the .snap files without changing them: every segment from the first one on,
- * then the entries behind the newest snapshot, as a start reads them.
+ * Checks the WAL and the .snap files without modifying them: first every segment, then the entries
+ * after the newest snapshot, which a start would replay.
  */
 
 import type { LogIndex } from '../../../base/ids.ts';
@@ -30,18 +30,18 @@ import type { Findings } from './findings.ts';
 export interface LogFacts {
   readonly member: bigint;
   readonly cluster: bigint;
-  /** The newest snapshot, behind which a start begins to read; {0, 0} when there is none. */
+  /** The newest snapshot, after which replay starts; {0, 0} if there is none. */
   readonly snapshot: SnapshotId;
   /** Index of the last entry, or of the snapshot when no entry follows it. */
   readonly lastIndex: LogIndex;
   readonly hardState: HardState;
-  /** Term of an entry behind the snapshot, or of the one the snapshot ends with; else undefined. */
+  /** Undefined for an index before the snapshot's or after `lastIndex`. */
   termAt(index: LogIndex): number | undefined;
 }
 
 /**
- * Checks all of the log and adds what is wrong to the findings. Resolves to undefined when a start
- * could not read the log either.
+ * Checks the whole WAL and records faults in `findings`. Resolves to undefined if the WAL is
+ * unreadable, in which case a start would fail too.
  */
 export async function checkLog(
   paths: DataDirPaths,
@@ -50,7 +50,7 @@ export async function checkLog(
 ): Promise<LogFacts | undefined> {
   const { wal } = paths;
   const recorded = await findings.of(wal, () => validSnapshots(files, wal));
-  const snapshots = await soundSnapshots(paths, files, findings);
+  const snapshots = await readIntactSnapshots(paths, files, findings);
   if (recorded === undefined) return undefined;
   const newest = snapshots.findLast(({ metadata: { index, term } }) =>
     recorded.some((id) => id.index === index && id.term === term),
@@ -62,7 +62,7 @@ export async function checkLog(
   const start = from.snapshot?.metadata ?? { index: 0, term: 0 };
   const log = await findings.of(wal, () => readWal({ files, directory: wal, start }));
   if (log === undefined) return undefined;
-  noteTail(log, findings, wal);
+  noteTornTail(log, findings, wal);
   for (const entry of log.entries) checkEntry(entry, findings, wal);
   return factsOf(log, { index: start.index, term: start.term });
 }
@@ -70,12 +70,12 @@ export async function checkLog(
 const SNAPSHOT_NAME = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
 
 /** All .snap files that can be read, oldest first. */
-async function soundSnapshots(
+async function readIntactSnapshots(
   { snapshots }: DataDirPaths,
   files: FileSystem,
   findings: Findings,
 ): Promise<Snapshot[]> {
-  const sound: Snapshot[] = [];
+  const intact: Snapshot[] = [];
   const names = files.stat(snapshots) === undefined ? [] : files.list(snapshots);
   for (const name of names) {
     const path = `${snapshots}/${name}`;
@@ -90,17 +90,17 @@ async function soundSnapshots(
       metadata.index === Number.parseInt(index, 16) &&
       metadata.term === Number.parseInt(term, 16)
     )
-      sound.push(snapshot);
+      intact.push(snapshot);
     else
       findings.add(
         path,
         `it holds the snapshot at entry ${metadata.index}, which does not match its file name`,
       );
   }
-  return sound;
+  return intact;
 }
 
-function noteTail({ torn }: ReadWalResult, findings: Findings, wal: string): void {
+function noteTornTail({ torn }: ReadWalResult, findings: Findings, wal: string): void {
   if (torn?.location === undefined) return;
   const { file, offset } = torn.location;
   findings.note(
@@ -109,7 +109,7 @@ function noteTail({ torn }: ReadWalResult, findings: Findings, wal: string): voi
   );
 }
 
-/** Checks that an entry can be decoded: a member that comes to one that it cannot decode ends. */
+/** Checks that an entry can be decoded. An undecodable entry is fatal to a member. */
 function checkEntry({ index, type, data }: Entry, findings: Findings, wal: string): void {
   if (data === undefined || data.length === 0) return;
   try {
@@ -117,8 +117,8 @@ function checkEntry({ index, type, data }: Entry, findings: Findings, wal: strin
     else if (type === EntryType.EntryConfChange) ConfChange.decode(data);
     else ConfChangeV2.decode(data);
   } catch (error) {
-    const because = error instanceof Error ? error.message : String(error);
-    findings.add(`${wal}, entry ${index}`, `it cannot be decoded: ${because}`);
+    const cause = error instanceof Error ? error.message : String(error);
+    findings.add(`${wal}, entry ${index}`, `it cannot be decoded: ${cause}`);
   }
 }
 

@@ -13,7 +13,7 @@ import { hex, shown } from './check-history.ts';
 import type { Findings } from './findings.ts';
 
 export interface SmallFacts {
-  /** Index of the last entry that is in the state; 0 when it is not stored. */
+  /** The index of the last applied entry; 0 if it is not stored. */
   consistentIndex: number;
   /** Term of that entry; 0 when it is not stored. */
   term: number;
@@ -30,7 +30,7 @@ export interface SmallFacts {
   roles: number;
 }
 
-/** Checks a row and adds what it says to the facts. Throws {@link BadRow} when the row is wrong. */
+/** Validates a row and records its content in `facts`. Throws {@link BadRow} if it is invalid. */
 type CheckRow = (row: DatabaseRow, facts: SmallFacts) => void;
 
 class BadRow extends CodedError<'BAD_ROW'> {
@@ -101,11 +101,11 @@ const CHECKS: Readonly<Record<string, CheckRow>> = {
     if (name === 'authRevision') counter(value);
   },
   authRoles: ({ key, value }, facts) => {
-    named(key, Role.decode(value).name);
+    checkName(key, Role.decode(value).name);
     facts.roles++;
   },
   authUsers: ({ key, value }, facts) => {
-    named(key, User.decode(value).name);
+    checkName(key, User.decode(value).name);
     facts.users++;
   },
   cluster: ({ key, value }, facts) => {
@@ -174,6 +174,6 @@ function version(value: Uint8Array): string {
   return found;
 }
 
-function named(key: Uint8Array, name: Uint8Array): void {
+function checkName(key: Uint8Array, name: Uint8Array): void {
   if (hex(key) !== hex(name)) throw new BadRow(`the record has a different name, ${shown(name)}`);
 }

@@ -1,10 +1,7 @@
 /** Collects what a check finds, in the order in which it is found. */
 import { CodedError } from '../../../base/coded-error.ts';
 
-/**
- * Most faults that are kept, and most notes. Further faults are only counted, further notes
- * dropped.
- */
+/** The limit for faults, and for notes. Further faults are only counted; notes are dropped. */
 export const FINDINGS_MAX = 100;
 
 export interface Finding {
@@ -14,13 +11,13 @@ export interface Finding {
 }
 
 export class Findings {
-  /** Faults: with any of these the data is not sound. */
+  /** Faults. Any one of them fails the check. */
   readonly wrong: Finding[] = [];
-  /** Oddities that a start puts right by itself, such as an interrupted last write. */
+  /** Anomalies that do not fail the check, such as a torn last write, which a start repairs. */
   readonly notes: Finding[] = [];
   #leftOut = 0;
 
-  /** Number of faults that `wrong` has no room for. */
+  /** The number of faults omitted from `wrong` because of {@link FINDINGS_MAX}. */
   get leftOut(): number {
     return this.#leftOut;
   }
@@ -40,8 +37,8 @@ export class Findings {
   }
 
   /**
-   * Runs one step of a check. An operating error that it throws becomes a fault at `where`, and
-   * this resolves to undefined.
+   * Runs one step of a check. If it throws a CodedError, records a fault at `where` and resolves to
+   * undefined.
    */
   async of<T>(where: string, step: () => T | Promise<T>): Promise<T | undefined> {
     try {

@@ -1,8 +1,8 @@
 /**
- * Copies a stopped member's data directory for `--force-new-cluster`, as `etcdutl backup` of 3.5
- * does. The copy names one member, at an address that does not exist. Entries that would change the
- * membership become empty ones, so that the others keep their index. The copy always has a real
- * etcd's layout; entries that the source's state does not hold yet are in its log.
+ * Copies a stopped member's data directory for `--force-new-cluster`, like `etcdutl backup` of 3.5.
+ * The copy has one placeholder member. Membership changes become no-op entries, so that other
+ * entries keep their index. The copy always has etcd's layout, and its WAL has the entries that the
+ * source's backend has not applied yet.
  */
 
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
@@ -13,7 +13,7 @@ import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 import type { DatabaseSource } from '../../snapshot/backend-source.ts';
 import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
 import { walIdentity } from '../../storage/wal-checks.ts';
-import { foundingEdits, placeRows } from '../database-edits.ts';
+import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
@@ -22,20 +22,20 @@ import { checkHasWal } from './check-migration.ts';
 import type { MigratePorts } from './migrate-own.ts';
 
 export interface BackupOptions {
-  /** Where the data of the stopped member lies. */
+  /** The source data directory. */
   readonly paths: DataDirPaths;
   readonly backupDir: string;
-  /** Folder for the log of the copy; undefined: inside `backupDir`. */
+  /** The WAL directory of the copy; by default inside `backupDir`. */
   readonly backupWalDir: string | undefined;
-  /** Copies the keys and all else that API v3 has; without it only the v2 store is copied. */
+  /** Also copies the v3 data. Otherwise only the v2 store is copied. */
   readonly withV3: boolean;
   /** The current time, from which the new member's id is made. */
   readonly wallMs: number;
-  /** Size of the log's segments; tests use a small one. */
+  /** The WAL segment size; tests use a small one. */
   readonly segmentBytes?: number;
 }
 
-/** Rejects with OFFLINE_REFUSED, and as reading the source or writing the copy does. */
+/** Rejects with OFFLINE_REFUSED, or with any error from reading the source or writing the copy. */
 export async function backup(options: BackupOptions, ports: MigratePorts): Promise<void> {
   const { paths, withV3, backupDir: dataDir, backupWalDir: walDir, segmentBytes } = options;
   checkFree({ dataDir, walDir }, ports.files);
@@ -44,24 +44,24 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
   try {
     const log = readStoppedLog(paths, ports.files);
     const { nodeID: member, clusterID: cluster } = walIdentity(log.metadata);
-    const stranger = strangerOf(options.wallMs);
+    const placeholder = placeholderMember(options.wallMs);
     if (!withV3) {
       ports.logger.warn(
         'v2 keys written through etcd-ts are stored in the v3 keyspace, and are not copied without --with-v3',
       );
     }
     const source = withV3 ? state.source : NO_ROWS;
-    const edits = withV3 ? editsFor(stranger) : editsOfNothing(stranger, log);
+    const edits = withV3 ? editsFor(placeholder) : emptyDatabaseEdits(placeholder, log);
     await writeDataDir(
       {
         ...(segmentBytes === undefined ? {} : { segmentBytes }),
-        ...beginningOf(log, stranger),
+        ...initialSnapshot(log, placeholder),
         dataDir,
         walDir,
         member,
         cluster,
         hardState: log.hardState,
-        entries: log.entries.map((entry) => (isKept(entry, withV3) ? entry : emptied(entry))),
+        entries: log.entries.map((entry) => (isKept(entry, withV3) ? entry : toNoOp(entry))),
         database: (file) => writeDatabase(source, edits, file),
       },
       ports,
@@ -71,10 +71,10 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
   }
 }
 
-/** The only member that the copy names, at etcd's placeholder for an address. */
-function strangerOf(wallMs: number): ClusterMember {
+/** The only member of the copy, with etcd's placeholder name and peer URL. */
+function placeholderMember(wallMs: number): ClusterMember {
   return {
-    // Ids are made as etcd makes them: 40 bits of the time, then a counter.
+    // etcd's ID format: 40 bits of the time, then a counter.
     id: (BigInt.asUintN(40, BigInt(wallMs)) << 8n) + 1n,
     peerURLs: ['http://use-flag--force-new-cluster:2080'],
     isLearner: false,
@@ -85,27 +85,28 @@ function strangerOf(wallMs: number): ClusterMember {
 
 const NO_ROWS: DatabaseSource = { buckets: [], rows: async function* () {} };
 
-/** Makes `stranger` the only member, and removes the version of the cluster. */
-function editsFor(stranger: ClusterMember): DatabaseEdits {
-  return new Map([...foundingEdits([stranger]), ['cluster', { without: 'all' }]]);
+/** Makes `placeholder` the only member, and removes the version of the cluster. */
+function editsFor(placeholder: ClusterMember): DatabaseEdits {
+  return new Map([...membershipEdits([placeholder]), ['cluster', { without: 'all' }]]);
 }
 
-function editsOfNothing(stranger: ClusterMember, { hardState }: StoppedLog): DatabaseEdits {
+function emptyDatabaseEdits(placeholder: ClusterMember, { hardState }: StoppedLog): DatabaseEdits {
   const { commit: index, term } = hardState;
-  const place = placeRows({ index, term, confState: votersOf(stranger) });
-  return new Map([...editsFor(stranger), ['meta', place]]);
+  const place = appliedIndexRows({ index, term, confState: votersOf(placeholder) });
+  return new Map([...editsFor(placeholder), ['meta', place]]);
 }
 
-function votersOf(stranger: ClusterMember): ConfState {
-  return ConfState.create({ voters: [stranger.id] });
+function votersOf(placeholder: ClusterMember): ConfState {
+  return ConfState.create({ voters: [placeholder.id] });
 }
 
-/** The snapshot that the log of the copy begins with, and `stranger` as its only member. */
-function beginningOf({ snapshot }: StoppedLog, stranger: ClusterMember) {
-  const membership = { members: [stranger], removed: [], version: undefined };
+/** The snapshot that starts the copy's WAL, with `placeholder` as its only member. */
+function initialSnapshot({ snapshot }: StoppedLog, placeholder: ClusterMember) {
+  const membership = { members: [placeholder], removed: [], version: undefined };
   const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
-  const confState = votersOf(stranger);
-  const document = snapshot?.data === undefined ? undefined : translated(snapshot.data, stranger);
+  const confState = votersOf(placeholder);
+  const document =
+    snapshot?.data === undefined ? undefined : translateV2Store(snapshot.data, placeholder);
   return { membership, document, place: SnapshotMetadata.create({ index, term, confState }) };
 }
 
@@ -113,11 +114,11 @@ interface Node {
   readonly Children: Record<string, Node> | null;
 }
 
-/** The document of the snapshot with `stranger` as the only member; the rest of it stays. */
-function translated(data: Uint8Array, stranger: ClusterMember): Uint8Array {
-  const membership = { members: [stranger], removed: [], version: undefined };
-  const own = childrenOf(parsed(utf8Bytes(v2StoreJson(membership))));
-  const document = parsed(data);
+/** Rewrites a snapshot's v2 store JSON so that `placeholder` is the only member. */
+function translateV2Store(data: Uint8Array, placeholder: ClusterMember): Uint8Array {
+  const membership = { members: [placeholder], removed: [], version: undefined };
+  const own = childrenOf(parseV2Store(utf8Bytes(v2StoreJson(membership))));
+  const document = parseV2Store(data);
   const cluster = childrenOf(document);
   cluster['members'] = own['members'] as Node;
   const removed = cluster['removed_members'];
@@ -125,7 +126,7 @@ function translated(data: Uint8Array, stranger: ClusterMember): Uint8Array {
   return utf8Bytes(goJson(document));
 }
 
-function parsed(document: Uint8Array): { readonly Root: Node } {
+function parseV2Store(document: Uint8Array): { readonly Root: Node } {
   try {
     return JSON.parse(utf8Text(document) ?? '') as { Root: Node };
   } catch (cause) {
@@ -133,7 +134,7 @@ function parsed(document: Uint8Array): { readonly Root: Node } {
   }
 }
 
-/** The nodes below `/0` of the v2 store: they say who is in the cluster. */
+/** The children of `/0` in the v2 store, which hold the cluster membership. */
 function childrenOf({ Root }: { readonly Root: Node }): Record<string, Node> {
   const children = Root.Children?.['0']?.Children ?? undefined;
   if (children !== undefined) return children;
@@ -143,8 +144,8 @@ function childrenOf({ Root }: { readonly Root: Node }): Record<string, Node> {
 const ATTRIBUTES_PATH = /\/0\/members\/[0-9A-Fa-f]{1,16}\/attributes/;
 
 /**
- * Whether the copy gets an entry as it is. Changes of the membership are emptied; so are requests
- * of API v3 when its data is left out.
+ * Whether an entry is copied unchanged. Membership changes become no-ops, as do v3 requests unless
+ * `withV3` is set.
  */
 function isKept({ type, data }: Entry, withV3: boolean): boolean {
   if (type === EntryType.EntryConfChange) return false;
@@ -155,7 +156,7 @@ function isKept({ type, data }: Entry, withV3: boolean): boolean {
   return withV3 || request.header === undefined;
 }
 
-/** An entry without effect, as a leader writes one at the beginning of its term. */
-function emptied({ index, term }: Entry): Entry {
+/** A no-op entry, like the one that a leader appends at the start of its term. */
+function toNoOp({ index, term }: Entry): Entry {
   return { type: EntryType.EntryNormal, term, index, data: undefined };
 }

@@ -1,7 +1,7 @@
 /**
- * Applies the entries that a stopped member's log has and its state has not: an export must not
- * leave out what was acknowledged just before the member was killed. They are applied by the code
- * that a running member uses, and written in the same batches, so a start can go on from there.
+ * Applies the WAL entries that a stopped member's backend lacks, so that an export includes writes
+ * acknowledged just before the member was killed. It uses the apply code and the batch format of a
+ * running member, so the member can still start on the result.
  */
 
 import { loadMeta } from '../../../mvcc/index.ts';
@@ -12,18 +12,18 @@ import { OfflineError } from '../errors.ts';
 import { OfflineState, type OfflineStatePorts } from '../offline-state.ts';
 
 export interface CaughtUp {
-  /** The last entry that is in the state, and who votes at that point. */
+  /** The index, term and ConfState as of the last applied entry. */
   readonly place: SnapshotMetadata;
-  /** Entries behind `place`. Whether they are committed is not known to this member. */
+  /** The unapplied entries, which this member does not know to be committed. */
   readonly unsure: readonly Entry[];
-  /** The member is the only one of its cluster, and its state has all that its log holds. */
+  /** Whether this is a single-member cluster and every WAL entry is applied. */
   readonly isAlone: boolean;
 }
 
 /**
- * Applies all committed entries: for a member that is alone everything in its log, as no other
- * member can disagree; otherwise what is committed according to its hard state. Rejects with
- * OFFLINE_REFUSED for a member that has no state yet, and with what a start rejects with.
+ * Applies all committed entries: the whole WAL in a single-member cluster, otherwise up to the hard
+ * state's commit index. Rejects with OFFLINE_REFUSED if the member has no data yet, or with any
+ * startup error.
  */
 export async function catchUp(storage: OpenedStorage, ports: OfflineStatePorts): Promise<CaughtUp> {
   if (storage.isNew) throw new OfflineError('OFFLINE_REFUSED', 'the member has no data yet');
@@ -31,7 +31,7 @@ export async function catchUp(storage: OpenedStorage, ports: OfflineStatePorts):
   const last = storage.snapshot.index + entries.length;
   const committed = isAlone(storage) ? last : Math.max(hardState.commit, meta.consistentIndex);
   const pending = entries.filter(({ index }) => index > meta.consistentIndex && index <= committed);
-  const voting = pending.length === 0 ? confState : await applied(storage, pending, ports);
+  const voting = pending.length === 0 ? confState : await applyPending(storage, pending, ports);
   const { consistentIndex: index, term } = await loadMeta(storage.backend);
   const unsure = entries.filter((entry) => entry.index > index);
   const known = [...voting.voters, ...voting.learners];
@@ -39,8 +39,8 @@ export async function catchUp(storage: OpenedStorage, ports: OfflineStatePorts):
   return { place: { index, term, confState: voting }, unsure, isAlone: alone };
 }
 
-/** Applies the entries and writes them to disk. Resolves to who votes after the last of them. */
-async function applied(
+/** Applies and persists the entries. Resolves to the resulting ConfState. */
+async function applyPending(
   storage: OpenedStorage,
   pending: readonly Entry[],
   ports: OfflineStatePorts,

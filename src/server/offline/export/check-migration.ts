@@ -10,10 +10,10 @@ import { missingWal } from '../../storage/open-storage.ts';
 import { walIdentity } from '../../storage/wal-checks.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import { readStoppedLog } from '../stopped-log.ts';
-import { type MigrateOptions, type MigratePorts, standsAbove } from './migrate-own.ts';
-import { checkWay, VERSION_UNNAMED } from './target-version.ts';
+import { downgradeFirstError, type MigrateOptions, type MigratePorts } from './migrate-own.ts';
+import { checkMigrationPath, IMPLICIT_STORAGE_VERSION } from './target-version.ts';
 
-/** Throws only what the migration would certainly throw. What the WAL cannot show is checked there. */
+/** Throws only if the migration is certain to fail. Checks that need the backend run later. */
 export function checkMigration(
   { paths, target, force }: MigrateOptions,
   ports: MigratePorts,
@@ -24,10 +24,10 @@ export function checkMigration(
   const database = EtcdDbFiles.find(paths.snapshots, files, logger);
   // If etcd has run since, the directory may be etcd's, whose checks `force` overrides.
   if (force && unlessUnreadable(() => database?.isUntouchedCopy) === false) return;
-  if (!force) checkWay(VERSION_UNNAMED, target);
+  if (!force) checkMigrationPath(IMPLICIT_STORAGE_VERSION, target);
   const cluster = unlessUnreadable(() => clusterAtWalEnd(paths, files));
   if (cluster !== undefined && !cluster.isAlone && isLower(versionText(target), cluster.version))
-    throw standsAbove(cluster.version, target);
+    throw downgradeFirstError(cluster.version, target);
 }
 
 /** Throws if a directory of etcd-ts has no WAL, which usually means a wrong `--wal-dir`. */

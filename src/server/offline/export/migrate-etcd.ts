@@ -1,11 +1,11 @@
 /**
- * Changes the schema version of a real etcd's data directory, as `etcdutl migrate` does: row
- * `storageVersion` is set or removed, nothing else. Texts are etcdutl's.
+ * Changes the schema version of an etcd data directory. Like `etcdutl migrate`, whose messages it
+ * uses, it sets or removes the `storageVersion` row.
  *
- * That is not always enough, and etcdutl says nothing of it. No server starts whose version is below
- * that of its cluster: here the cluster goes down as well, where nobody else is at its version. And
- * a server of 3.7 ends at what one of 3.5 has left in the log: here a new snapshot lets it begin
- * behind that.
+ * It also handles two cases that etcdutl ignores. A server does not start if the cluster version is
+ * above its own, so the cluster version is lowered too, provided that no other member relies on it.
+ * And etcd 3.7 exits on the v2 entries that 3.5 leaves in the WAL, so a new snapshot makes replay
+ * start after them.
  */
 
 import { CodedError } from '../../../base/coded-error.ts';
@@ -27,40 +27,39 @@ import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, type EtcdState, openStoppedState, textRows } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
 import {
+  downgradeFirstError,
   type MigrateOptions,
   type MigratePorts,
   migrateOwn,
   removeLeftOvers,
-  standsAbove,
   unfinishedPath,
 } from './migrate-own.ts';
 import {
   checkEntries,
-  checkWay,
+  checkMigrationPath,
   clusterEdits,
   hasUnreadable,
+  IMPLICIT_STORAGE_VERSION,
   minorsTo,
   schemaEdits,
   shortText,
-  VERSION_UNNAMED,
 } from './target-version.ts';
 
 /**
- * Changes the schema of a real etcd's directory (`layoutOf`) to version `target`. Rejects with
- * OFFLINE_REFUSED when the schema is too old to tell its version; unless forced, also when there is
- * no way to the target, the log has entries that servers of the target cannot apply, or a cluster of
- * several members stands above the target. Rejects with what reading and writing the files rejects
- * with.
+ * Migrates a directory with etcd's layout (`layoutOf`) to schema version `target`. Rejects with I/O
+ * errors, and with OFFLINE_REFUSED if the schema is too old to identify. Unless forced, also
+ * rejects if there is no migration path, the WAL has entries that the target cannot apply, or a
+ * multi-member cluster's version is above the target.
  */
 export async function migrateEtcd(options: MigrateOptions, ports: MigratePorts): Promise<void> {
-  if ((await changeRows(options, ports)) === 'not enough') await migrateOwn(options, ports);
+  if ((await changeRows(options, ports)) === 'needs snapshot') await migrateOwn(options, ports);
 }
 
-/** Ends with `not enough`, and nothing changed, when the log has what the target must not read. */
+/** Changes nothing and returns `needs snapshot` if the target must not replay the current WAL. */
 async function changeRows(
   options: MigrateOptions,
   ports: MigratePorts,
-): Promise<'done' | 'not enough'> {
+): Promise<'done' | 'needs snapshot'> {
   const { paths, target, force } = options;
   const { files, logger } = ports;
   const state = await openStoppedState(paths, ports);
@@ -73,20 +72,20 @@ async function changeRows(
       logger.info('storage version up-to-date', { 'storage-version': shortText(current) });
       return 'done';
     }
-    const log = logOf(paths, files);
-    const change = cluster === undefined ? changeAbove(log, target) : changeBelow(cluster, log);
-    const refusal =
-      refusalOf(log.entries, current, target) ??
-      (change === 'none' ? standsAbove(cluster?.version, target) : undefined);
-    if (refusal !== undefined) {
-      if (!force) throw refusal;
-      logger.info('normal migrate failed, trying with force', { error: refusal });
-    } else if (change === 'all') return 'not enough';
+    const log = readLog(paths, files);
+    const change = cluster === undefined ? upgradeScope(log, target) : downgradeScope(cluster, log);
+    const planError =
+      findPlanError(log.entries, current, target) ??
+      (change === 'none' ? downgradeFirstError(cluster?.version, target) : undefined);
+    if (planError !== undefined) {
+      if (!force) throw planError;
+      logger.info('normal migrate failed, trying with force', { error: planError });
+    } else if (change === 'all') return 'needs snapshot';
     const schema = schemaEdits(target);
     const edits = change === 'rows' ? new Map([...schema, ...clusterEdits(target)]) : schema;
     removeLeftOvers(paths, files);
     await rewrite(state, edits, files);
-    if (refusal === undefined) {
+    if (planError === undefined) {
       for (const step of minorsTo(current, target))
         logger.info('updated storage version', { 'new-storage-version': versionText(step) });
     } else logger.warn('forcefully set storage version', { 'storage-version': shortText(target) });
@@ -101,18 +100,18 @@ async function schemaOf({ source }: EtcdState): Promise<Version> {
   const named = meta.get('storageVersion');
   const version = named === undefined ? undefined : parseVersion(utf8Text(named) ?? '');
   if (version !== undefined) return version;
-  if (meta.get('term')?.some((byte) => byte !== 0) === true) return VERSION_UNNAMED;
-  throw refused('missing term information');
+  if (meta.get('term')?.some((byte) => byte !== 0) === true) return IMPLICIT_STORAGE_VERSION;
+  throw offlineError('missing term information');
 }
 
 interface ClusterAbove {
   readonly version: string;
-  /** The number of members in the database, and the last entry that it has. */
+  /** The member count and the consistent index of the database. */
   readonly members: number;
   readonly index: LogIndex;
 }
 
-/** The cluster when it is at a version above `target`, at which no server of `target` starts. */
+/** Undefined unless the cluster version is above `target`, which keeps `target` from starting. */
 async function clusterAbove(
   { source }: EtcdState,
   target: Version,
@@ -124,20 +123,22 @@ async function clusterAbove(
   return { version, members: (await textRows(source, 'members')).size, index };
 }
 
-/** The edits for a version that the cluster has, or may go up to. */
-function changeAbove({ entries }: StoppedLog, target: Version): 'schema' | 'all' {
+/** What must change if `target` is at or above the cluster version; `all` needs a new snapshot. */
+function upgradeScope({ entries }: StoppedLog, target: Version): 'schema' | 'all' {
   return hasUnreadable(entries, target) ? 'all' : 'schema';
 }
 
-/** The term in which `snapshot restore` writes a log: every start begins a later one. */
+/** The term of a WAL written by `snapshot restore`. Any start raises the term. */
 const TERM_RESTORED = 1;
 
 /**
- * The edits that take the cluster below its version. After a restore these are two `rows`: no
- * member has told anybody of the version. For a member that is alone it is `all`, since the log and
- * the snapshot tell of it as well. One of several cannot go alone: `none`.
+ * What must change to lower the cluster version:
+ *
+ * - `rows`: two database rows, after a restore, when no member has announced the version yet
+ * - `all`: in a single-member cluster, where the WAL and the snapshot record the version too
+ * - `none`: not possible, since one of several members cannot downgrade alone
  */
-function changeBelow(
+function downgradeScope(
   { members, index }: ClusterAbove,
   { hardState, entries }: StoppedLog,
 ): 'rows' | 'all' | 'none' {
@@ -148,13 +149,13 @@ function changeBelow(
 }
 
 /** The reason why the schema cannot be changed to `target`; undefined when it can. */
-function refusalOf(
+function findPlanError(
   entries: readonly Entry[],
   current: Version,
   target: Version,
 ): OfflineError | undefined {
   try {
-    checkWay(current, target);
+    checkMigrationPath(current, target);
     if (compareVersions(target, current) < 0) checkEntries(entries, target, 'marked');
     return undefined;
   } catch (error) {
@@ -163,17 +164,17 @@ function refusalOf(
   }
 }
 
-/** The log from the newest snapshot on: a start of the target version would read this. */
-function logOf(paths: DataDirPaths, files: FileSystem): StoppedLog {
+/** Reads the WAL from the newest snapshot on, which is what the target version would replay. */
+function readLog(paths: DataDirPaths, files: FileSystem): StoppedLog {
   try {
     return readStoppedLog(paths, files);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    throw refused(`failed to read wal: ${error.message}`, error);
+    throw offlineError(`failed to read wal: ${error.message}`, error);
   }
 }
 
-/** Rewrites the database; the new file takes the place of the old one when it is whole. */
+/** Writes an edited copy of the database, then renames it over the original. */
 async function rewrite(
   { source, paths }: EtcdState,
   edits: DatabaseEdits,
@@ -193,6 +194,6 @@ async function rewrite(
   files.syncDirectory(paths.snapshots);
 }
 
-function refused(message: string, cause?: unknown): OfflineError {
+function offlineError(message: string, cause?: unknown): OfflineError {
   return new OfflineError('OFFLINE_REFUSED', message, cause);
 }

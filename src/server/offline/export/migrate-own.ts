@@ -1,8 +1,8 @@
 /**
- * Turns one of our data directories into a real etcd's, in place: the same member of the same
- * cluster, with its ids, members, revisions, leases, users and alarms. The log stays: it has the
- * member's vote, and entries that may not be committed yet. A new snapshot at the last applied
- * entry lets a start begin behind all that is in the state. README.md has the order of the steps.
+ * Converts an etcd-ts data directory to etcd's layout in place, keeping its IDs, members,
+ * revisions, leases, users and alarms. The WAL is kept, since it has the member's vote and possibly
+ * uncommitted entries. A new snapshot makes replay start after the last applied entry. README.md
+ * has the order of the steps.
  */
 
 import type { FileSystem } from '../../../base/ports/file-system.ts';
@@ -33,20 +33,20 @@ import { checkPages } from '../snapshot-status.ts';
 import { type CaughtUp, catchUp } from './catch-up.ts';
 import {
   checkEntries,
-  checkWay,
+  checkMigrationPath,
   clusterEdits,
+  IMPLICIT_STORAGE_VERSION,
   minorsTo,
   schemaEdits,
   shortText,
-  VERSION_UNNAMED,
 } from './target-version.ts';
 
 export interface MigrateOptions {
   readonly paths: DataDirPaths;
   readonly target: Version;
-  /** Goes on although the log has entries that servers of the target version cannot apply. */
+  /** Continues even if the WAL has entries that the target version cannot apply. */
   readonly force: boolean;
-  /** Size of the log's segments; tests use a small one. */
+  /** The WAL segment size; tests use a small one. */
   readonly segmentBytes?: number;
 }
 
@@ -56,14 +56,14 @@ export interface MigratePorts extends StoppedPorts {
 }
 
 /**
- * The directory must be one of ours (`layoutOf`). Rejects with OFFLINE_REFUSED when a member of the
- * target version could not go on with it, and with what a start and the disk reject with. After a
- * failure the directory is still one of ours.
+ * Migrates an etcd-ts directory (`layoutOf`). Rejects with OFFLINE_REFUSED if the target version
+ * could not start on it, or with any startup or I/O error. After a failure it is still an etcd-ts
+ * directory.
  */
 export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): Promise<void> {
   const { paths, target, force } = options;
   const { files, logger } = ports;
-  checkWay(VERSION_UNNAMED, target);
+  checkMigrationPath(IMPLICIT_STORAGE_VERSION, target);
   const storage = await openOwn(options, ports);
   const { backend } = storage;
   let previousVersion: string | undefined;
@@ -71,13 +71,13 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
     const caughtUp = await catchUp(storage, ports);
     const found = await storedMembership(backend);
     previousVersion = found.version;
-    const { membership, edits } = adapted(found, caughtUp, target);
+    const { membership, edits } = adaptToTarget(found, caughtUp, target);
     if (!force) checkEntries(caughtUp.unsure, target, 'set');
     removeLeftOvers(paths, files);
     setV2BackupGuard(paths.snapshots, false, ports);
-    // It is never newer than the backend, and the new file may need its space.
-    removeIfThere(paths.database, paths.snapshots, files);
-    beginLogBehind(storage, { caughtUp, membership }, options, ports);
+    // The old database is never newer than the backend, and the new file may need its space.
+    removeIfExists(paths.database, paths.snapshots, files);
+    snapshotAtAppliedIndex(storage, { caughtUp, membership }, options, ports);
     logger.info('writing the database file', {
       path: paths.database,
       'consistent-index': caughtUp.place.index,
@@ -86,7 +86,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
     await writeFile(unfinished, storage, edits, ports);
     files.rename(unfinished, paths.database);
     files.syncDirectory(paths.snapshots);
-    files.rename(paths.kv, formerPath(paths));
+    files.rename(paths.kv, oldBackendPath(paths));
     files.syncDirectory(paths.member);
   } finally {
     await backend.close();
@@ -97,7 +97,7 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
   } else logger.info('updated storage version', { 'new-storage-version': versionText(target) });
 }
 
-/** Opens one of our directories as a start does: locks it, repairs the log, opens the state. */
+/** Opens a directory as at startup: locks it, repairs the WAL and opens the backend. */
 export function openOwn(
   { paths, segmentBytes }: Pick<MigrateOptions, 'paths' | 'segmentBytes'>,
   { openBackend, ...ports }: MigratePorts,
@@ -110,10 +110,10 @@ export function openOwn(
     { ...segments, dataDir: paths.dataDir, walDir: paths.wal, identity: noLog },
     {
       ...ports,
-      openBackend: (folder) => openStateDir(folder, files, openBackend),
-      leftovers: (folder) => leftoverLogs(folder, files),
-      keptStates: (folder) => keptStates(folder, files, openBackend),
-      stageBackend: (folder) => stageState(folder, files, openBackend),
+      openBackend: (directory) => openStateDir(directory, files, openBackend),
+      leftovers: (directory) => leftoverLogs(directory, files),
+      keptStates: (directory) => keptStates(directory, files, openBackend),
+      stageBackend: (directory) => stageState(directory, files, openBackend),
     },
   );
 }
@@ -124,21 +124,20 @@ interface Adapted {
 }
 
 /**
- * Fits version and schema to servers of the target. A member that is alone takes its cluster down
- * to a lower version; one of several shares the version with others, so the cluster must have gone
- * down before. Throws OFFLINE_REFUSED when it has not.
+ * Adapts the cluster and schema versions to `target`. Only a single-member cluster's version is
+ * lowered here. Throws OFFLINE_REFUSED if a larger cluster has not been downgraded first.
  */
-function adapted(found: Membership, { isAlone }: CaughtUp, target: Version): Adapted {
+function adaptToTarget(found: Membership, { isAlone }: CaughtUp, target: Version): Adapted {
   const version = versionText(target);
   const schema = schemaEdits(target);
   if (!isLower(version, found.version)) return { membership: found, edits: schema };
-  if (!isAlone) throw standsAbove(found.version, target);
+  if (!isAlone) throw downgradeFirstError(found.version, target);
   const membership = { ...found, version, downgradeTarget: undefined };
   return { membership, edits: new Map([...schema, ...clusterEdits(target)]) };
 }
 
-/** Why one of several members cannot go below the version of their cluster. */
-export function standsAbove(version: string | undefined, target: Version): OfflineError {
+/** The error for a multi-member cluster whose version is above `target`. */
+export function downgradeFirstError(version: string | undefined, target: Version): OfflineError {
   const stands = `the cluster is at version ${version}, at which etcd ${versionText(target)} cannot start`;
   const steps = minorsTo(parseVersion(version ?? '') ?? target, target);
   const advice = steps.map((step) => `etcdctl downgrade enable ${shortText(step)}`).join(', then ');
@@ -149,10 +148,10 @@ export function standsAbove(version: string | undefined, target: Version): Offli
 }
 
 /**
- * Writes a snapshot at the last applied entry, with the members in its document, so that a start of
- * etcd, and of ours, begins behind that entry.
+ * Writes a snapshot at the last applied entry, with the membership in its v2 store, so that both
+ * etcd and etcd-ts replay only later entries.
  */
-function beginLogBehind(
+function snapshotAtAppliedIndex(
   storage: OpenedStorage,
   { caughtUp, membership }: { caughtUp: CaughtUp; membership: Membership },
   { paths, segmentBytes }: MigrateOptions,
@@ -165,20 +164,20 @@ function beginLogBehind(
   const { position, snapshotDirectory } = storage;
   const log = new LogSession({ ...segments, files, logger, position, snapshotDirectory });
   const commands: LogCommand[] = [];
-  const hardState = reaching(storage.hardState, place);
+  const hardState = hardStateCovering(storage.hardState, place);
   if (hardState !== storage.hardState)
     commands.push({ kind: 'append', batch: encodeBatch([], hardState) });
   const isRecorded = validSnapshots(files, paths.wal).some(
     ({ index, term }) => index === place.index && term === place.term,
   );
-  // A second record of one snapshot would cut off the entries between the two.
+  // A second WAL record for the same snapshot would discard the entries between the two.
   if (isRecorded) new SnapshotFiles({ files, logger, directory: snapshotDirectory }).save(snapshot);
   else commands.push({ kind: 'snapshot', bytes: Snapshot.encode(snapshot) });
   log.execute([...commands, { kind: 'close' }], () => undefined);
 }
 
-/** The hard state with a commit index that covers `place`; the log may store that index late. */
-function reaching(hardState: HardState, { index, term }: CaughtUp['place']): HardState {
+/** Raises the hard state to cover the last applied entry: the WAL's commit index may lag. */
+function hardStateCovering(hardState: HardState, { index, term }: CaughtUp['place']): HardState {
   if (hardState.commit >= index && hardState.term >= term) return hardState;
   const commit = Math.max(hardState.commit, index);
   if (hardState.term >= term) return { ...hardState, commit };
@@ -194,35 +193,32 @@ async function writeFile(
   const file = files.open(path, 'create');
   try {
     await writeDatabase(backendSource(backend), edits, file);
-    // The former state is removed next, so the database is read back before.
+    // Verify the new database first, because the old backend is removed next.
     await checkPages(BboltFile.open(file), yieldTurn);
   } finally {
     file.close();
   }
 }
 
-/**
- * The new database until it is whole. A start of etcd removes files in `snap` that begin with
- * `tmp`.
- */
+/** The temporary path of the new database. etcd removes `snap/tmp*` at startup. */
 export function unfinishedPath({ snapshots }: DataDirPaths): string {
   return `${snapshots}/tmp-migrated-db`;
 }
 
-/** Our former state, renamed once the database has taken its place, until it is removed. */
-function formerPath({ member }: DataDirPaths): string {
+/** Where `member/kv` is moved before its removal, once the database has replaced it. */
+function oldBackendPath({ member }: DataDirPaths): string {
   return `${member}/kv.migrated`;
 }
 
-/** Removes what an interrupted run has left under these two names. */
+/** Removes the temporary database and the old backend that an interrupted run may have left. */
 export function removeLeftOvers(paths: DataDirPaths, files: FileSystem): void {
-  removeIfThere(unfinishedPath(paths), paths.snapshots, files);
-  removeIfThere(formerPath(paths), paths.member, files);
+  removeIfExists(unfinishedPath(paths), paths.snapshots, files);
+  removeIfExists(oldBackendPath(paths), paths.member, files);
 }
 
-/** Removes a file or directory inside `folder`, so that no power loss brings it back. */
-function removeIfThere(path: string, folder: string, files: FileSystem): void {
+/** Durably removes `path`, a file or directory in `directory`. */
+function removeIfExists(path: string, directory: string, files: FileSystem): void {
   if (files.stat(path) === undefined) return;
   files.removeTree(path);
-  files.syncDirectory(folder);
+  files.syncDirectory(directory);
 }

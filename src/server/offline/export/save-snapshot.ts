@@ -1,6 +1,6 @@
 /**
- * Writes the state of a stopped member of ours to a snapshot file: a database with its SHA-256
- * behind it, as `etcdctl snapshot save` writes it for a running member.
+ * Saves a stopped etcd-ts member's backend as a snapshot file: a bbolt database followed by its
+ * SHA-256, the format of `etcdctl snapshot save`.
  */
 
 import { createHash } from 'node:crypto';
@@ -18,25 +18,22 @@ import { checkHasWal } from './check-migration.ts';
 import { type MigrateOptions, type MigratePorts, openOwn } from './migrate-own.ts';
 
 export interface SaveSnapshotOptions extends Pick<MigrateOptions, 'paths' | 'segmentBytes'> {
-  /** Absolute path of the snapshot file. A former file is replaced when the new one is whole. */
+  /** The absolute path of the snapshot file. An existing file is replaced atomically. */
   readonly file: string;
 }
 
 export interface SavedSnapshot {
   /** Index of the last entry that is in the snapshot. */
   readonly index: number;
-  /** Number of entries behind that one in the log; whether they are committed is not known here. */
+  /** The number of WAL entries after `index`, which are not known to be committed. */
   readonly unsure: number;
   readonly sizeBytes: number;
 }
 
 /** Bytes that are read and hashed at once. */
-const PIECE_BYTES: number = 1 << 20;
+const CHUNK_BYTES: number = 1 << 20;
 
-/**
- * Rejects with OFFLINE_REFUSED for a real etcd's directory, and with what a start of the member and
- * writing the file reject with.
- */
+/** Rejects with OFFLINE_REFUSED for an etcd directory, or with any startup or I/O error. */
 export async function saveSnapshot(
   options: SaveSnapshotOptions,
   ports: MigratePorts,
@@ -53,7 +50,7 @@ export async function saveSnapshot(
   const storage = await openOwn(options, ports).catch((error: unknown) => {
     if (!(error instanceof StateAheadError)) throw error;
   });
-  if (storage === undefined) return saveStateAlone(options, ports);
+  if (storage === undefined) return saveWithoutWal(options, ports);
   try {
     const { place, unsure } = await catchUp(storage, ports);
     const sizeBytes = await replaceSnapshotFile(storage.backend, file, ports.files);
@@ -64,7 +61,7 @@ export async function saveSnapshot(
 }
 
 /** Saves a state that is ahead of its WAL, as in a copy that was made while the member ran. */
-async function saveStateAlone(
+async function saveWithoutWal(
   { paths, file }: SaveSnapshotOptions,
   ports: MigratePorts,
 ): Promise<SavedSnapshot> {
@@ -94,7 +91,7 @@ async function replaceSnapshotFile(
   return files.stat(file)?.sizeBytes ?? 0;
 }
 
-/** Writes a new file; nothing of it is left when this rejects. */
+/** Creates the snapshot file, and removes it again on failure. */
 export async function writeSnapshotFile(
   backend: Backend,
   path: string,
@@ -114,11 +111,11 @@ export async function writeSnapshotFile(
 
 function appendDigest(file: FileHandle): void {
   const digest = createHash('sha256');
-  const piece = new Uint8Array(PIECE_BYTES);
+  const chunk = new Uint8Array(CHUNK_BYTES);
   const sizeBytes = file.sizeBytes();
   for (let at = 0; at < sizeBytes; ) {
-    const read = file.read(piece, at);
-    digest.update(piece.subarray(0, read));
+    const read = file.read(chunk, at);
+    digest.update(chunk.subarray(0, read));
     at += read;
   }
   file.write(digest.digest(), sizeBytes);

@@ -1,7 +1,4 @@
-/**
- * Makes a data directory fit for a given version of etcd: which rows change, and what is in the
- * way.
- */
+/** The row edits and compatibility checks for migrating to a given etcd version. */
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { MetaKey } from '../../../mvcc/index.ts';
 import { type Entry, EntryType } from '../../../pb/index.ts';
@@ -19,21 +16,21 @@ import type { DatabaseEdits } from '../../snapshot/write-database.ts';
 import { OfflineError } from '../errors.ts';
 
 /** The first version of etcd that stores its own version in the database. */
-const VERSION_NAMED_SINCE: Version = { major: 3, minor: 6 };
-/** Version of a database that names none, but has the term of its last entry: 3.5. */
-export const VERSION_UNNAMED: Version = { major: 3, minor: 5 };
+const STORAGE_VERSION_SINCE: Version = { major: 3, minor: 6 };
+/** The version of a database that has a `term` row but no `storageVersion` row. */
+export const IMPLICIT_STORAGE_VERSION: Version = { major: 3, minor: 5 };
 
 /** Stores `target` as the schema's version, or removes the row if that etcd stores none. */
 export function schemaEdits(target: Version): DatabaseEdits {
   const key = MetaKey.storageVersion;
-  const isNamed = compareVersions(target, VERSION_NAMED_SINCE) >= 0;
+  const isNamed = compareVersions(target, STORAGE_VERSION_SINCE) >= 0;
   const edit = isNamed
     ? { put: [{ key, value: utf8Bytes(versionText(target)) }] }
     : { without: [key] };
   return new Map([['meta', edit]]);
 }
 
-/** Sets the cluster's version to `target`, and ends a downgrade that is under way. */
+/** Sets the cluster version to `target`, and clears any downgrade in progress. */
 export function clusterEdits(target: Version): DatabaseEdits {
   const put = [
     { key: CLUSTER_VERSION_KEY, value: utf8Bytes(versionText(target)) },
@@ -42,20 +39,22 @@ export function clusterEdits(target: Version): DatabaseEdits {
   return new Map([['cluster', { put }]]);
 }
 
-/** Throws OFFLINE_REFUSED, in etcd's words, unless both versions of the schema are known. */
-export function checkWay(current: Version, target: Version): void {
+/** Throws OFFLINE_REFUSED, with etcd's text, unless both schema versions are supported. */
+export function checkMigrationPath(current: Version, target: Version): void {
   if (current.major !== target.major)
-    throw refused('cannot create migration plan: changing major storage version is not supported');
+    throw offlineError(
+      'cannot create migration plan: changing major storage version is not supported',
+    );
   const newest = parseVersion(CLUSTER_VERSION)?.minor ?? 0;
   if (Math.max(current.minor, target.minor) <= newest) return;
-  // The first step on the way to the target that nobody knows.
+  // Report the first unsupported version on the migration path.
   const isUpgrade = current.minor < target.minor;
   const minor = isUpgrade ? Math.max(current.minor, newest) + 1 : current.minor;
   const version = versionText({ ...target, minor });
-  throw refused(`cannot create migration plan: version "${version}" is not supported`);
+  throw offlineError(`cannot create migration plan: version "${version}" is not supported`);
 }
 
-/** The versions on the way from `current` to `target`, a minor at a time; `target` is the last. */
+/** Each minor version after `current`, up or down to and including `target`. */
 export function minorsTo(current: Version, target: Version): Version[] {
   const step = Math.sign(target.minor - current.minor);
   const count = Math.abs(target.minor - current.minor);
@@ -66,9 +65,9 @@ export function minorsTo(current: Version, target: Version): Version[] {
 }
 
 /**
- * The lowest version whose servers can apply all of the entries; undefined when any can. `by` says
- * what counts: only entries that etcd has `marked` as newer than 3.5, or also the cluster versions
- * that entries `set`, as a server ends itself at one above its own.
+ * The lowest version that can apply all the entries; undefined if any can. `marked` considers only
+ * entries that etcd marks as newer than 3.5. `set` also considers entries that set the cluster
+ * version, since a server exits on one above its own.
  */
 function versionNeeded(entries: readonly Entry[], by: 'marked' | 'set'): Version | undefined {
   let needed: Version | undefined;
@@ -85,12 +84,12 @@ function versionNeeded(entries: readonly Entry[], by: 'marked' | 'set'): Version
   return needed;
 }
 
-/** The first version whose servers cannot read requests in the form of API v2. */
-const V2_UNREAD_SINCE: Version = { major: 3, minor: 7 };
+/** The first version that cannot read v2 requests in the WAL. */
+const V2_UNSUPPORTED_SINCE: Version = { major: 3, minor: 7 };
 
-/** Whether an entry is in the form of API v2, as 3.5 writes a member's URLs, and too old for `target`. */
+/** Whether `target` would fail on a v2 request, such as those by which 3.5 publishes its URLs. */
 export function hasUnreadable(entries: readonly Entry[], target: Version): boolean {
-  if (compareVersions(target, V2_UNREAD_SINCE) < 0) return false;
+  if (compareVersions(target, V2_UNSUPPORTED_SINCE) < 0) return false;
   return entries.some(
     ({ type, data }) =>
       type === EntryType.EntryNormal &&
@@ -100,7 +99,7 @@ export function hasUnreadable(entries: readonly Entry[], target: Version): boole
   );
 }
 
-/** Throws OFFLINE_REFUSED, in etcd's words, when servers of `target` cannot apply an entry. */
+/** Throws OFFLINE_REFUSED, with etcd's text, if version `target` cannot apply an entry. */
 export function checkEntries(
   entries: readonly Entry[],
   target: Version,
@@ -109,7 +108,7 @@ export function checkEntries(
   const needed = versionNeeded(entries, by);
   if (needed === undefined || compareVersions(target, needed) >= 0) return;
   const versions = `the target version (${versionText(target)}) is lower than the version (${versionText(needed)})`;
-  throw refused(
+  throw offlineError(
     `cannot downgrade storage, WAL contains newer entries, as ${versions} detected from WAL logs`,
   );
 }
@@ -118,6 +117,6 @@ export function shortText({ major, minor }: Version): string {
   return `${major}.${minor}`;
 }
 
-function refused(message: string): OfflineError {
+function offlineError(message: string): OfflineError {
   return new OfflineError('OFFLINE_REFUSED', message);
 }

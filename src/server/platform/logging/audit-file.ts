@@ -1,7 +1,7 @@
 /**
- * Writes the lines of the audit log to its file in the background, one write after the other. Lines
- * that cannot be written are lost, and the member goes on: the log says so, and the file has a line
- * with their number, `{"lost":3}`, as soon as it can be written again.
+ * Appends to the audit log asynchronously, one write at a time. Lines that cannot be written are
+ * dropped and the member keeps serving. The loss is reported in the server log, and by a marker
+ * such as `{"lost":3}` in the file once it is writable again.
  */
 
 import { open, write } from 'node:fs';
@@ -10,12 +10,12 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { LogRotation } from '../../config/log-rotation.ts';
 import { RotatingFile } from './rotating-file.ts';
 
-/** Bytes that may wait for a slow disk; lines that come while it is more are lost. */
+/** Limits the queue for a slow disk. New lines are dropped while it is full. */
 export const AUDIT_WAITING_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const LINE_FEED = 10;
 
-/** The mode of a new file: the lines hold users' keys, so that only its owner may read them. */
+/** Only the owner may read the file, because it contains users' keys. */
 const MODE = 0o600;
 
 export class AuditFile {
@@ -23,14 +23,14 @@ export class AuditFile {
   readonly #logger: Logger;
   #waiting: string[] = [];
   #waitingCharacters = 0;
-  /** How many lines are lost that the file does not tell of yet. */
+  /** Dropped lines that no `lost` marker has reported yet. */
   #lostLines = 0;
-  /** How many lost lines the present write tells of. */
-  #toldLines = 0;
+  /** The count in the `lost` marker of the write in flight. */
+  #markerCount = 0;
   #isLosing = false;
   #isWriting = false;
   /** Whether the last line in the file is incomplete. */
-  #isCut = false;
+  #hasPartialLine = false;
   /** Called when nothing is left to write; set by {@link close}. */
   #onIdle: (() => void) | undefined;
 
@@ -45,10 +45,10 @@ export class AuditFile {
     return new AuditFile(path, rotation, logger, await promisify(open)(path, 'a', MODE));
   }
 
-  /** Takes any number of lines, each with its line feed. */
+  /** Queues any number of newline-terminated lines. */
   write(lines: string): void {
     if (this.#waitingCharacters >= AUDIT_WAITING_BYTES_MAX) {
-      this.#lost(Buffer.from(lines), 'the disk is too slow');
+      this.#recordLoss(Buffer.from(lines), 'the disk is too slow');
       return;
     }
     this.#waiting.push(lines);
@@ -77,42 +77,42 @@ export class AuditFile {
       this.#onIdle?.();
       return;
     }
-    const bytes = Buffer.from(this.#opening() + lines);
+    const bytes = Buffer.from(this.#takePrefix() + lines);
     void this.#file
       .descriptorForAsync(bytes.length)
-      .then((descriptor) => this.#put(descriptor, bytes));
+      .then((descriptor) => this.#writeAll(descriptor, bytes));
   }
 
-  /** Text before further lines: the end of one that was cut, and the count of lost ones. */
-  #opening(): string {
-    const end = this.#isCut ? '\n' : '';
-    this.#toldLines = this.#lostLines;
+  /** The prefix of the next write: a newline after a partial line, and any `lost` marker. */
+  #takePrefix(): string {
+    const end = this.#hasPartialLine ? '\n' : '';
+    this.#markerCount = this.#lostLines;
     this.#lostLines = 0;
-    return this.#toldLines === 0 ? end : `${end}{"lost":${this.#toldLines}}\n`;
+    return this.#markerCount === 0 ? end : `${end}{"lost":${this.#markerCount}}\n`;
   }
 
-  #put(descriptor: number, bytes: Uint8Array): void {
+  #writeAll(descriptor: number, bytes: Uint8Array): void {
     write(descriptor, bytes, (error, written) => {
       if (error === null && written < bytes.length) {
-        this.#isCut = true;
-        this.#toldLines = 0;
-        this.#put(descriptor, bytes.subarray(written));
+        this.#hasPartialLine = true;
+        this.#markerCount = 0;
+        this.#writeAll(descriptor, bytes.subarray(written));
         return;
       }
       if (error === null) {
-        this.#isCut = false;
+        this.#hasPartialLine = false;
         this.#isLosing = this.#lostLines > 0;
       } else {
-        // The line `{"lost":…}` is lost too, but does not count.
-        if (this.#toldLines > 0) this.#lostLines += this.#toldLines - 1;
-        this.#lost(bytes, error.message);
+        // The marker was dropped too: carry its count over, but do not count it as a line.
+        if (this.#markerCount > 0) this.#lostLines += this.#markerCount - 1;
+        this.#recordLoss(bytes, error.message);
       }
       this.#writeNext();
     });
   }
 
-  /** Counts lines that are lost. The log is told once, until something could be written again. */
-  #lost(lines: Uint8Array, error: string): void {
+  /** Counts dropped lines. Logs only the first failure until a write succeeds again. */
+  #recordLoss(lines: Uint8Array, error: string): void {
     if (!this.#isLosing) this.#logger.error('lines of the audit log are lost', { error });
     this.#isLosing = true;
     for (const byte of lines) if (byte === LINE_FEED) this.#lostLines++;

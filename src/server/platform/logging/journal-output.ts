@@ -1,8 +1,7 @@
 /**
- * Writes the log to systemd's journal, for `--log-outputs=systemd/journal`. Etcd sends a datagram for
- * each line, which Node cannot. So the lines go by a stream of our own, as systemd gives one to each
- * service for its stdout: the journal takes the first lines for a head, and `<6>` before a line for its
- * priority.
+ * Writes the log to the systemd journal, for `--log-outputs=systemd/journal`. etcd sends a datagram
+ * per line, but Node has no Unix datagram sockets. This uses journald's stdout stream protocol
+ * instead: a header, then log lines with a priority prefix such as `<6>`.
  */
 import { writeSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -13,7 +12,7 @@ import { LogOutputError, PipeOutput } from './logger-outputs.ts';
 
 const JOURNAL_SOCKET = '/run/systemd/journal/stdout';
 
-/** Priorities of syslog for the levels of a line. */
+/** Syslog priorities by log level. */
 const PRIORITIES: Readonly<Record<string, number>> = {
   debug: 7,
   info: 6,
@@ -23,10 +22,10 @@ const PRIORITIES: Readonly<Record<string, number>> = {
 };
 const PRIORITY_DEFAULT = 6;
 
-/** The level in a line, which is JSON or has its columns separated by tabs. */
+/** Extracts the level from a line in JSON or console format. */
 const LEVEL = /^(?:\{"level":"|[^\t]*\t)(\w+)/;
 
-/** Our name in the journal: the one that this program was started by. */
+/** The syslog identifier: the name that this program was invoked as. */
 const identifier = basename(process.argv[1] ?? 'etcd-ts', '.js');
 
 /**
@@ -34,11 +33,11 @@ const identifier = basename(process.argv[1] ?? 'etcd-ts', '.js');
  * gone, lines go to stderr, as with etcd. Rejects with LogOutputError if there is no journal.
  */
 export async function openJournal(path: string = JOURNAL_SOCKET): Promise<(line: string) => void> {
-  const socket = await connected(path);
+  const socket = await connectJournal(path);
   const stderr = new PipeOutput((rest) => writeSync(process.stderr.fd, rest));
   const journal = new PipeOutput((rest) => writeSync(descriptorOf(socket), rest));
-  // Name, unit, default priority; whether lines have a priority, and whether they are passed on to
-  // syslog, the kernel's log and the console.
+  // The header: identifier, unit, default priority, whether lines have a priority prefix, and
+  // whether to forward them to syslog, kmsg and the console.
   journal.write(Buffer.from(`${identifier}\n\n${PRIORITY_DEFAULT}\n1\n0\n0\n0\n`));
   return (line) => {
     if (socket.destroyed) stderr.write(Buffer.from(line));
@@ -46,7 +45,7 @@ export async function openJournal(path: string = JOURNAL_SOCKET): Promise<(line:
   };
 }
 
-function connected(path: string): Promise<Socket> {
+function connectJournal(path: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path });
     socket.once('connect', () => {
@@ -60,7 +59,7 @@ function connected(path: string): Promise<Socket> {
   });
 }
 
-/** Text with line feeds in it is several entries of the journal: each gets the priority. */
+/** The journal makes an entry of each line of a multi-line message, so each needs the prefix. */
 function withPriority(line: string): string {
   const level = LEVEL.exec(line)?.[1] ?? '';
   const prefix = `<${PRIORITIES[level] ?? PRIORITY_DEFAULT}>`;

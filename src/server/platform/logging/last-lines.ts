@@ -1,39 +1,39 @@
 /**
- * Lines that the log writes later, at the latest when the process ends: how many lines were left out,
- * and lines that a full pipe has not taken yet.
+ * Deferred log output that must be flushed before the process exits: counts of suppressed lines,
+ * and lines queued for a full pipe.
  */
 import type { Timer } from '../../../base/ports/scheduler.ts';
 
-/** Does what was to be done later; `isEnd` says that the process ends, and nothing can wait. */
-type Task = (isEnd: boolean) => void;
+/** `isExiting` means that the task must finish synchronously. */
+type Task = (isExiting: boolean) => void;
 
 const waiting = new Set<() => void>();
 
 /**
- * Does what waits, now. Node does this as the process exits, but not when a signal ends it: who
- * sends itself one has to do it before.
+ * Runs all deferred tasks now. This happens automatically on `exit`, but not on termination by a
+ * signal, so call it before the process kills itself.
  */
 export function writeLastLines(): void {
-  // A set also goes through what is added on the way.
+  // Iterating over a Set also visits tasks that are added meanwhile.
   for (const run of waiting) run();
 }
 
-/** Timers that do not keep the process alive: what is due after its end is done at its end. */
+/** Timers that do not keep the process alive. Any that are pending at exit run then. */
 export const logTimers: { after(delayMs: number, task: Task): Timer } = {
   after(delayMs, task) {
     const cancel = (): void => {
       clearTimeout(timer);
-      waiting.delete(atEnd);
+      waiting.delete(atExit);
       if (waiting.size === 0) process.off('exit', writeLastLines);
     };
-    const run = (isEnd: boolean): void => {
+    const run = (isExiting: boolean): void => {
       cancel();
-      task(isEnd);
+      task(isExiting);
     };
-    const atEnd = (): void => run(true);
+    const atExit = (): void => run(true);
     const timer = setTimeout(() => run(false), Math.ceil(delayMs)).unref();
     if (waiting.size === 0) process.on('exit', writeLastLines);
-    waiting.add(atEnd);
+    waiting.add(atExit);
     return { cancel };
   },
 };

@@ -29,7 +29,7 @@ export class LogThread {
   static async start(outputs: readonly string[], rotation?: LogRotation): Promise<LogThread> {
     const thread = new LogThread(outputs, rotation);
     await once(thread.#worker, 'message');
-    // A log that cannot be written must not end the process, nor keep it alive.
+    // A logging failure must not crash the process, and the thread must not keep it alive.
     thread.#worker.on('error', () => undefined).unref();
     return thread;
   }
@@ -48,16 +48,16 @@ export class LogThread {
     if (Atomics.load(this.#backlog, 0) >= PIPE_WAITING_BYTES_MAX) return;
     Atomics.add(this.#backlog, 0, line.length);
     this.#worker.postMessage(line);
-    this.#flushAtEnd();
+    this.#flushAtExit();
   };
 
-  #flushAtEnd(): void {
+  #flushAtExit(): void {
     if (this.#isFlushRegistered) return;
     this.#isFlushRegistered = true;
-    logTimers.after(FLUSH_MS_MAX, (isEnd) => {
+    logTimers.after(FLUSH_MS_MAX, (isExiting) => {
       this.#isFlushRegistered = false;
-      if (isEnd) this.#flush();
-      else if (Atomics.load(this.#backlog, 0) > 0) this.#flushAtEnd();
+      if (isExiting) this.#flush();
+      else if (Atomics.load(this.#backlog, 0) > 0) this.#flushAtExit();
     });
   }
 

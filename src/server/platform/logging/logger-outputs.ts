@@ -1,7 +1,7 @@
 /**
- * Writes the log to stderr, stdout and files. A line is written before its call returns, so that
- * none before a crash is missing; only for a full pipe it waits, and the member does not. Writes
- * never throw: a full disk or a closed pipe must not stop the member.
+ * Writes the log to stderr, stdout and files. Writes are synchronous, so that a crash loses no
+ * lines. Only if a pipe is full are lines queued, so that the member does not block. Writes never
+ * throw: a full disk or a closed pipe must not stop the member.
  */
 
 import { fstatSync, writeSync } from 'node:fs';
@@ -21,10 +21,10 @@ export class LogOutputError extends CodedError<'LOG_OUTPUT'> {
   }
 }
 
-/** How often the last lines of the process wait {@link PIPE_WAIT_MS} for a full pipe. */
+/** Retries of a full pipe at exit, {@link PIPE_WAIT_MS} apart. */
 export const PIPE_WAITS_MAX = 20;
 const PIPE_WAIT_MS = 5;
-/** Bytes that wait for the reader of a full pipe; lines that come while it is more are dropped. */
+/** Limits the queue for a full pipe. New lines are dropped while the queue is full. */
 export const PIPE_WAITING_BYTES_MAX: number = 1024 * 1024;
 
 const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
@@ -72,16 +72,13 @@ function openOutput(output: string, rotation: LogRotation | undefined): Output {
   }
 }
 
-/**
- * Writes lines at once while the pipe takes them. While it is full they wait in memory, in their
- * order, and the process goes on.
- */
+/** Writes lines synchronously. While the pipe is full, queues them in order instead of blocking. */
 export class PipeOutput {
   readonly #write: (rest: Uint8Array) => number;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
 
-  /** `write` returns how many bytes it took, and throws EAGAIN when the pipe is full. */
+  /** `write` returns the number of bytes written, and throws EAGAIN when the pipe is full. */
   constructor(write: (rest: Uint8Array) => number) {
     this.#write = write;
   }
@@ -90,11 +87,11 @@ export class PipeOutput {
     if (this.#waitingBytes >= PIPE_WAITING_BYTES_MAX) return;
     this.#waiting.push(line);
     this.#waitingBytes += line.length;
-    if (this.#waiting.length === 1) this.#writeOn();
+    if (this.#waiting.length === 1) this.#drain();
   }
 
-  /** Writes what the pipe takes, and comes back for the rest. */
-  #writeOn(): void {
+  /** Writes until the pipe is full, and schedules a retry for the rest. */
+  #drain(): void {
     let written = 0;
     for (const line of this.#waiting) {
       const rest = writeAll(line, this.#write);
@@ -107,12 +104,12 @@ export class PipeOutput {
     }
     this.#waiting.splice(0, written);
     if (this.#waiting.length > 0) {
-      logTimers.after(PIPE_WAIT_MS, (isEnd) => (isEnd ? this.#writeLast() : this.#writeOn()));
+      logTimers.after(PIPE_WAIT_MS, (isExiting) => (isExiting ? this.#drainSync() : this.#drain()));
     }
   }
 
-  /** Waits for the reader, but not for ever: it may have stopped. */
-  #writeLast(): void {
+  /** Blocks until the queue is written, but with a time limit: the reader may have stalled. */
+  #drainSync(): void {
     let rest: Uint8Array = Buffer.concat(this.#waiting);
     this.#waiting = [];
     this.#waitingBytes = 0;
@@ -124,8 +121,8 @@ export class PipeOutput {
 }
 
 /**
- * Writes by calls of `write`, which return how many bytes they took. Returns the rest that a full
- * pipe has not taken. What cannot be written for another reason is dropped.
+ * Repeats `write` until all bytes are written or the pipe is full, and returns the unwritten rest.
+ * On any other error the rest is dropped.
  */
 function writeAll(bytes: Uint8Array, write: (rest: Uint8Array) => number): Uint8Array {
   let rest = bytes;

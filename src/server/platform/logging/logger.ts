@@ -1,6 +1,6 @@
 /**
- * The log: one JSON object a line, with the names, order and time format that etcd's logger has,
- * so that what reads etcd's log reads ours.
+ * The server log: one JSON object per line, with etcd's field names, field order and time format,
+ * so that existing log parsers keep working.
  */
 
 import { type Logger as Pino, pino } from 'pino';
@@ -16,18 +16,18 @@ import { isFileOutput, openLogOutputs } from './logger-outputs.ts';
 import { zapTime } from './zap-time.ts';
 
 /**
- * Lines of one caller, level and text that are written in a second, whatever repeats them. The
- * logger of etcd writes as many before it begins to leave lines out.
+ * Limit per second on lines with the same caller, level and message. etcd's logger starts sampling
+ * at the same number.
  */
 export const SAME_LINES_MAX = 100;
 
-/** Takes the lines of a log, each with its line feed. Must not throw. */
+/** Receives newline-terminated log lines. Must not throw. */
 export type LogSink = (line: string) => void;
 
 export interface NamedLogger extends Logger {
-  /** The logger of a part of the server: its lines have `caller` in the field of that name. */
+  /** Returns a child logger whose lines have the given `caller` field. */
   named(caller: string): NamedLogger;
-  /** Holds for all parts. */
+  /** Applies to the root logger and all its children. */
   setLevel(level: LogLevel): void;
 }
 
@@ -82,7 +82,7 @@ export function makeLogger(
   return new ProcessLogger(root, 'etcd-ts');
 }
 
-/** We log nothing as dpanic or panic: of the levels from there on, `fatal` is what is left. */
+/** etcd-ts logs nothing at dpanic or panic, so those thresholds are equivalent to `fatal`. */
 function pinoLevel(level: LogLevel): string {
   return level === 'dpanic' || level === 'panic' ? 'fatal' : level;
 }
@@ -104,7 +104,7 @@ class ProcessLogger extends BoundedLog implements NamedLogger {
     this.#root.level = pinoLevel(level);
   }
 
-  /** The process may end right after this line: it and all before it are written at once. */
+  /** Flushes the log synchronously, since the process may exit right after this line. */
   override fatal(message: string, fields?: LogFields): void {
     writeLastLines();
     super.fatal(message, fields);
@@ -140,7 +140,7 @@ class PinoLogger implements Logger {
   }
 }
 
-/** The fields of a line, the message in front as in etcd: pino itself would write it last. */
+/** Puts `msg` before the other fields, as etcd does. pino would write it last. */
 function line(message: string, fields: LogFields = {}): Record<string, unknown> {
   const written: Record<string, unknown> = { msg: message };
   for (const [name, value] of Object.entries(fields)) {
@@ -166,7 +166,7 @@ function consoleLine(jsonLine: string): string {
   return `${columns.join('\t')}\n`;
 }
 
-/** JSON text with spaces behind `:` and `,`, as zap writes it; strings stay as they are. */
+/** Adds a space after each `:` and `,` outside strings, as zap does. */
 function spaced(json: string): string {
   return json.replace(/"(?:[^"\\]|\\.)*"|[:,]/g, (token) =>
     token.length === 1 ? `${token} ` : token,

@@ -1,7 +1,6 @@
 /**
- * A log file that is renamed when it is full, to make place for a new one: by the rules and with
- * the names of lumberjack, which etcd uses. Packages of npm for this write by streams, but a log
- * has to be written before its call returns.
+ * A log file with size-based rotation, following the rules and file names of lumberjack, which etcd
+ * uses. The npm packages for this use streams, but log writes must be synchronous.
  */
 
 import {
@@ -38,7 +37,7 @@ export class RotatingFile {
   readonly #now: () => number;
   #descriptor: number;
   #bytes: number;
-  #tidying: Promise<void> = Promise.resolve();
+  #cleanup: Promise<void> = Promise.resolve();
 
   /** Opens or makes the file, or throws the system's error. Without `rotation` it just grows. */
   constructor(
@@ -51,10 +50,10 @@ export class RotatingFile {
     this.#now = now;
     this.#descriptor = descriptor ?? openSync(path, 'a', mode);
     this.#bytes = fstatSync(this.#descriptor).size;
-    if (rotation !== undefined) this.#tidy(rotation);
+    if (rotation !== undefined) this.#scheduleCleanup(rotation);
   }
 
-  /** Where to write the next `bytes` bytes, all of them and at once. Rotates a full file. */
+  /** Returns the descriptor for the next write of `bytes` bytes, after rotating if needed. */
   descriptorFor(bytes: number): number {
     const rotation = this.#count(bytes);
     if (rotation !== undefined) this.#rotate(rotation);
@@ -69,15 +68,18 @@ export class RotatingFile {
   }
 
   /** Resolves when old files are removed and compressed, as far as that is possible. */
-  get tidied(): Promise<void> {
-    return this.#tidying;
+  get cleanupDone(): Promise<void> {
+    return this.#cleanup;
   }
 
   close(): Promise<void> {
     return promisify(close)(this.#descriptor);
   }
 
-  /** Returns the rotation if one is due. If it fails, the next is due after as many bytes again. */
+  /**
+   * Adds `bytes` to the file size, and returns the rotation settings if the file is full. A failed
+   * rotation is retried only after another `fileBytesMax` bytes.
+   */
   #count(bytes: number): LogRotation | undefined {
     const isFull =
       this.#bytes > 0 && this.#bytes + bytes > (this.#rotation?.fileBytesMax ?? Infinity);
@@ -90,30 +92,30 @@ export class RotatingFile {
     const previous = this.#descriptor;
     this.#descriptor = await promisify(open)(this.#path, 'a', fstatSync(previous).mode);
     await promisify(close)(previous);
-    this.#tidy(rotation);
+    this.#scheduleCleanup(rotation);
   }
 
   #rotate(rotation: LogRotation): void {
     try {
       renameSync(this.#path, backupPath(this.#path, this.#now(), rotation));
-      const former = this.#descriptor;
-      this.#descriptor = openSync(this.#path, 'a', fstatSync(former).mode);
-      closeSync(former);
+      const previous = this.#descriptor;
+      this.#descriptor = openSync(this.#path, 'a', fstatSync(previous).mode);
+      closeSync(previous);
     } catch {
       return;
     }
-    this.#tidy(rotation);
+    this.#scheduleCleanup(rotation);
   }
 
-  #tidy(rotation: LogRotation): void {
-    this.#tidying = this.#tidying
-      .then(() => tidy(this.#path, rotation, this.#now()))
-      // Files that are left are dealt with after the next rotation.
+  #scheduleCleanup(rotation: LogRotation): void {
+    this.#cleanup = this.#cleanup
+      .then(() => cleanUpBackups(this.#path, rotation, this.#now()))
+      // The cleanup is retried after the next rotation.
       .catch(() => undefined);
   }
 }
 
-/** The name that a full file gets: `etcd.log` becomes `etcd-2026-12-19T02-08-56.123.log`. */
+/** The path of a rotated file: `etcd.log` becomes `etcd-2026-12-19T02-08-56.123.log`. */
 function backupPath(path: string, nowMs: number, { isLocalTime }: LogRotation): string {
   const offsetMs = isLocalTime ? new Date(nowMs).getTimezoneOffset() * 60_000 : 0;
   const time = new Date(nowMs - offsetMs).toISOString().slice(0, -1).replaceAll(':', '-');
@@ -121,19 +123,19 @@ function backupPath(path: string, nowMs: number, { isLocalTime }: LogRotation): 
   return `${path.slice(0, path.length - extension.length)}-${time}${extension}`;
 }
 
-/** Removes full files that are too many or too old, and compresses the others if asked to. */
-async function tidy(path: string, rotation: LogRotation, nowMs: number): Promise<void> {
+/** Removes rotated files beyond the count or age limit, and compresses the rest if configured. */
+async function cleanUpBackups(path: string, rotation: LogRotation, nowMs: number): Promise<void> {
   const { ageDaysMax, backupsMax, isCompressed } = rotation;
-  const folder = dirname(path);
-  const backups = backupsOf(path, await readdir(folder));
+  const directory = dirname(path);
+  const backups = backupsOf(path, await readdir(directory));
   const oldestMs = ageDaysMax === 0 ? -Infinity : nowMs - ageDaysMax * DAY_MS;
   const kept = backups.slice(0, backupsMax || Infinity).filter(({ atMs }) => atMs >= oldestMs);
   for (const { names } of backups.filter((backup) => !kept.includes(backup))) {
-    for (const name of names) await unlink(join(folder, name));
+    for (const name of names) await unlink(join(directory, name));
   }
   if (!isCompressed) return;
   for (const name of kept.flatMap(({ names }) => names)) {
-    if (!name.endsWith(COMPRESSED)) await compress(join(folder, name));
+    if (!name.endsWith(COMPRESSED)) await compress(join(directory, name));
   }
 }
 
@@ -147,14 +149,14 @@ async function compress(path: string): Promise<void> {
   await unlink(path);
 }
 
-/** A full file that was put away. */
+/** A rotated log file. */
 interface Backup {
   readonly atMs: number;
-  /** Its names, with `.gz` or without; both are there when compressing was cut short. */
+  /** With or without `.gz`. Both files exist if compression was interrupted. */
   readonly names: string[];
 }
 
-/** The full files of the log at `path` among `names`, the newest first. */
+/** Finds the rotated files of the log at `path` among `names`, newest first. */
 function backupsOf(path: string, names: readonly string[]): Backup[] {
   const extension = extname(path);
   const prefix = `${basename(path, extension)}-`;

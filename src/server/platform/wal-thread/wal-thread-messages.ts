@@ -8,10 +8,10 @@ export interface WalFiles {
   readonly snapshotDirectory: string;
 }
 
-/** Handed to the thread at its start. */
+/** The thread's `workerData`. */
 export interface WalThreadData {
   readonly segmentBytes?: number;
-  /** Leaves out all syncs, see NodeFileSystemOptions. */
+  /** Skips all fsyncs; see NodeFileSystemOptions. */
   readonly unsafeNoFsync?: boolean;
   /** One Int32: a counter that grows whenever there is work. The thread sleeps until it changes. */
   readonly sent: SharedArrayBuffer;
@@ -22,10 +22,10 @@ export interface WalThreadData {
 /**
  * Sent by the thread:
  *
- * - `completed`: the next `count` commands are done, and what they wrote is synced
- * - `cut`: a new segment has begun
- * - `failed`: the log cannot go on; nothing follows
- * - `log`: a line for the log
+ * - `completed`: the next `count` commands are done, and their writes are synced
+ * - `cut`: a new segment was started
+ * - `failed`: a fatal WAL error; no message follows
+ * - `log`: a line for the server log
  */
 export type WalThreadMessage =
   | { readonly kind: 'completed'; readonly count: number }

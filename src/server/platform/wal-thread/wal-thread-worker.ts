@@ -1,4 +1,4 @@
-/** The script of the WAL thread: writes and syncs the log while the main thread goes on. */
+/** The script of the WAL thread, which writes and syncs the WAL off the main thread. */
 
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
@@ -12,11 +12,11 @@ import { freeBuffer } from '../transfer-list.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalFiles, WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
 
-/** How many groups of commands are carried out between two turns of the thread's event loop. */
+/** How many groups of commands run before the thread yields to its event loop. */
 const GROUPS_PER_TURN = 64;
 /**
- * Between two steps of preallocation, unless a command arrives. Without a pause they occupy the disk
- * for most of a second, and delay the commits of the backend.
+ * The pause between preallocation steps; a command interrupts it. Without it, preallocation
+ * occupies the disk for most of a second and delays backend commits.
  */
 const IDLE_STEP_PAUSE_MS = 10;
 
@@ -38,16 +38,16 @@ const session = guard(() => {
 serve();
 
 /**
- * Carries out commands as they come, and meanwhile prepares the next segment step by step.
+ * Executes commands as they arrive, and preallocates the next segment in steps while idle.
  *
- * With nothing to do, the thread sleeps until the count of commands changes, not in its event loop:
- * a turn of the loop for each batch costs both threads more, and delays the batch. The loop has a
- * turn every now and then all the same, for V8's own work in this thread.
+ * The idle thread blocks in `Atomics.wait` rather than in its event loop: a loop iteration per
+ * batch costs both threads more and adds latency. It still yields to the loop occasionally, so that
+ * V8 can run its own tasks.
  */
 function serve(): void {
   for (let groups = 0; groups < GROUPS_PER_TURN && !hasFailed; ) {
     const count = Atomics.load(sentCount, 0);
-    const commands = waiting();
+    const commands = receiveCommands();
     if (commands.length > 0) {
       groups++;
       guard(() => {
@@ -59,15 +59,15 @@ function serve(): void {
         if (command.kind === 'append') freeBuffer(command.batch.bytes);
     } else {
       const pauseMs = guard(() => session?.idle()) === true ? IDLE_STEP_PAUSE_MS : Infinity;
-      // A command that came after the count was read has changed it: then this does not wait.
+      // Returns immediately if a command has arrived since `count` was read.
       if (!hasFailed) Atomics.wait(sentCount, 0, count, pauseMs);
     }
   }
   if (!hasFailed) setImmediate(serve);
 }
 
-/** The next group of commands: all that came while the group before was carried out. */
-function waiting(): LogCommand[] {
+/** Takes all commands that arrived while the previous group ran (group commit). */
+function receiveCommands(): LogCommand[] {
   const commands: LogCommand[] = [];
   for (;;) {
     const received = receiveMessageOnPort(port) as { message: LogCommand } | undefined;
@@ -76,7 +76,7 @@ function waiting(): LogCommand[] {
   }
 }
 
-/** Runs an operation. If the log fails in it, the thread says so and ends. */
+/** Runs `operation`. On a WalError, notifies the main thread and lets this thread exit. */
 function guard<T>(operation: () => T): T | undefined {
   try {
     return operation();
@@ -93,7 +93,7 @@ function post(message: WalThreadMessage): void {
   port.postMessage(message);
 }
 
-/** A logger whose lines go to the main thread, which has the log. */
+/** A logger that forwards to the main thread, which owns the server log. */
 function forwardingLogger(): Logger {
   const forward =
     (level: keyof Logger): Logger[keyof Logger] =>

@@ -22,13 +22,13 @@ const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.ur
 export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent'> {
   readonly meters?: WalMeters;
   readonly logger: Logger;
-  /** Called once if the log cannot go on, after the callbacks of all pending commands. */
+  /** Called once on a fatal WAL error, after the callbacks of all pending commands. */
   readonly onFatal: (error: WalError) => void;
 }
 
 /**
- * The {@link LogWriter} of a real member: a thread, so that no sync blocks the event loop. The thread
- * starts loading at once, and takes commands after {@link open}.
+ * The production {@link LogWriter}. It uses a thread, so that fsync never blocks the event loop.
+ * The thread starts loading immediately, and accepts commands after {@link open}.
  */
 export class WalThread implements LogWriter {
   readonly meters: WalMeters;
@@ -43,7 +43,7 @@ export class WalThread implements LogWriter {
   #failure: WalError | undefined;
   #isOpen = false;
   #isClosing = false;
-  /** Of the batch before: tells roughly how many entries the next one has. */
+  /** The last index of the previous batch, used to estimate the next batch's entry count. */
   #lastIndex = 0;
 
   constructor({ logger, onFatal, meters = new WalMeters(), ...rest }: WalThreadOptions) {
@@ -79,7 +79,7 @@ export class WalThread implements LogWriter {
     this.#wake();
   }
 
-  /** Ends the thread unless {@link open} was called, after which {@link close} ends it. */
+  /** Terminates the thread if {@link open} was never called. Otherwise use {@link close}. */
   async stopIfUnused(): Promise<void> {
     if (this.#isOpen) return;
     this.#isClosing = true;
@@ -120,7 +120,7 @@ export class WalThread implements LogWriter {
     this.#isClosing = true;
   }
 
-  #send(command: LogCommand, done: LogDone, given?: TransferListItem[]): void {
+  #send(command: LogCommand, done: LogDone, transfer?: TransferListItem[]): void {
     assert(this.#isOpen && !this.#isClosing, 'commands come between open and close');
     assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
     if (this.#failure !== undefined) {
@@ -131,7 +131,7 @@ export class WalThread implements LogWriter {
       return;
     }
     this.#pending.push(done);
-    this.#worker.postMessage(command, given);
+    this.#worker.postMessage(command, transfer);
     this.#wake();
   }
 

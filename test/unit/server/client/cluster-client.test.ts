@@ -15,7 +15,7 @@ import { realClock, realScheduler } from '../../../../src/server/platform/real-p
 import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
 import { authority, server as serverPair } from '../../../support/tls/secured-listener.ts';
 
-const takesAnyServer: DialTls = (to) =>
+const skipVerify: DialTls = (to) =>
   dialTls(to, {
     context: {},
     trusted: undefined,
@@ -25,7 +25,7 @@ const takesAnyServer: DialTls = (to) =>
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const bytes = (value: string): Uint8Array => Uint8Array.from(Buffer.from(value));
 
-/** Servers that answer with their number, and a client of all of them. */
+/** Test servers that respond with their index, and a client for all of them. */
 interface Cluster {
   readonly client: ClusterClient;
   readonly servers: readonly RpcServer[];
@@ -76,8 +76,8 @@ function clientOf(
   return new ClusterClient({ dialTimeoutMs: 5000, ...options }, ports);
 }
 
-/** Records what a call tells its user. */
-class Told {
+/** Records the events of a call. */
+class RecordedEvents {
   readonly messages: string[] = [];
   drains = 0;
   #end: (failure: CallFailure | undefined) => void = () => undefined;
@@ -98,7 +98,7 @@ class Told {
   }
 }
 
-/** Waits until `holds`; a test that waits in vain is ended by its runner. */
+/** Polls until `holds` is true. Relies on the test runner's timeout. */
 async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2));
 }
@@ -106,8 +106,8 @@ async function until(holds: () => boolean): Promise<void> {
 const who = async (client: ClusterClient): Promise<string> =>
   text(await client.call('/t.T/Who', bytes('')));
 
-describe('calls with one answer', () => {
-  it('request, metadata and time get there; the answer comes back', async () => {
+describe('unary calls', () => {
+  it('sends the request, metadata and timeout, and returns the response', async () => {
     const methods: Methods = () => ({
       '/t.T/Tell': {
         kind: 'unary',
@@ -117,8 +117,8 @@ describe('calls with one answer', () => {
     });
     await withCluster({ methods }, async ({ client }) => {
       const options = { metadata: { token: 'abc' }, timeoutMs: 60_000 };
-      const answer = await client.call('/t.T/Tell', bytes('x'), options);
-      assert.match(text(answer), /^x abc (?:60000|59\d{3}\.?\d*)$/);
+      const result = await client.call('/t.T/Tell', bytes('x'), options);
+      assert.match(text(result), /^x abc (?:60000|59\d{3}\.?\d*)$/);
     });
   });
 
@@ -136,7 +136,7 @@ describe('calls with one answer', () => {
     });
   });
 
-  it('no answer in time -> DeadlineExceeded, and the server sees the call cancelled', async () => {
+  it('a timeout -> DeadlineExceeded, and the server sees the call cancelled', async () => {
     let cancelled = false;
     const methods: Methods = (at) => ({
       ...named(at),
@@ -159,7 +159,7 @@ describe('calls with one answer', () => {
     });
   });
 
-  it('an answer that is too large -> ResourceExhausted', async () => {
+  it('an oversized response -> ResourceExhausted', async () => {
     await withCluster({ messageBytesMax: 7 }, async ({ client }) => {
       await assert.rejects(who(client), { code: 'ResourceExhausted', message: /8 vs\. 7/ });
     });
@@ -167,17 +167,17 @@ describe('calls with one answer', () => {
 });
 
 describe('streams', () => {
-  it('messages sent before there is a connection arrive first; both ends may close', async () => {
+  it('delivers messages queued before connecting in order, then half-closes', async () => {
     await withCluster({}, async ({ client }) => {
-      const told = new Told();
-      const call = client.open('/t.T/Echo', {}, told);
+      const events = new RecordedEvents();
+      const call = client.open('/t.T/Echo', {}, events);
       assert.equal(call.send(bytes('a')), false);
       call.send(bytes('b'));
-      await until(() => told.drains === 1);
+      await until(() => events.drains === 1);
       assert.equal(call.send(bytes('c')), true);
       call.halfClose();
-      assert.equal(await told.end, undefined);
-      assert.deepEqual(told.messages, ['a', 'b', 'c']);
+      assert.equal(await events.end, undefined);
+      assert.deepEqual(events.messages, ['a', 'b', 'c']);
     });
   });
 
@@ -201,19 +201,19 @@ describe('streams', () => {
       },
     });
     await withCluster({ methods }, async ({ client }) => {
-      const told = new Told();
-      const call = client.open('/t.T/Pour', {}, told);
+      const events = new RecordedEvents();
+      const call = client.open('/t.T/Pour', {}, events);
       call.pause();
       await new Promise((resolve) => setTimeout(resolve, 200));
-      assert.equal(told.messages.length, 0);
+      assert.equal(events.messages.length, 0);
       assert.ok(sent > 0 && sent < 20, `${sent} were sent to a reader that takes none`);
       call.resume();
-      assert.equal(await told.end, undefined);
-      assert.equal(told.messages.length, 100);
+      assert.equal(await events.end, undefined);
+      assert.equal(events.messages.length, 100);
     });
   });
 
-  it('a server that takes nothing -> send says so, and onDrain when it does again', async () => {
+  it('send() returns false while the server is paused; onDrain fires on resume', async () => {
     let served: BidiCall | undefined;
     let received = 0;
     const methods: Methods = () => ({
@@ -228,21 +228,21 @@ describe('streams', () => {
       },
     });
     await withCluster({ methods }, async ({ client }) => {
-      const told = new Told();
-      const call = client.open('/t.T/Take', {}, told);
+      const events = new RecordedEvents();
+      const call = client.open('/t.T/Take', {}, events);
       await until(() => served !== undefined);
       let sent = 1;
       while (call.send(new Uint8Array(1000))) sent++;
-      const { drains } = told;
+      const { drains } = events;
       served?.resume();
-      await until(() => told.drains > drains);
+      await until(() => events.drains > drains);
       call.halfClose();
-      await told.end;
+      await events.end;
       assert.equal(received, sent);
     });
   });
 
-  it('cancelled -> the server hears of it, and nothing more is told', async () => {
+  it('cancel() reaches the server, and onEnd is not called', async () => {
     let cancelled = false;
     const methods: Methods = () => ({
       '/t.T/Wait': {
@@ -256,13 +256,13 @@ describe('streams', () => {
       },
     });
     await withCluster({ methods }, async ({ client }) => {
-      const told = new Told();
+      const events = new RecordedEvents();
       let ended = false;
-      void told.end.then(() => {
+      void events.end.then(() => {
         ended = true;
       });
-      const call = client.open('/t.T/Wait', {}, told);
-      await until(() => told.messages.length === 1);
+      const call = client.open('/t.T/Wait', {}, events);
+      await until(() => events.messages.length === 1);
       call.cancel();
       await until(() => cancelled);
       assert.equal(ended, false);
@@ -271,10 +271,10 @@ describe('streams', () => {
 });
 
 describe('several servers', () => {
-  it('calls go to each in turn; one that is gone is passed over, and found again', async () => {
+  it('balances round robin, skips a dead server, and reconnects when it returns', async () => {
     await withCluster({ count: 3 }, async ({ client, servers }) => {
-      const asked = new Set<string>();
-      while (asked.size < 3) asked.add(await who(client));
+      const seen = new Set<string>();
+      while (seen.size < 3) seen.add(await who(client));
       const port = servers[1]?.port ?? 0;
       await servers[1]?.kill();
       const left = new Set<string>();
@@ -290,7 +290,7 @@ describe('several servers', () => {
     });
   });
 
-  it('the server is lost in a call -> Unavailable, or another one if it is repeatable', async () => {
+  it('connection lost during a call -> Unavailable, or a retry if it is repeatable', async () => {
     const servers: RpcServer[] = [];
     const methods: Methods = (at) => ({
       '/t.T/Who': {
@@ -310,55 +310,55 @@ describe('several servers', () => {
     await withCluster({ methods, count: 2 }, async (cluster) => {
       servers.push(...cluster.servers);
       for (let calls = 0; calls < 4; calls++) {
-        const answer = await cluster.client.call('/t.T/Who', bytes(''), { isRepeatable: true });
-        assert.equal(text(answer), 'alive');
+        const result = await cluster.client.call('/t.T/Who', bytes(''), { isRepeatable: true });
+        assert.equal(text(result), 'alive');
       }
     });
   });
 
-  it('a server that leaves: its streams go on, new calls go elsewhere', async () => {
+  it('a server shuts down gracefully -> its streams continue, new calls go elsewhere', async () => {
     await withCluster({ count: 2 }, async ({ client, servers }) => {
-      const streams: { readonly call: RemoteCall; readonly told: Told }[] = [];
+      const streams: { readonly call: RemoteCall; readonly events: RecordedEvents }[] = [];
       for (let at = 0; at < 2; at++) {
-        const told = new Told();
-        const call = client.open('/t.T/Echo', {}, told);
+        const events = new RecordedEvents();
+        const call = client.open('/t.T/Echo', {}, events);
         call.send(bytes('before'));
-        await until(() => told.messages.length === 1);
-        streams.push({ call, told });
+        await until(() => events.messages.length === 1);
+        streams.push({ call, events });
       }
       const left = servers[0]?.leave(5000);
       for (let calls = 0; calls < 10; calls++) {
         await new Promise((resolve) => setTimeout(resolve, 5));
         assert.equal(await who(client), 'server 1');
       }
-      for (const { call, told } of streams) {
+      for (const { call, events } of streams) {
         call.send(bytes('after'));
         call.halfClose();
-        assert.equal(await told.end, undefined);
-        assert.deepEqual(told.messages, ['before', 'after']);
+        assert.equal(await events.end, undefined);
+        assert.deepEqual(events.messages, ['before', 'after']);
       }
       await left;
     });
   });
 
-  it('other endpoints -> calls go there; those that run stay', async () => {
+  it('useEndpoints() redirects new calls, and leaves open streams running', async () => {
     await withCluster({ count: 2 }, async ({ client, servers }) => {
       const [first = '', second = ''] = servers.map((one) => one.endpoint);
       client.useEndpoints([first]);
-      const told = new Told();
-      const call = client.open('/t.T/Echo', {}, told);
+      const events = new RecordedEvents();
+      const call = client.open('/t.T/Echo', {}, events);
       call.send(bytes('x'));
-      await until(() => told.messages.length === 1);
+      await until(() => events.messages.length === 1);
       client.useEndpoints([second]);
       for (let calls = 0; calls < 3; calls++) assert.equal(await who(client), 'server 1');
       call.halfClose();
-      assert.equal(await told.end, undefined);
+      assert.equal(await events.end, undefined);
     });
   });
 });
 
 describe('no server', () => {
-  it('nobody listens, or somebody who says nothing -> Unavailable, with the reason', async () => {
+  it('connection refused or dial timeout -> Unavailable, with the cause', async () => {
     const silent = createServer().listen(0, '127.0.0.1');
     await once(silent, 'listening');
     const { port } = silent.address() as AddressInfo;
@@ -367,9 +367,9 @@ describe('no server', () => {
     try {
       const message = /dialing: connect ECONNREFUSED 127\.0\.0\.1:1; no response within 500 ms/;
       await assert.rejects(who(client), { code: 'Unavailable', message });
-      const told = new Told();
-      client.open('/t.T/Echo', {}, told);
-      assert.equal((await told.end)?.progress, 'unreached');
+      const events = new RecordedEvents();
+      client.open('/t.T/Echo', {}, events);
+      assert.equal((await events.end)?.progress, 'unreached');
     } finally {
       client.close();
       silent.close();
@@ -377,19 +377,19 @@ describe('no server', () => {
     await assert.rejects(who(client), { code: 'Unavailable', message: 'no endpoints' });
   });
 
-  it('closed -> its calls end', async () => {
+  it('close() fails open calls with Unavailable', async () => {
     await withCluster({}, async ({ client }) => {
-      const told = new Told();
-      client.open('/t.T/Echo', {}, told).send(bytes('x'));
-      await until(() => told.messages.length === 1);
+      const events = new RecordedEvents();
+      client.open('/t.T/Echo', {}, events).send(bytes('x'));
+      await until(() => events.messages.length === 1);
       client.close();
-      assert.equal((await told.end)?.code, 'Unavailable');
+      assert.equal((await events.end)?.code, 'Unavailable');
     });
   });
 });
 
 describe('TLS', () => {
-  it('a server whose authority is trusted is called, another one not', async () => {
+  it('connects only to a server whose CA is trusted', async () => {
     const tls = { cert: serverPair.certificate, key: serverPair.key };
     const server = await RpcServer.start(new Map(Object.entries(named(0))), { tls });
     const trusting = clientOf({
@@ -397,22 +397,22 @@ describe('TLS', () => {
       tls: (to) => connectTls({ ...to, ca: authority.certificate }),
     });
     assert.equal(await who(trusting), 'server 0');
-    const wary = clientOf({ endpoints: [`https://${server.endpoint}`] });
-    await assert.rejects(who(wary), {
+    const untrusting = clientOf({ endpoints: [`https://${server.endpoint}`] });
+    await assert.rejects(who(untrusting), {
       code: 'Unavailable',
       message: /signed by unknown authority/,
     });
     trusting.close();
-    wary.close();
+    untrusting.close();
     await server.kill();
   });
 
-  it('the server is told by which name it was called, for proxies with many behind them', async () => {
+  it('sends the host name as SNI', async () => {
     const tls = { cert: serverPair.certificate, key: serverPair.key };
     const server = createTlsServer({ ...tls, ALPNProtocols: ['h2'] });
     await once(server.listen(0, 'localhost'), 'listening');
     const { port } = server.address() as AddressInfo;
-    const client = clientOf({ endpoints: [`https://localhost:${port}`], tls: takesAnyServer });
+    const client = clientOf({ endpoints: [`https://localhost:${port}`], tls: skipVerify });
     const failed = assert.rejects(who(client));
     const [socket] = (await once(server, 'secureConnection')) as [TLSSocket];
     assert.equal((socket as { servername?: string }).servername, 'localhost');

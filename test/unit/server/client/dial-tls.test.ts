@@ -12,28 +12,28 @@ const authority = await Authority.make('ca');
 const { certificate: cert, key } = await authority.signServer();
 
 describe('clientDialTls', () => {
-  it('the server is told which host is called, unless that is an address', async () => {
+  it('sends the host name or serverName as SNI, but never an IP address', async () => {
     const files = new TlsFiles();
     files.write(files.caFile, authority.certificate);
     const server = createServer({ cert, key });
-    const told: unknown[] = [];
+    const serverNames: unknown[] = [];
     server.on('secureConnection', (socket: TLSSocket) => {
-      told.push(socket.servername);
+      serverNames.push(socket.servername);
       socket.on('error', () => undefined).end('x');
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
-    const ask = async (host: string, serverName: string): Promise<void> => {
+    const handshake = async (host: string, serverName: string): Promise<void> => {
       const client = { shown: undefined, trustedCaFile: files.caFile, verifiesServer: true };
       const dial = await clientDialTls({ ...client, serverName }, new RecordingLogger());
       const socket = dial({ host, port });
       await once(socket, 'data');
       socket.destroy();
     };
-    await ask('localhost', '');
-    await ask('127.0.0.1', '');
-    await ask('127.0.0.1', 'localhost');
-    assert.deepEqual(told, ['localhost', false, 'localhost']);
+    await handshake('localhost', '');
+    await handshake('127.0.0.1', '');
+    await handshake('127.0.0.1', 'localhost');
+    assert.deepEqual(serverNames, ['localhost', false, 'localhost']);
     server.close();
     files.remove();
   });

@@ -7,7 +7,7 @@ import { RecordingLogger } from '../../../support/recording-logger.ts';
 import { authority } from '../../../support/tls/secured-listener.ts';
 import { TlsFiles } from '../../../support/tls/tls-files.ts';
 
-it('only endpoints count whose certificate is for the domain', async () => {
+it('SRV discovery keeps only endpoints with a certificate for the domain', async () => {
   const pairs = [
     await authority.sign({ commonName: 'm', dnsNames: ['a.example'], usages: ['server'] }),
     await authority.sign({ commonName: 'n', dnsNames: ['b.example'], usages: ['server'] }),
@@ -28,9 +28,9 @@ it('only endpoints count whose certificate is for the domain', async () => {
     });
     const discovery = { domain: 'a.example', serviceName: 'x', trustedCaFile: files.caFile };
     const ports = { names, logger: log };
-    const proven = await discoverEndpoints({ ...discovery, isInsecure: false }, ports);
+    const verified = await discoverEndpoints({ ...discovery, isInsecure: false }, ports);
     assert.deepEqual(
-      proven.map(({ url }) => url),
+      verified.map(({ url }) => url),
       [`https://${servers[0]?.endpoint}`],
     );
     const [warning = ''] = log.warnings;

@@ -4,7 +4,7 @@ import { parseEndpoint } from '../../../../src/server/client/endpoint.ts';
 import { SOCKET_PATH_BYTES_MAX } from '../../../../src/server/platform/dialling.ts';
 
 describe('parseEndpoint', () => {
-  it('what etcd clients take -> where to connect to, and how', () => {
+  it('parses host:port, http(s) URLs and Unix sockets', () => {
     const rows = [
       ['127.0.0.1:2379', undefined, '127.0.0.1:2379', { host: '127.0.0.1', port: 2379 }],
       [' localhost:1 ', undefined, 'localhost:1', { host: 'localhost', port: 1 }],
@@ -19,7 +19,7 @@ describe('parseEndpoint', () => {
     }
   });
 
-  it('a unix socket whose path the system would cut -> CLIENT_ENDPOINT that says so', () => {
+  it('a Unix socket path that is too long -> CLIENT_ENDPOINT', () => {
     const fits = `unix:///${'x'.repeat(SOCKET_PATH_BYTES_MAX - 1)}`;
     assert.equal(parseEndpoint(fits).isSecure, false);
     assert.throws(() => parseEndpoint(`${fits}x`), {
@@ -28,7 +28,7 @@ describe('parseEndpoint', () => {
     });
   });
 
-  it('anything else -> CLIENT_ENDPOINT with the text', () => {
+  it('a malformed endpoint -> CLIENT_ENDPOINT that quotes it', () => {
     const bad = ['', 'localhost', ':2379', 'a:b', 'a:1:2', 'a:65536', 'ftp://a:1', 'http://a:1/x'];
     for (const text of [...bad, 'unix://', 'u@a:1', '[::1]', '::1:2379']) {
       assert.throws(

@@ -16,15 +16,15 @@ const trusting: DialTls = (to) => connect({ ...to, ca: authority.certificate });
 
 interface Peer {
   readonly url: string;
-  /** The connections that the server has taken. */
+  /** The connections that the server has accepted. */
   readonly connections: readonly Socket[];
   readonly server: Server;
 }
 
 async function peer(scheme: 'http' | 'https'): Promise<Peer> {
-  const answer: RequestListener = (_request, response) => response.end('answer');
+  const listener: RequestListener = (_request, response) => response.end('answer');
   const own = { cert: pair.certificate, key: pair.key };
-  const server = scheme === 'http' ? createServer(answer) : createHttpsServer(own, answer);
+  const server = scheme === 'http' ? createServer(listener) : createHttpsServer(own, listener);
   const connections: Socket[] = [];
   server.on('connection', (socket: Socket) => connections.push(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -32,59 +32,59 @@ async function peer(scheme: 'http' | 'https'): Promise<Peer> {
   return { url: `${scheme}://127.0.0.1:${port}`, connections, server };
 }
 
-/** Makes a request; resolves with the socket that its answer came through. */
-async function ask(agents: PeerAgents, url: string): Promise<TLSSocket> {
-  const asked = request({ ...agents.to(parseMemberUrl(url)), path: '/' }).end();
-  const [answer] = await once(asked, 'response');
-  const { socket } = answer;
-  answer.resume();
-  await once(answer, 'end');
+/** Makes a request, and resolves to the socket that carried the response. */
+async function get(agents: PeerAgents, url: string): Promise<TLSSocket> {
+  const outgoing = request({ ...agents.to(parseMemberUrl(url)), path: '/' }).end();
+  const [incoming] = await once(outgoing, 'response');
+  const { socket } = incoming;
+  incoming.resume();
+  await once(incoming, 'end');
   return socket;
 }
 
 describe('PeerAgents', () => {
-  it('http and https -> as the URL says', async () => {
+  it('uses TLS for https URLs only', async () => {
     const [plain, secure] = [await peer('http'), await peer('https')];
     const agents = new PeerAgents(trusting);
-    assert.equal((await ask(agents, plain.url)).encrypted, undefined);
-    assert.equal((await ask(agents, secure.url)).encrypted, true);
+    assert.equal((await get(agents, plain.url)).encrypted, undefined);
+    assert.equal((await get(agents, secure.url)).encrypted, true);
     agents.destroy();
     for (const { server } of [plain, secure]) server.close();
   });
 
-  it('asked for TLS at each connection, and for no request on a kept one', async () => {
+  it('makes a full TLS handshake per connection, and none for a pooled one', async () => {
     const { url, server, connections } = await peer('https');
-    let asked = 0;
+    let dials = 0;
     const tls: DialTls = (to) => {
-      asked++;
+      dials++;
       return trusting(to);
     };
     const pooled = new PeerAgents(tls, { keepAlive: true });
-    await ask(pooled, url);
+    await get(pooled, url);
     await new Promise((resolve) => setImmediate(resolve));
-    await ask(pooled, url);
-    assert.deepEqual([asked, connections.length], [1, 1]);
+    await get(pooled, url);
+    assert.deepEqual([dials, connections.length], [1, 1]);
     pooled.destroy();
     const single = new PeerAgents(tls);
-    // On a resumed session nobody would verify the certificate.
+    // A resumed TLS session would skip certificate verification.
     for (let at = 0; at < 3; at++) {
-      assert.equal((await ask(single, url)).isSessionReused(), false);
+      assert.equal((await get(single, url)).isSessionReused(), false);
     }
-    assert.deepEqual([asked, connections.length], [4, 4]);
+    assert.deepEqual([dials, connections.length], [4, 4]);
     server.close();
   });
 
-  it('files that cannot be used -> the request fails with that, and nobody is connected to', async () => {
+  it('unusable TLS files fail the request without opening a connection', async () => {
     const { url, server, connections } = await peer('https');
     const failure = new PeerError('PEER_UNREACHABLE', 'no such file');
     const agents = new PeerAgents(() => {
       throw failure;
     });
-    const asked = request({ ...agents.to(parseMemberUrl(url)), path: '/' });
-    asked.end();
+    const outgoing = request({ ...agents.to(parseMemberUrl(url)), path: '/' });
+    outgoing.end();
     const failures: unknown[] = [];
-    asked.on('error', (error) => failures.push(error));
-    await new Promise((resolve) => void asked.once('close', resolve));
+    outgoing.on('error', (error) => failures.push(error));
+    await new Promise((resolve) => void outgoing.once('close', resolve));
     assert.deepEqual([failures, connections.length], [[failure], 0]);
     server.close();
   });

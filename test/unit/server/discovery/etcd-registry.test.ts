@@ -31,7 +31,7 @@ class FakeEtcd {
     this.revision++;
     const created = this.pairs.get(key)?.created ?? this.revision;
     this.pairs.set(key, { value: Buffer.from(value), created });
-    for (const tell of this.#watchers) tell();
+    for (const notify of this.#watchers) notify();
   }
 
   get table(): ServiceTable {
@@ -50,18 +50,18 @@ class FakeEtcd {
     ]);
   }
 
-  #unary(answer: (request: Uint8Array) => Uint8Array): ServiceMethod {
+  #unary(respond: (request: Uint8Array) => Uint8Array): ServiceMethod {
     return {
       kind: 'unary',
       handler: (call, request) => {
-        const failure = this.#refusal(call);
-        if (failure === undefined) call.reply(answer(request));
+        const failure = this.#authFailure(call);
+        if (failure === undefined) call.reply(respond(request));
         else call.fail(failure);
       },
     };
   }
 
-  #refusal(call: Call): RpcFailure | undefined {
+  #authFailure(call: Call): RpcFailure | undefined {
     if (this.token === undefined || call.metadata('token') === this.token) return undefined;
     return { code: 'Unauthenticated', message: 'etcdserver: invalid auth token' };
   }
@@ -103,12 +103,12 @@ class FakeEtcd {
     call.onMessage((message) => {
       const startRevision = WatchRequest.decode(message).createRequest?.startRevision ?? 0;
       call.send(WatchResponse.encode(WatchResponse.create({ created: true })));
-      const tell = (): void => {
+      const notify = (): void => {
         if (this.revision < startRevision) return;
         call.send(WatchResponse.encode(WatchResponse.create({ events: [new Uint8Array(0)] })));
       };
-      this.#watchers.push(tell);
-      tell();
+      this.#watchers.push(notify);
+      notify();
     });
   };
 }
@@ -135,7 +135,7 @@ async function withRegistry(
 }
 
 describe('EtcdRegistry', () => {
-  it('keeps size and members where etcd does, in the order in which they came', async () => {
+  it("uses etcd's key layout, and lists members in registration order", async () => {
     await withRegistry(undefined, async (registry, etcd) => {
       assert.equal(await registry.size(), undefined);
       etcd.put('/_etcd/registry/t/_config/size', '3\n');
@@ -154,7 +154,7 @@ describe('EtcdRegistry', () => {
     });
   });
 
-  it('change: at once for what has changed since, else when it does', async () => {
+  it('change() resolves immediately for a past change, else waits for the next', async () => {
     await withRegistry(undefined, async (registry, etcd) => {
       await registry.change(0);
       let changed = false;
@@ -168,7 +168,7 @@ describe('EtcdRegistry', () => {
     });
   });
 
-  it('a user logs in once, and again when the token is not known any more', async () => {
+  it('authenticates once, and again after the token becomes invalid', async () => {
     await withRegistry({ name: 'root', password: 'secret' }, async (registry, etcd) => {
       etcd.token = 'one';
       await registry.size();
@@ -181,7 +181,7 @@ describe('EtcdRegistry', () => {
     });
   });
 
-  it('a wrong password -> DISCOVERY_LOGIN; no authentication there -> no need of one', async () => {
+  it('a wrong password -> DISCOVERY_LOGIN, but only if auth is enabled', async () => {
     await withRegistry({ name: 'root', password: 'x' }, async (registry, etcd) => {
       await registry.size();
       etcd.token = 'one';

@@ -5,47 +5,47 @@ import type { Registrations, Registry } from '../../../../src/server/discovery/r
 import type { Registration } from '../../../../src/server/storage/bootstrap-plan.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 
-/** A registry in memory, which fails when it is told to. */
+/** An in-memory registry with fault injection. */
 class FakeRegistry implements Registry {
   sizeText: string | undefined;
-  readonly entered: Registration[] = [];
+  readonly registered: Registration[] = [];
   /** Number of calls that fail from now on. */
   failures = 0;
   #waiting: (() => void)[] = [];
 
-  constructor(size: string | undefined, entered: readonly Registration[] = []) {
+  constructor(size: string | undefined, registered: readonly Registration[] = []) {
     this.sizeText = size;
-    this.entered.push(...entered);
+    this.registered.push(...registered);
   }
 
   async size(): Promise<string | undefined> {
-    this.#failIfTold();
+    this.#injectFailure();
     return this.sizeText;
   }
 
   async members(): Promise<Registrations> {
-    this.#failIfTold();
-    return { members: [...this.entered], revision: this.entered.length };
+    this.#injectFailure();
+    return { members: [...this.registered], revision: this.registered.length };
   }
 
   async register(member: Registration): Promise<void> {
-    this.#failIfTold();
-    const at = this.entered.findIndex(({ id }) => id === member.id);
-    if (at < 0) this.entered.push(member);
-    else this.entered[at] = member;
+    this.#injectFailure();
+    const at = this.registered.findIndex(({ id }) => id === member.id);
+    if (at < 0) this.registered.push(member);
+    else this.registered[at] = member;
     for (const wake of this.#waiting) wake();
     this.#waiting = [];
   }
 
   async change(revision: number): Promise<void> {
-    this.#failIfTold();
-    if (this.entered.length > revision) return;
+    this.#injectFailure();
+    if (this.registered.length > revision) return;
     await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
   close(): void {}
 
-  #failIfTold(): void {
+  #injectFailure(): void {
     if (this.failures === 0) return;
     this.failures--;
     throw new TypeError('no answer');
@@ -65,38 +65,38 @@ function join(registry: Registry, id: string, pauses: number[] = []): Promise<re
 const PEERS = ['1', '2', '3'].map((id) => member(id).peers);
 
 describe('joinRegistry', () => {
-  it('all get all members, in the order in which they came', async () => {
+  it('every member gets the full member list, in registration order', async () => {
     const registry = new FakeRegistry('3');
     const found = await Promise.all(['1', '2', '3'].map((id) => join(registry, id)));
     assert.deepEqual(found, [PEERS, PEERS, PEERS]);
   });
 
-  it('who comes when all places are taken -> DISCOVERY_FULL, and is not entered', async () => {
+  it('a member that finds the cluster full gets DISCOVERY_FULL without registering', async () => {
     const registry = new FakeRegistry('2', [member('1'), member('2')]);
     const message = 'discovery: cluster is full';
     await assert.rejects(join(registry, '3'), { code: 'DISCOVERY_FULL', message });
-    assert.equal(registry.entered.length, 2);
+    assert.equal(registry.registered.length, 2);
     assert.deepEqual(await join(registry, '2'), PEERS.slice(0, 2));
   });
 
-  it('two take the last place at once -> the one that came later is out', async () => {
+  it('two members race for the last slot -> the later one gets DISCOVERY_FULL', async () => {
     const registry = new FakeRegistry('2', [member('1')]);
     const [second, third] = await Promise.allSettled([join(registry, '2'), join(registry, '3')]);
     assert.deepEqual(second, { status: 'fulfilled', value: PEERS.slice(0, 2) });
     assert.equal(third?.status === 'rejected' && third.reason.code, 'DISCOVERY_FULL');
   });
 
-  it('who only reads waits for all members, enters nothing, and is never too late', async () => {
+  it('readRegistry waits for all members without registering, even on a full cluster', async () => {
     const registry = new FakeRegistry('2', [member('1')]);
     const ports = { logger: new RecordingLogger(), pause: () => Promise.resolve() };
     const reading = readRegistry(registry, ports);
     await join(registry, '2');
     assert.deepEqual(await reading, PEERS.slice(0, 2));
     assert.deepEqual(await readRegistry(registry, ports), PEERS.slice(0, 2));
-    assert.equal(registry.entered.length, 2);
+    assert.equal(registry.registered.length, 2);
   });
 
-  it('no size, or none that counts members -> refused', async () => {
+  it('rejects a missing or invalid cluster size', async () => {
     const rows = [
       [undefined, 'DISCOVERY_NO_SIZE', 'discovery: size key not found'],
       ['', 'DISCOVERY_BAD_SIZE', 'discovery: size key is bad'],
@@ -109,7 +109,7 @@ describe('joinRegistry', () => {
     }
   });
 
-  it('a service that does not answer is asked again, at ever longer intervals', async () => {
+  it('retries a failing service with exponential backoff, up to 256 s', async () => {
     const registry = new FakeRegistry('1');
     registry.failures = 10;
     const pauses: number[] = [];
@@ -121,7 +121,7 @@ describe('joinRegistry', () => {
     );
   });
 
-  it('entries that are no members take no place', async () => {
+  it('malformed registrations do not count towards the cluster size', async () => {
     const registry = new FakeRegistry('1', [{ id: 'x', peers: 'nonsense' }]);
     assert.deepEqual(await join(registry, '1'), PEERS.slice(0, 1));
   });

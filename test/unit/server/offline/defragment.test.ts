@@ -22,8 +22,8 @@ function disk(): MemoryFileSystem {
   const file = files.open(DB, 'create');
   file.write(ORIGINAL, 0);
   file.dataSync();
-  for (const folder of ['/', '/data', '/data/member', '/data/member/snap']) {
-    files.syncDirectory(folder);
+  for (const directory of ['/', '/data', '/data/member', '/data/member/snap']) {
+    files.syncDirectory(directory);
   }
   return files;
 }
@@ -43,7 +43,7 @@ function run(
 }
 
 describe('defragment', () => {
-  it("a database of real etcd -> the same rows, no free page, and etcd's lines", async () => {
+  it('an etcd database keeps its rows and loses its free pages; logs as etcd does', async () => {
     const files = disk();
     const { lines } = await run(files);
     const found = files.readFile(DB);
@@ -69,7 +69,7 @@ describe('defragment', () => {
     });
   });
 
-  it('OFFLINE-I4: power lost at any call -> the former file or the new one, whole', async () => {
+  it('OFFLINE-I4: a power loss at any call leaves the old or the new file intact', async () => {
     for (let calls = 0, isDone = false; !isDone; calls++) {
       const files = disk();
       files.losePowerAfter(calls);
@@ -87,7 +87,7 @@ describe('defragment', () => {
     }
   });
 
-  it('OFFLINE-I4: any call fails -> the former file, and nothing beside it', async () => {
+  it('OFFLINE-I4: a failure of any call keeps the data and leaves no temporary file', async () => {
     for (let call = 1; ; call++) {
       const files = disk();
       files.failCall(call, 'FILE_NO_SPACE');
@@ -101,23 +101,23 @@ describe('defragment', () => {
     }
   });
 
-  it('what an interrupted run has left -> is written over', async () => {
+  it('overwrites the temporary file of an interrupted run', async () => {
     const files = disk();
     files.open('/data/member/snap/db.tmp.defrag', 'create').write(fromLatin1('x'), 0);
     await run(files);
     assert.deepEqual(files.list('/data/member/snap'), ['db']);
   });
 
-  it('a damaged database -> rejects, and it stays as it is', async () => {
+  it('rejects a corrupt database without changing it', async () => {
     const files = disk();
     const file = files.open(DB, 'write');
     file.write(new Uint8Array(100 * 1024), 20 * 1024);
-    const damaged = files.readFile(DB);
+    const corrupt = files.readFile(DB);
     await assert.rejects(run(files), { name: 'BboltError' });
-    assert.deepEqual(files.readFile(DB), damaged);
+    assert.deepEqual(files.readFile(DB), corrupt);
   });
 
-  it('a database that an etcd works on -> refused, untouched', async () => {
+  it('rejects a database that etcd has locked, without changing it', async () => {
     const files = disk();
     const { calls } = files;
     const locks = { lockedByOthers: (paths: readonly string[]) => [...paths] };
@@ -125,7 +125,7 @@ describe('defragment', () => {
     assert.equal(files.calls, calls);
   });
 
-  it('a state of ours -> all of it is compacted, then closed', async () => {
+  it('fully compacts an etcd-ts backend, then closes it', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/data/member/kv/1');
     await writePointer(files, '/data/member/kv', 1);

@@ -22,9 +22,9 @@ function withFile(path: string, bytes: Uint8Array): MemoryFileSystem {
 }
 
 const locks = { lockedByOthers: () => [] };
-const noState = () => assert.fail('no state of ours is there');
+const noState = () => assert.fail('no etcd-ts backend should be opened');
 
-/** The rows of CONTENT in a backend, in sealed batches. */
+/** An etcd-ts backend with the rows of CONTENT and valid batch markers. */
 async function inBackend(): Promise<MemoryBackendDisk> {
   const disk = new MemoryBackendDisk();
   const backend = await MemoryBackend.open(disk);
@@ -41,12 +41,12 @@ async function inBackend(): Promise<MemoryBackendDisk> {
   return disk;
 }
 
-describe('hash of the keys of a state at rest', () => {
-  it('a file, a directory of etcd, a directory of ours -> the same at each revision', async () => {
+describe('offline hashKv', () => {
+  it('a database file, an etcd directory and an etcd-ts directory hash the same', async () => {
     const files = withFile('/data/member/snap/db', writtenInPlace(CONTENT));
-    const ours = new MemoryFileSystem();
-    ours.makeDirectory('/data/member/kv/1');
-    await writePointer(ours, '/data/member/kv', 1);
+    const etcdTsFiles = new MemoryFileSystem();
+    etcdTsFiles.makeDirectory('/data/member/kv/1');
+    await writePointer(etcdTsFiles, '/data/member/kv', 1);
     const state = await inBackend();
     for (const revision of [0, 758, 700, 600]) {
       const ofFile = await hashKv('/data/member/snap/db', revision, {
@@ -62,7 +62,7 @@ describe('hash of the keys of a state at rest', () => {
       };
       assert.deepEqual(ofDir, ofFile);
       assert.deepEqual(
-        await hashKv('/data', revision, { files: ours, locks, openBackend }),
+        await hashKv('/data', revision, { files: etcdTsFiles, locks, openBackend }),
         ofFile,
       );
       assert.deepEqual(opened, ['/data/member/kv/1']);
@@ -70,7 +70,7 @@ describe('hash of the keys of a state at rest', () => {
     }
   });
 
-  it('a state with a batch missing -> refused, and let go of', async () => {
+  it('rejects a backend with a missing batch, and releases its lock', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/data/member/kv/1');
     await writePointer(files, '/data/member/kv', 1);
@@ -92,7 +92,7 @@ describe('hash of the keys of a state at rest', () => {
     assert.equal(whole.lockedBy, undefined);
   });
 
-  it('a file that a process has locked -> refused', async () => {
+  it('rejects a file that another process has locked', async () => {
     const path = '/data/member/snap/db';
     const files = withFile(path, golden('etcd-3.5.30.db'));
     const busy = { lockedByOthers: (paths: readonly string[]) => [...paths] };
@@ -102,7 +102,7 @@ describe('hash of the keys of a state at rest', () => {
     });
   });
 
-  it('a compacted and a future revision -> refused', async () => {
+  it('returns an error for a compacted or future revision', async () => {
     const files = withFile('/data/member/snap/db', golden('etcd-3.5.30.db'));
     const ports = { files, locks, openBackend: noState };
     const codes = [];

@@ -1,4 +1,4 @@
-/** What real etcd of each line has left, restored, and migrated to each line. */
+/** Restores and migrates data written by each etcd minor version, to each minor version. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BboltFile } from '../../../../src/bbolt/index.ts';
@@ -39,7 +39,7 @@ async function migrate(disks: SimDisks, target: string, force = false): Promise<
   return logger;
 }
 
-/** Versions that the database names: of the cluster, and of its schema. */
+/** The cluster version and the storage version in the database. */
 async function versionsIn(disks: SimDisks): Promise<(string | undefined)[]> {
   assert.equal(await layoutOf(PATHS, stoppedPorts(disks)), 'etcd');
   const rows = await rowsOf(disks);
@@ -50,7 +50,7 @@ async function versionsIn(disks: SimDisks): Promise<(string | undefined)[]> {
 }
 
 /** Restores the snapshot as the member of a cluster of `count`. */
-async function restored(left: LeftByEtcd, count = 1): Promise<SimDisks> {
+async function restore(left: LeftByEtcd, count = 1): Promise<SimDisks> {
   const disks = new SimDisks();
   writeFile(disks, '/snapshot.db', snapshotOfVersion(left));
   const members = ['a', 'b', 'c'].slice(0, count).map((name, at) => ({
@@ -73,46 +73,53 @@ async function restored(left: LeftByEtcd, count = 1): Promise<SimDisks> {
   return disks;
 }
 
-const named = (version: string): string | undefined => (version === '3.5.0' ? undefined : version);
+const storageVersionOf = (version: string): string | undefined =>
+  version === '3.5.0' ? undefined : version;
 
 for (const left of LEFT_BY_ETCD) {
   const own = `${left.version.slice(0, 4)}0`;
 
-  describe(`what etcd ${left.version} has left`, () => {
-    it('its snapshot -> restored, ours goes on with all keys', async () => {
-      const disks = await restored(left);
-      assert.deepEqual(await versionsIn(disks), [own, named(own)]);
+  describe(`data written by etcd ${left.version}`, () => {
+    it('etcd-ts starts on the restored snapshot with all keys', async () => {
+      const disks = await restore(left);
+      assert.deepEqual(await versionsIn(disks), [own, storageVersionOf(own)]);
       const sim = await takenOver({ disks, hash: left.snapshotHash, revision: 26, index: 1 });
       assert.equal(sim.member.cluster.version, '3.7.0');
       await sim.stop();
     });
 
     for (const target of TARGETS) {
-      it(`its directory, to ${target} -> no version above that, and all keys; a second run changes nothing`, async () => {
+      it(`migration to ${target} caps the versions, keeps all keys, is idempotent`, async () => {
         const { disks, ...facts } = diskOf(left);
         await migrate(disks, target);
         const isDown = target < own;
-        assert.deepEqual(await versionsIn(disks), [isDown ? target : own, named(target)]);
+        assert.deepEqual(await versionsIn(disks), [
+          isDown ? target : own,
+          storageVersionOf(target),
+        ]);
         const { lines } = await migrate(disks, target);
         assert.equal(lines.at(-1)?.message, 'storage version up-to-date');
         await (await takenOver({ disks, ...facts })).stop();
       });
 
-      it(`its snapshot, restored for one of three, to ${target} -> no version above that`, async () => {
-        const disks = await restored(left, 3);
+      it(`migration to ${target} caps the versions after a three-member restore`, async () => {
+        const disks = await restore(left, 3);
         await migrate(disks, target);
-        assert.deepEqual(await versionsIn(disks), [target < own ? target : own, named(target)]);
+        assert.deepEqual(await versionsIn(disks), [
+          target < own ? target : own,
+          storageVersionOf(target),
+        ]);
       });
     }
   });
 }
 
-describe('migrate a real directory', () => {
+describe('migrate an etcd directory', () => {
   const [of35 = assert.fail(), , of37 = assert.fail()] = LEFT_BY_ETCD;
 
-  it('from a log with requests of API v2, on which 3.7 ends, to 3.7 -> it begins behind them', async () => {
+  it('migration to 3.7 adds a snapshot after the v2 requests that 3.7 cannot replay', async () => {
     const { disks, ...facts } = diskOf(of35);
-    // Without its snapshot the log begins with the first start, when 3.5 tells its URLs in that form.
+    // Without the snapshot, replay includes the v2 request by which 3.5 published its URLs.
     const [snapshot = assert.fail()] = disks.files.list(PATHS.snapshots).filter(isSnapshot);
     disks.files.remove(`${PATHS.snapshots}/${snapshot}`);
     await migrate(disks, '3.6.0');
@@ -123,7 +130,7 @@ describe('migrate a real directory', () => {
     await (await takenOver({ disks, ...facts })).stop();
   });
 
-  it('of one of several, below the version of its cluster -> refused, but for the schema by force', async () => {
+  it('rejects a downgrade of one of several members; --force changes only the schema', async () => {
     const { disks } = diskOf(of37);
     const database = disks.files.open(PATHS.database, 'read');
     const content = contentOf(BboltFile.open(database));

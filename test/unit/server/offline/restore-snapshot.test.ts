@@ -20,7 +20,7 @@ const DIGEST = new Uint8Array(createHash('sha256').update(DB).digest());
 /** Ids that etcdutl gives to these members: `8e9e05c52164694d` and `93b71e4d2422e3f2`. */
 const [A, B] = ['http://localhost:2380', 'http://localhost:3380'].map(parseMemberUrl);
 
-function options(given: Partial<RestoreOptions> = {}): RestoreOptions {
+function options(overrides: Partial<RestoreOptions> = {}): RestoreOptions {
   assert.ok(A && B);
   const own = { name: 'a', peerUrls: [A] };
   return {
@@ -33,7 +33,7 @@ function options(given: Partial<RestoreOptions> = {}): RestoreOptions {
     bumpsRevision: 0,
     segmentBytes: 4096,
     logFields: { path: '/snapshot.db' },
-    ...given,
+    ...overrides,
   };
 }
 
@@ -50,10 +50,13 @@ interface Restored {
   readonly logger: RecordingLogger;
 }
 
-async function restored(snapshot: Uint8Array, given?: Partial<RestoreOptions>): Promise<Restored> {
+async function restore(
+  snapshot: Uint8Array,
+  overrides?: Partial<RestoreOptions>,
+): Promise<Restored> {
   const files = disk(snapshot);
   const logger = new RecordingLogger();
-  await restoreSnapshot(options(given), { files, logger });
+  await restoreSnapshot(options(overrides), { files, logger });
   const db = files.open('/data/member/snap/db', 'read');
   return { content: contentOf(BboltFile.open(db)), logger };
 }
@@ -72,8 +75,8 @@ const MEMBERS = {
 };
 
 describe('restore snapshot', () => {
-  it('with its digest -> its rows, but for members, place and voters', async () => {
-    const { content, logger } = await restored(concatBytes([DB, DIGEST]));
+  it('keeps all rows except the membership, consistent index, term and ConfState', async () => {
+    const { content, logger } = await restore(concatBytes([DB, DIGEST]));
     assert.deepEqual(content, { ...original, members: MEMBERS, members_removed: {}, meta: META });
     assert.deepEqual(
       logger.lines.map(({ message }) => message),
@@ -94,8 +97,8 @@ describe('restore snapshot', () => {
     });
   });
 
-  it('bumping the revision -> a row at the new one, and a compaction that is due', async () => {
-    const { content, logger } = await restored(concatBytes([DB, DIGEST]), { bumpsRevision: 1000 });
+  it('--bump-revision adds a row at the new revision and schedules a compaction', async () => {
+    const { content, logger } = await restore(concatBytes([DB, DIGEST]), { bumpsRevision: 1000 });
     const row = latin1(revisionKey(1758, 0));
     assert.deepEqual(content['key'], { ...original['key'], [row]: '' });
     assert.deepEqual(content['meta'], { ...META, scheduledCompactRev: row });
@@ -108,26 +111,26 @@ describe('restore snapshot', () => {
     );
   });
 
-  it('without a digest, if that is not checked -> taken', async () => {
-    const { content } = await restored(DB, { skipsDigest: true });
+  it('--skip-hash-check accepts a file without a digest', async () => {
+    const { content } = await restore(DB, { skipsDigest: true });
     assert.deepEqual(content['key'], original['key']);
   });
 
-  it('a wrong digest, if that is not checked -> taken', async () => {
-    const { content } = await restored(concatBytes([DB, new Uint8Array(32)]), {
+  it('--skip-hash-check accepts a wrong digest', async () => {
+    const { content } = await restore(concatBytes([DB, new Uint8Array(32)]), {
       skipsDigest: true,
     });
     assert.deepEqual(content['key'], original['key']);
   });
 
-  const refused = async (
+  const assertRejected = async (
     snapshot: Uint8Array,
     text: string | RegExp,
-    given?: Partial<RestoreOptions>,
+    overrides?: Partial<RestoreOptions>,
   ): Promise<void> => {
     const files = disk(snapshot);
     await assert.rejects(
-      restoreSnapshot(options(given), { files, logger: new RecordingLogger() }),
+      restoreSnapshot(options(overrides), { files, logger: new RecordingLogger() }),
       (error: unknown) => {
         assert.ok(error instanceof OfflineError && error.code === 'OFFLINE_REFUSED');
         assert.match(error.message, typeof text === 'string' ? new RegExp(`^${text}$`) : text);
@@ -137,31 +140,31 @@ describe('restore snapshot', () => {
     assert.deepEqual(files.list('/'), ['snapshot.db']);
   };
 
-  it('no digest -> refused, nothing is made', async () => {
-    await refused(DB, 'snapshot missing hash but --skip-hash-check=false');
+  it('rejects a file without a digest, and creates nothing', async () => {
+    await assertRejected(DB, 'snapshot missing hash but --skip-hash-check=false');
   });
 
-  it('another digest, a changed byte -> refused with both digests', async () => {
+  it('rejects a digest mismatch, and reports both digests', async () => {
     const wrong = `expected sha256 \\[${'0 '.repeat(31)}0\\], got \\[${DIGEST.join(' ')}\\]`;
-    await refused(concatBytes([DB, new Uint8Array(32)]), wrong);
+    await assertRejected(concatBytes([DB, new Uint8Array(32)]), wrong);
     const changed = concatBytes([DB, DIGEST]);
     changed[100_000] = (changed[100_000] ?? 0) ^ 1;
-    await refused(changed, /^expected sha256 /);
+    await assertRejected(changed, /^expected sha256 /);
   });
 
-  it('a revision beyond what a number holds -> refused', async () => {
+  it('rejects a revision bump beyond MAX_SAFE_INTEGER', async () => {
     const bumpsRevision = Number.MAX_SAFE_INTEGER;
     const text = 'cannot bump revision 758 by 9007199254740991: the result is too large';
-    await refused(concatBytes([DB, DIGEST]), text, { bumpsRevision });
+    await assertRejected(concatBytes([DB, DIGEST]), text, { bumpsRevision });
   });
 
-  it('fewer bytes than a digest has -> refused, checked or not', async () => {
+  it('rejects a file shorter than a digest, even with --skip-hash-check', async () => {
     const text = 'seek /snapshot.db: invalid argument';
-    await refused(DB.subarray(0, 31), text);
-    await refused(DB.subarray(0, 31), text, { skipsDigest: true });
+    await assertRejected(DB.subarray(0, 31), text);
+    await assertRejected(DB.subarray(0, 31), text, { skipsDigest: true });
   });
 
-  it('a folder -> refused', async () => {
+  it('rejects a directory as the snapshot path', async () => {
     const files = disk(DB);
     files.makeDirectory('/folder');
     const ports = { files, logger: new RecordingLogger() };
@@ -170,7 +173,7 @@ describe('restore snapshot', () => {
     });
   });
 
-  it('cut off, unchecked -> BboltError, nothing is left', async () => {
+  it('rejects a truncated file even with --skip-hash-check, and creates nothing', async () => {
     const files = disk(DB.subarray(0, 100_000));
     const ports = { files, logger: new RecordingLogger() };
     await assert.rejects(restoreSnapshot(options({ skipsDigest: true }), ports), {

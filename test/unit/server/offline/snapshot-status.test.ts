@@ -14,7 +14,7 @@ const row = (key: string): string =>
   latin1(KeyValue.encode(KeyValue.create({ key: Uint8Array.from(Buffer.from(key)) })));
 
 describe('snapshot status', () => {
-  it('a file of real etcd -> what etcdutl 3.6.14 tells', async () => {
+  it('matches etcdutl 3.6.14 on a file written by etcd', async () => {
     assert.deepEqual(await snapshotStatus(open(golden('etcd-3.6.14.db'))), {
       hash: 3302809253,
       revision: 758,
@@ -24,7 +24,7 @@ describe('snapshot status', () => {
     });
   });
 
-  it('keys -> those that are there at the end', async () => {
+  it('counts only the keys that exist at the last revision', async () => {
     const key = {
       [rowKey(2)]: row('a'),
       [rowKey(3)]: row('b'),
@@ -39,12 +39,12 @@ describe('snapshot status', () => {
     assert.deepEqual({ keys, revision, version }, { keys: 2, revision: 9, version: '' });
   });
 
-  it('nothing -> zeros', async () => {
+  it('an empty database has hash, revision and key count 0', async () => {
     const status = await snapshotStatus(open(writtenInPlace({})));
     assert.deepEqual(status, { hash: 0, revision: 0, keys: 0, sizeBytes: 12288, version: '' });
   });
 
-  it('a row that is no KeyValue -> BACKEND_CORRUPT with its revision', async () => {
+  it('an undecodable KeyValue -> BACKEND_CORRUPT with its revision', async () => {
     const file = open(writtenInPlace({ key: { [rowKey(3)]: '\xff' } }));
     await assert.rejects(snapshotStatus(file), {
       code: 'BACKEND_CORRUPT',
@@ -52,11 +52,10 @@ describe('snapshot status', () => {
     });
   });
 
-  it('check: a page in use twice -> refused', async () => {
+  it('checkPages rejects a database with zeroed pages', async () => {
     const noWait = () => Promise.resolve();
     const bytes = golden('etcd-3.6.14.db');
     await checkPages(open(bytes), noWait);
-    // The second page of a long row counts as a page of its own.
     bytes.fill(0, 5 * 4096, 40 * 4096);
     await assert.rejects(checkPages(open(bytes), noWait), ({ code }: BboltError) =>
       code.startsWith('BBOLT_'),

@@ -23,8 +23,8 @@ async function database(file: FileHandle): Promise<void> {
   file.dataSync();
 }
 
-/** A cluster of members 3 and 5 that begins; this one is 5. */
-function founding(): DataDirPlan {
+/** The plan for member 5 of a new cluster with members 3 and 5. */
+function newClusterPlan(): DataDirPlan {
   const log = bootstrapLog([3n, 5n].map((id) => ({ id, context: utf8Bytes(`member ${id}`) })));
   return {
     dataDir: '/a/data',
@@ -40,10 +40,10 @@ function founding(): DataDirPlan {
 }
 
 /** A member that has been running: entry 41 is not known to be committed. */
-function running(): DataDirPlan {
+function existingMemberPlan(): DataDirPlan {
   const entry: Entry = { type: 0, term: 7, index: 41, data: utf8Bytes('x') };
   return {
-    ...founding(),
+    ...newClusterPlan(),
     place: { index: 40, term: 6, confState: ConfState.create({ voters: [3n, 5n] }) },
     hardState: HardState.create({ term: 7, vote: 3n, commit: 40 }),
     entries: [entry],
@@ -53,7 +53,7 @@ function running(): DataDirPlan {
 const write = (plan: DataDirPlan, files: FileSystem): Promise<void> =>
   writeDataDir(plan, { files, logger: new RecordingLogger() });
 
-/** The log and the snapshot of a directory as a start reads them. */
+/** Reads the WAL and the snapshot as at startup. */
 function read(files: FileSystem, walDir = '/a/data/member/wal') {
   const logger = new RecordingLogger();
   const valid = validSnapshots(files, walDir);
@@ -68,14 +68,14 @@ function read(files: FileSystem, walDir = '/a/data/member/wal') {
 }
 
 describe('write data dir', () => {
-  it('of a cluster that begins -> identity, log up to the place, snapshot, database', async () => {
+  it('writes the IDs, WAL, snapshot and database for a new cluster', async () => {
     const files = new MemoryFileSystem();
-    await write(founding(), files);
+    await write(newClusterPlan(), files);
     const { snapshot, log } = read(files);
     assert.deepEqual(WalMetadata.decode(log.metadata), { nodeID: 5n, clusterID: 77n });
     assert.deepEqual(log.hardState, { term: 1, vote: 3n, commit: 2 });
     assert.deepEqual(log.entries, []);
-    assert.deepEqual(snapshot.metadata, founding().place);
+    assert.deepEqual(snapshot.metadata, newClusterPlan().place);
     assert.match(
       utf8Text(snapshot.data ?? new Uint8Array()) ?? '',
       /removed_members\/9.*"Value":"3.6.0"/,
@@ -90,18 +90,18 @@ describe('write data dir', () => {
     assert.deepEqual(files.list('/a/data/member/wal'), ['0000000000000000-0000000000000000.wal']);
   });
 
-  it('of a member that has been running -> the log goes on behind the place', async () => {
+  it("keeps an existing member's hard state and its entries after the snapshot", async () => {
     const files = new MemoryFileSystem();
-    await write(running(), files);
+    await write(existingMemberPlan(), files);
     const { snapshot, log } = read(files);
     assert.equal(snapshot.metadata.index, 40);
-    assert.deepEqual(log.entries, running().entries);
-    assert.deepEqual(log.hardState, running().hardState);
+    assert.deepEqual(log.entries, existingMemberPlan().entries);
+    assert.deepEqual(log.hardState, existingMemberPlan().hardState);
   });
 
-  it('with a log elsewhere -> there, made with its parents', async () => {
+  it('creates a separate WAL directory, including its parents', async () => {
     const files = new MemoryFileSystem();
-    await write({ ...founding(), walDir: '/b/c/log' }, files);
+    await write({ ...newClusterPlan(), walDir: '/b/c/log' }, files);
     read(files, '/b/c/log');
     assert.deepEqual(files.list('/a/data/member'), ['snap']);
     assert.deepEqual(files.list('/b/c'), ['log']);
@@ -109,33 +109,33 @@ describe('write data dir', () => {
 
   for (const walDir of [undefined, '/b/log']) {
     const where = walDir === undefined ? 'inside' : 'elsewhere';
-    it(`OFFLINE-I2: power lost at any call, log ${where} -> whole, or not to be taken for whole`, async () => {
+    it(`OFFLINE-I2: power loss at any call, WAL ${where} -> complete, or has no WAL`, async () => {
       const whole = { found: false };
       for (let calls = 0; !whole.found; calls++) {
         const files = new MemoryFileSystem();
         files.losePowerAfter(calls);
-        await write({ ...founding(), walDir }, files).catch((error: unknown) => {
+        await write({ ...newClusterPlan(), walDir }, files).catch((error: unknown) => {
           assert.ok(error instanceof PowerLossError, String(error));
         });
         whole.found = files.calls < calls;
         for (let seed = 0; seed < 4; seed++) {
-          const lasting = files.afterPowerLoss(new SeededRandom(seed));
+          const durable = files.afterPowerLoss(new SeededRandom(seed));
           const log = walDir ?? '/a/data/member/wal';
-          const hasMember = lasting.stat('/a/data/member') !== undefined;
-          if (lasting.stat(log) !== undefined) {
-            read(lasting, log);
-            assert.deepEqual(lasting.readFile('/a/data/member/snap/db'), CONTENT);
+          const hasMember = durable.stat('/a/data/member') !== undefined;
+          if (durable.stat(log) !== undefined) {
+            read(durable, log);
+            assert.deepEqual(durable.readFile('/a/data/member/snap/db'), CONTENT);
           } else if (walDir === undefined) assert.ok(!hasMember);
-          assert.ok(!whole.found || lasting.stat(log) !== undefined, 'durable when it resolves');
+          assert.ok(!whole.found || durable.stat(log) !== undefined, 'durable when it resolves');
         }
       }
     });
 
-    it(`OFFLINE-I3: any call fails, log ${where} -> rejects, nothing is left, and it can be run again`, async () => {
+    it(`OFFLINE-I3: any call fails, WAL ${where} -> cleans up, and a retry succeeds`, async () => {
       for (let call = 1; ; call++) {
         const files = new MemoryFileSystem();
         files.failCall(call, 'FILE_NO_SPACE');
-        const failure = await write({ ...founding(), walDir }, files).then(
+        const failure = await write({ ...newClusterPlan(), walDir }, files).then(
           () => undefined,
           (error: unknown) => error,
         );
@@ -143,24 +143,28 @@ describe('write data dir', () => {
         assert.ok(failure instanceof Error && 'code' in failure);
         const left = files.stat('/a/data') === undefined ? [] : files.list('/a/data');
         assert.deepEqual(left, [], `call ${call}: ${files.trace[call - 1]}`);
-        await write({ ...founding(), walDir }, files);
+        await write({ ...newClusterPlan(), walDir }, files);
         read(files, walDir);
       }
     });
   }
 
-  it('OFFLINE-I3: an empty folder is taken, and stays when the database cannot be filled', async () => {
+  it('OFFLINE-I3: accepts an existing empty directory, and keeps it after a failure', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/a/data');
     const failure = new FileError('FILE_IO', { path: '/db', message: 'read /db: EIO' });
-    const plan = { ...founding(), database: () => Promise.reject(failure) };
+    const plan = { ...newClusterPlan(), database: () => Promise.reject(failure) };
     await assert.rejects(write(plan, files), failure);
     assert.deepEqual(files.list('/a/data'), []);
-    await write(founding(), files);
+    await write(newClusterPlan(), files);
     read(files);
   });
 
-  const refused = async (files: FileSystem, plan: DataDirPlan, text: RegExp): Promise<void> => {
+  const assertRejected = async (
+    files: FileSystem,
+    plan: DataDirPlan,
+    text: RegExp,
+  ): Promise<void> => {
     await assert.rejects(write(plan, files), (error: unknown) => {
       assert.ok(error instanceof OfflineError && error.code === 'OFFLINE_REFUSED');
       assert.match(error.message, text);
@@ -168,29 +172,41 @@ describe('write data dir', () => {
     });
   };
 
-  it('something is there -> refused, and untouched', async () => {
+  it('rejects an occupied data or WAL directory without changing it', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/a/data/x');
-    await refused(files, founding(), /^data-dir "\/a\/data" not empty or could not be read$/);
+    await assertRejected(
+      files,
+      newClusterPlan(),
+      /^data-dir "\/a\/data" not empty or could not be read$/,
+    );
     assert.deepEqual(files.list('/a/data'), ['x']);
     files.open('/file', 'create').close();
-    await refused(files, { ...founding(), dataDir: '/file' }, /^data-dir "\/file" not empty/);
+    await assertRejected(
+      files,
+      { ...newClusterPlan(), dataDir: '/file' },
+      /^data-dir "\/file" not empty/,
+    );
     files.makeDirectory('/log');
-    const elsewhere = { ...founding(), dataDir: '/new', walDir: '/log' };
-    await refused(files, elsewhere, /^wal-dir "\/log" exists$/);
+    const elsewhere = { ...newClusterPlan(), dataDir: '/new', walDir: '/log' };
+    await assertRejected(files, elsewhere, /^wal-dir "\/log" exists$/);
     assert.equal(files.stat('/new'), undefined);
   });
 
-  it('what a crash has left -> refused, with what to do', async () => {
+  it('rejects the leftovers of a crashed run, and says what to remove', async () => {
     const files = new MemoryFileSystem();
     files.makeDirectory('/a/data/member.unfinished');
-    await refused(
+    await assertRejected(
       files,
-      founding(),
+      newClusterPlan(),
       /^\/a\/data\/member.unfinished .* remove it and .*run this command again$/,
     );
     files.makeDirectory('/log.unfinished');
-    const elsewhere = { ...founding(), dataDir: '/new', walDir: '/log' };
-    await refused(files, elsewhere, /^\/log.unfinished .* remove it and .*run this command again$/);
+    const elsewhere = { ...newClusterPlan(), dataDir: '/new', walDir: '/log' };
+    await assertRejected(
+      files,
+      elsewhere,
+      /^\/log.unfinished .* remove it and .*run this command again$/,
+    );
   });
 });

@@ -24,7 +24,7 @@ describe('compile cache', () => {
     assert.deepEqual(callsWith(directory), [directory, 'load']);
   });
 
-  it('the installation of another user -> nothing is created in it', (t) => {
+  it('creates nothing in an installation that another user owns', (t) => {
     t.mock.method(
       process as { geteuid: () => number },
       'geteuid',
@@ -34,7 +34,7 @@ describe('compile cache', () => {
     assert.equal(fs.existsSync(join(scratch, 'foreign')), false);
   });
 
-  it('a shared directory, a link, a file, or a path that cannot be created -> loads without it', () => {
+  it('loads without a cache if the path is group-writable, a symlink, a file or invalid', () => {
     fs.mkdirSync(join(scratch, 'shared'));
     fs.chmodSync(join(scratch, 'shared'), 0o770);
     fs.symlinkSync(scratch, join(scratch, 'link'));

@@ -10,20 +10,20 @@ function route(name: string, destination: string, mask: string, metric = 0): str
 }
 
 describe('default-host: the interface of the default route', () => {
-  it('destination and mask are zero', () => {
+  it('picks the route whose destination and mask are zero', () => {
     const table =
       HEAD + route('lo', '0000007F', '000000FF') + route('eth0', '00000000', '00000000');
     assert.equal(defaultInterface(table), 'eth0');
   });
-  it('of several, the one of the least metric', () => {
+  it('picks the lowest metric among several default routes', () => {
     const table =
       HEAD +
       route('wlan0', '00000000', '00000000', 600) +
       route('eth0', '00000000', '00000000', 100);
     assert.equal(defaultInterface(table), 'eth0');
   });
-  it('half of everything is no default', () => {
+  it('does not treat 0.0.0.0/1 as a default route', () => {
     assert.equal(defaultInterface(HEAD + route('tun0', '00000000', '00000080')), undefined);
   });
-  it('no routes', () => assert.equal(defaultInterface(HEAD), undefined));
+  it('an empty routing table -> undefined', () => assert.equal(defaultInterface(HEAD), undefined));
 });

@@ -15,20 +15,20 @@ import {
 } from '../../../../src/server/platform/dialling.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
 
-/** Opens connections to `port` of this machine in every way that there is. */
+/** Each kind of client: connects to a local `port`, and returns a function that disconnects. */
 const DIALLERS: Readonly<Record<string, (port: number) => () => void>> = {
-  'http to peers': (port) => ask('http', port),
-  'https to peers': (port) => ask('https', port),
+  'http to peers': (port) => sendRequest('http', port),
+  'https to peers': (port) => sendRequest('https', port),
   'gRPC to clusters': (port) => call('http', port),
   'gRPC with TLS': (port) => call('https', port),
 };
 
-function ask(scheme: string, port: number): () => void {
+function sendRequest(scheme: string, port: number): () => void {
   const agents = new PeerAgents(undefined);
   const url = parseMemberUrl(`${scheme}://127.0.0.1:${port}`);
-  const asked = request({ ...agents.to(url), path: '/' }).on('error', () => undefined);
-  asked.end();
-  return () => void asked.destroy();
+  const outgoing = request({ ...agents.to(url), path: '/' }).on('error', () => undefined);
+  outgoing.end();
+  return () => void outgoing.destroy();
 }
 
 function call(scheme: string, port: number): () => void {
@@ -40,7 +40,7 @@ function call(scheme: string, port: number): () => void {
 
 describe('dialling', () => {
   for (const [name, dial] of Object.entries(DIALLERS)) {
-    it(`${name}: time for far addresses, and the system watches over the connection`, async () => {
+    it(`${name}: sets the per-address connect timeout and TCP keepalive`, async () => {
       const keepAlives = mock.method(Socket.prototype, 'setKeepAlive');
       const connects = mock.method(Socket.prototype, 'connect');
       const server = createServer((socket) => void socket.on('error', () => undefined));
@@ -59,14 +59,14 @@ describe('dialling', () => {
     });
   }
 
-  it('no address of a host answers -> the error says why for each', async () => {
+  it('all addresses of a host fail -> the error lists the cause for each', async () => {
     const closed = createServer();
     await once(closed.listen(0, '127.0.0.1'), 'listening');
     const { port } = closed.address() as AddressInfo;
     await new Promise((resolve) => void closed.close(resolve));
-    const lookup: LookupFunction = (_name, _options, answered) => {
+    const lookup: LookupFunction = (_name, _options, callback) => {
       const addresses = ['127.0.0.1', '127.0.0.2'];
-      answered(
+      callback(
         null,
         addresses.map((address) => ({ address, family: 4 })),
       );

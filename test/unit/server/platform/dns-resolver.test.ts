@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { dnsNames, searchedNames } from '../../../../src/server/platform/dns-resolver.ts';
 import { DnsServer } from '../../../support/dns-server.ts';
 
-describe('dns-resolver: names by resolv.conf', () => {
+describe('dns-resolver: search domains of resolv.conf', () => {
   const cases: readonly (readonly [string, string, readonly string[]])[] = [
     ['search x.example y.example.\n', 'a.b', ['a.b.', 'a.b.x.example.', 'a.b.y.example.']],
     ['domain x.example\n', 'a', ['a.x.example.', 'a.']],

@@ -5,7 +5,7 @@ import { crc32c } from '../../../../src/base/crc32c.ts';
 import { crc32, useHardwareCrc } from '../../../../src/server/platform/hardware-crc.ts';
 
 describe('hardware CRC-32C', () => {
-  it('any length, alignment and start value -> as in JavaScript, which takes short inputs', () => {
+  it('matches the JavaScript implementation for any length, alignment and initial value', () => {
     assert.equal(useHardwareCrc(), true);
     const bytes = Uint8Array.from({ length: 80_000 }, (_, at) => (at * at) >>> 3);
     for (const length of [511, 512, 513, 767, 768, 6001, 24_576, 70_003]) {
@@ -21,7 +21,7 @@ describe('hardware CRC-32C', () => {
   });
 });
 
-it('hardware CRC-32: any length and alignment -> as zlib, with which earlier releases wrote it', () => {
+it('hardware CRC-32 matches zlib, used by earlier releases, at any length and alignment', () => {
   const bytes = Uint8Array.from({ length: 80_000 }, (_, at) => (at * at) >>> 3);
   for (const length of [0, 1, 127, 128, 8193, 70_003]) {
     for (const start of [0, 1, 7]) {

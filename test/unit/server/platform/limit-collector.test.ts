@@ -21,7 +21,7 @@ function collections(anonymousMib: number, freedBy: 'minor' | 'major' | 'none', 
 }
 
 describe('collections near the memory limit', () => {
-  it('far from the limit -> none', () => {
+  it('does not collect while far from the limit', () => {
     assert.deepEqual(collections(700, 'minor'), { minor: 0, major: 0 });
   });
 
@@ -29,7 +29,7 @@ describe('collections near the memory limit', () => {
     assert.deepEqual(collections(1000, 'minor'), { minor: 30, major: 0 });
   });
 
-  it('older or live buffers -> full collections by growth, and fewer for a large heap', () => {
+  it('long-lived buffers trigger full collections, less often with a large heap', () => {
     assert.deepEqual(collections(1000, 'major'), { minor: 30, major: 10 });
     assert.deepEqual(collections(1000, 'none'), { minor: 30, major: 10 });
     assert.deepEqual(collections(1000, 'major', 200), { minor: 30, major: 1 });

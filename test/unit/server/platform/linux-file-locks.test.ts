@@ -21,10 +21,14 @@ const HOLDER = `
 const skip = !existsSync('/proc/locks') && 'there is no /proc/locks';
 
 describe('linux file locks', { skip }, () => {
-  it('locked by another process -> named; by this one, or by none -> not', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-locks-'));
-    t.after(() => rmSync(folder, { recursive: true }));
-    const [own, free, theirs] = [join(folder, 'own'), join(folder, 'free'), join(folder, 'theirs')];
+  it('reports only files that another process has locked', async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-locks-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const [own, free, theirs] = [
+      join(directory, 'own'),
+      join(directory, 'free'),
+      join(directory, 'theirs'),
+    ];
     writeFileSync(free, '');
     const backend = await LevelBackend.open(own, 'create');
     const holder = spawn(process.execPath, ['--input-type=module', '-e', HOLDER, theirs]);

@@ -6,7 +6,7 @@ import { nodeGzip } from '../../../../src/server/platform/node-gzip.ts';
 const bytes = (length: number): Uint8Array => Uint8Array.from({ length }, (_, at) => at * at);
 
 describe('nodeGzip', () => {
-  it('what was compressed -> the same bytes, as a plain Uint8Array', () => {
+  it('a round trip returns the same bytes, as a plain Uint8Array', () => {
     for (const length of [0, 1, 100_000]) {
       const back = nodeGzip.decompress(nodeGzip.compress(bytes(length)), 100_000);
       assert.deepEqual(back, bytes(length));
@@ -14,7 +14,7 @@ describe('nodeGzip', () => {
     }
   });
 
-  it('more than the bound -> GZIP_TOO_LARGE', () => {
+  it('output above the size limit -> GZIP_TOO_LARGE', () => {
     const bomb = gzipSync(Buffer.alloc(100_000_000));
     assert.throws(() => nodeGzip.decompress(bomb, 1000), { code: 'GZIP_TOO_LARGE' });
     assert.throws(() => nodeGzip.decompress(gzipSync('ab'), 1), { code: 'GZIP_TOO_LARGE' });
@@ -28,11 +28,11 @@ describe('nodeGzip', () => {
   };
   for (const [name, input, message] of [
     ['no gzip at all', Buffer.from('hello, hello, hello'), 'gzip: invalid header'],
-    ['nothing', Buffer.alloc(0), 'unexpected EOF'],
-    ['cut short', good.subarray(0, -20), 'unexpected EOF'],
-    ['another checksum', flipped(good.length - 8), 'gzip: invalid checksum'],
-    ['another length', flipped(good.length - 1), 'gzip: invalid checksum'],
-    ['a damaged block', flipped(10), /^flate: corrupt input/],
+    ['empty input', Buffer.alloc(0), 'unexpected EOF'],
+    ['truncated input', good.subarray(0, -20), 'unexpected EOF'],
+    ['a wrong checksum', flipped(good.length - 8), 'gzip: invalid checksum'],
+    ['a wrong length', flipped(good.length - 1), 'gzip: invalid checksum'],
+    ['a corrupt block', flipped(10), /^flate: corrupt input/],
   ] as const) {
     it(`${name} -> GZIP_CORRUPT: ${message}`, () => {
       assert.throws(() => nodeGzip.decompress(input, 1e6), { code: 'GZIP_CORRUPT', message });

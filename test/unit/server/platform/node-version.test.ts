@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { tooOldText } from '../../../../src/server/platform/node-version.ts';
 
 describe('node-version', () => {
-  for (const [major, hasCrc32, isFine] of [
+  for (const [major, hasCrc32, isSupported] of [
     [18, false, false],
     [18, true, false],
     [20, false, false],
@@ -12,15 +12,15 @@ describe('node-version', () => {
     [21, false, false],
     [24, true, true],
   ] as const) {
-    it(`Node ${major} ${hasCrc32 ? 'with' : 'without'} crc32 -> ${isFine}`, () => {
+    it(`Node ${major} ${hasCrc32 ? 'with' : 'without'} crc32 -> ${isSupported}`, () => {
       const text = tooOldText('etcd-ts', { major, hasCrc32 });
-      assert.equal(text === undefined, isFine);
+      assert.equal(text === undefined, isSupported);
       if (text !== undefined)
         assert.match(text, /^etcd-ts needs Node\.js 20\.19, or 22\.12 and later, but .*\n$/);
     });
   }
 
-  it('what an old Node has to read has no syntax that it does not know', () => {
+  it('the files loaded before the version check use only syntax that old Node can parse', () => {
     const files = ['bin/etcd-ts', 'bin/etcdutl-ts'].concat(
       ['node-version', 'signals'].map((name) => `src/server/platform/${name}`),
     );

@@ -4,7 +4,7 @@ import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
 
-/** Made by golang.org/x/crypto/bcrypt in a real etcd, at cost 4, of the password `secret`. */
+/** The hash that etcd (golang.org/x/crypto/bcrypt) stored for the password `secret` at cost 4. */
 const GO_HASH = '$2a$04$Qpt.09.T36CO3NDD2o/4beaqqWxYFNhflmyG6a74doGypp8RVI6OK';
 
 import { RecordingLogger } from '../../../support/recording-logger.ts';
@@ -15,14 +15,14 @@ describe('password threads', () => {
   const threads = new PasswordThreads({ cost: 4, logger });
   after(() => threads.close());
 
-  it('hash -> as Go writes them, salted, of the cost asked for', async () => {
+  it("hashes are salted, and have Go's 2a prefix and the configured cost", async () => {
     const hashes = await Promise.all(['a', 'a', ''].map((password) => threads.hash(password)));
     const texts = hashes.map((hash) => Buffer.from(hash, 'base64').toString());
     for (const text of texts) assert.match(text, /^\$2a\$04\$[./0-9A-Za-z]{53}$/);
     assert.equal(new Set(texts).size, 3);
   });
 
-  it('API-I18: matches -> the password of the hash, in any script, empty too; no other', async () => {
+  it('API-I18: a hash matches only its own password, even an empty or non-ASCII one', async () => {
     for (const password of ['secret', '', 'pässwörd \u{1f600}', 'with\0zero', 'x'.repeat(72)]) {
       const hash = Buffer.from(await threads.hash(password), 'base64');
       assert.equal(await threads.matches(password, hash), true);
@@ -32,12 +32,12 @@ describe('password threads', () => {
     assert.equal(await threads.matches('Secret', Buffer.from(GO_HASH)), false);
   });
 
-  it('API-I18: no hash, or what is none -> false, after a look all the same', async () => {
-    const odd = [undefined, new Uint8Array(0), Buffer.alloc(60, 'x'), Buffer.from('$2a$')];
-    for (const hash of odd) assert.equal(await threads.matches('secret', hash), false);
+  it('API-I18: a missing or malformed hash matches no password', async () => {
+    const malformed = [undefined, new Uint8Array(0), Buffer.alloc(60, 'x'), Buffer.from('$2a$')];
+    for (const hash of malformed) assert.equal(await threads.matches('secret', hash), false);
   });
 
-  it('a cost that bcrypt does not have -> the default', async () => {
+  it('an invalid bcrypt cost falls back to the default', async () => {
     assert.deepEqual([3, 4, 31, 32].map(isCost), [false, true, true, false]);
     const others = new PasswordThreads({ cost: 3, logger });
     const hash = Buffer.from(await others.hash('a'), 'base64').toString();
@@ -53,7 +53,7 @@ describe('password threads', () => {
     assert.equal(done.length, threads.concurrency);
   });
 
-  it('passwordsWaitingMax wait -> one more is turned away; closed -> what waits ends', async () => {
+  it('rejects jobs beyond PASSWORDS_WAITING_MAX, and fails pending jobs on close', async () => {
     const busy = new PasswordThreads({ cost: 12, logger });
     const jobs: Promise<unknown>[] = [];
     const codes = new Map<string, number>();
@@ -63,11 +63,11 @@ describe('password threads', () => {
     };
     for (let n = 0; n < PASSWORDS_WAITING_MAX + 10; n++) jobs.push(busy.hash('a').catch(count));
     await new Promise((resolve) => setImmediate(resolve));
-    const turnedAway = codes.get('SERVER_TOO_MANY_REQUESTS') ?? 0;
-    assert.ok(turnedAway > 0 && turnedAway < 10);
+    const rejected = codes.get('SERVER_TOO_MANY_REQUESTS') ?? 0;
+    assert.ok(rejected > 0 && rejected < 10);
     await busy.close();
     await Promise.all(jobs);
-    assert.equal(codes.get('SERVER_STOPPED'), PASSWORDS_WAITING_MAX + 10 - turnedAway);
+    assert.equal(codes.get('SERVER_STOPPED'), PASSWORDS_WAITING_MAX + 10 - rejected);
     await assert.rejects(busy.hash('a'), { code: 'SERVER_STOPPED' });
   });
 });

@@ -14,13 +14,13 @@ Max address space         unlimited            unlimited            bytes
 `;
 
 describe('process facts', () => {
-  it('limits: the soft one; unlimited as Go shows it; a missing one', () => {
+  it('parseLimit returns the soft limit, 2^64 if unlimited, and undefined if missing', () => {
     assert.equal(parseLimit(LIMITS, 'Max open files'), 20000);
     assert.equal(parseLimit(LIMITS, 'Max address space'), 2 ** 64);
     assert.equal(parseLimit(LIMITS, 'Max file locks'), undefined);
   });
 
-  it('virtual memory is given in kB, of 1024 bytes', () => {
+  it('parseBytes treats kB as 1024 bytes', () => {
     assert.equal(
       parseBytes('Name:\tnode\nVmPeak:\t  9 kB\nVmSize:\t   12 kB\n', 'VmSize'),
       12 * 1024,
@@ -28,7 +28,7 @@ describe('process facts', () => {
     assert.equal(parseBytes('', 'VmSize'), undefined);
   });
 
-  it('netstat: values by name', () => {
+  it('parseNetstat returns the IpExt counters by name', () => {
     const text = 'TcpExt: InOctets A\nTcpExt: 1 2\nIpExt: InNoRoutes InOctets\nIpExt: 3 4\n';
     assert.deepEqual(
       [...parseNetstat(text)],
@@ -45,7 +45,7 @@ describe('process facts', () => {
     assert.deepEqual(new Set(Object.values(facts)), new Set([undefined]));
   });
 
-  it('this process, where there is /proc', { skip: process.platform !== 'linux' }, () => {
+  it('reads this process from /proc on Linux', { skip: process.platform !== 'linux' }, () => {
     const facts = readProcessFacts();
     const open = readdirSync('/proc/self/fd').length - 1;
     assert.ok(Math.abs((facts.openFiles ?? 0) - open) < 5, `${facts.openFiles} of ${open}`);

@@ -30,7 +30,7 @@ function bytesBy(name: string, node: HeapNode): number {
 }
 
 describe('MainThreadProfiler', () => {
-  it('who takes time, and who holds memory, is in the profiles; one CPU profile at a time', async () => {
+  it('profiles CPU and heap by function, and allows one CPU profile at a time', async () => {
     const profiler = await MainThreadProfiler.open();
     allocateMuch();
     const heap = JSON.parse(await profiler.heap()) as { head: HeapNode };

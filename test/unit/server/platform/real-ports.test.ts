@@ -18,7 +18,7 @@ describe('real clock', () => {
 });
 
 describe('real random', () => {
-  test('below: integers in [0, bound), all of them', () => {
+  test('below() returns every integer in [0, bound), and no other', () => {
     const seen = new Set<number>();
     for (let i = 0; i < 300; i++) seen.add(realRandom.below(4));
     assert.deepEqual(
@@ -32,7 +32,7 @@ describe('real random', () => {
 });
 
 describe('real scheduler', () => {
-  test('defer: after the present turn', async () => {
+  test('defer() runs the task after pending microtasks', async () => {
     const order: string[] = [];
     const deferred = new Promise<void>((resolve) => {
       realScheduler.defer(() => {
@@ -46,7 +46,7 @@ describe('real scheduler', () => {
     assert.deepEqual(order, ['turn', 'deferred']);
   });
 
-  test('after: once; every: again and again; cancelled: not any more', async () => {
+  test('after() fires once, every() repeats, and a cancelled timer does not fire', async () => {
     const runs = { after: 0, every: 0, cancelled: 0 };
     realScheduler.after(0, () => runs.after++);
     realScheduler.after(0, () => runs.cancelled++).cancel();
@@ -61,7 +61,7 @@ describe('real scheduler', () => {
     assert.deepEqual(runs, { after: 1, every: 3, cancelled: 0 });
   });
 
-  test('a delay beyond TIMER_DELAY_MS_MAX -> kept in full; a negative one -> assertion', (t) => {
+  test('honours a delay above TIMER_DELAY_MS_MAX, and throws on a negative one', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const task = t.mock.fn();
     realScheduler.after(TIMER_DELAY_MS_MAX + 10, task);
@@ -72,7 +72,7 @@ describe('real scheduler', () => {
     assert.throws(() => realScheduler.after(-1, task), { name: 'InvariantError' });
   });
 
-  test('a period beyond TIMER_DELAY_MS_MAX -> that one, and not at once', async () => {
+  test('a period above TIMER_DELAY_MS_MAX does not overflow and fire immediately', async () => {
     let runs = 0;
     const timer = realScheduler.every(100 * TIMER_DELAY_MS_MAX, () => runs++);
     await pause(20);

@@ -8,53 +8,53 @@ import {
   withBypass,
 } from '../../../../src/server/platform/shared-lookup.ts';
 
-type Answered = Parameters<LookupFunction>[2];
+type LookupCallback = Parameters<LookupFunction>[2];
 
 describe('shared lookup', () => {
-  const asked: { readonly name: string; readonly answered: Answered }[] = [];
-  const lookup = shared((name, _options, answered) => void asked.push({ name, answered }));
-  const answers: unknown[][] = [];
-  const hear: Answered = (...answer) => void answers.push(answer);
+  const queries: { readonly name: string; readonly callback: LookupCallback }[] = [];
+  const lookup = shared((name, _options, callback) => void queries.push({ name, callback }));
+  const outcomes: unknown[][] = [];
+  const record: LookupCallback = (...outcome) => void outcomes.push(outcome);
 
-  it('the same name while it is looked up -> one question, an answer for each', () => {
-    lookup('a', {}, hear);
-    lookup('a', {}, hear);
-    lookup('b', {}, hear);
-    lookup('a', { all: true }, hear);
+  it('concurrent identical lookups share one query, and each gets the result', () => {
+    lookup('a', {}, record);
+    lookup('a', {}, record);
+    lookup('b', {}, record);
+    lookup('a', { all: true }, record);
     assert.deepEqual(
-      asked.map(({ name }) => name),
+      queries.map(({ name }) => name),
       ['a', 'b', 'a'],
     );
-    asked[0]?.answered(null, '10.0.0.1', 4);
-    assert.deepEqual(answers, Array(2).fill([null, '10.0.0.1', 4]));
+    queries[0]?.callback(null, '10.0.0.1', 4);
+    assert.deepEqual(outcomes, Array(2).fill([null, '10.0.0.1', 4]));
   });
 
   it('a lookup has succeeded or failed -> the next call starts a new lookup', () => {
     const error = new Error('getaddrinfo EAI_AGAIN b');
-    asked[1]?.answered(error, '');
-    assert.equal(answers.at(-1)?.[0], error);
-    for (const name of ['a', 'b']) lookup(name, {}, hear);
-    assert.equal(asked.length, 5);
+    queries[1]?.callback(error, '');
+    assert.equal(outcomes.at(-1)?.[0], error);
+    for (const name of ['a', 'b']) lookup(name, {}, record);
+    assert.equal(queries.length, 5);
   });
 });
 
-describe('lookups while libuv runs as many as it can', () => {
+describe("lookups while all of libuv's lookup threads are busy", () => {
   function busyPool() {
-    const [system, direct] = [new Map<string, Answered>(), new Map<string, Answered>()];
+    const [system, direct] = [new Map<string, LookupCallback>(), new Map<string, LookupCallback>()];
     const lookup = withBypass(
-      (name, _options, answered) => void system.set(name, answered),
-      (name, _options, answered) => void direct.set(name, answered),
+      (name, _options, callback) => void system.set(name, callback),
+      (name, _options, callback) => void direct.set(name, callback),
     );
     const results: unknown[] = [];
-    const ask = (name: string): void =>
+    const lookUp = (name: string): void =>
       lookup(name, {}, (error, address) => void results.push(error?.message ?? address));
-    for (const name of ['dead1', 'dead2', 'dead1']) ask(name);
-    return { system, direct, results, ask };
+    for (const name of ['dead1', 'dead2', 'dead1']) lookUp(name);
+    return { system, direct, results, lookUp };
   }
 
   it('a third host is also looked up directly, and gets the first success once', () => {
-    const { system, direct, results, ask } = busyPool();
-    ask('live');
+    const { system, direct, results, lookUp } = busyPool();
+    lookUp('live');
     assert.deepEqual([...direct.keys()], ['live']);
     direct.get('live')?.(null, '10.0.0.1', 4);
     system.get('live')?.(null, '10.0.0.2', 4);
@@ -75,18 +75,18 @@ describe('lookups while libuv runs as many as it can', () => {
     assert.ok((await addressesOf('localhost.')).includes('127.0.0.1'));
   });
 
-  it('the direct lookup fails -> the system decides', () => {
-    const { system, direct, results, ask } = busyPool();
-    ask('printer.local');
+  it('the direct lookup fails -> the result of the system lookup is used', () => {
+    const { system, direct, results, lookUp } = busyPool();
+    lookUp('printer.local');
     direct.get('printer.local')?.(new Error('not in DNS'), '');
     system.get('printer.local')?.(null, '10.0.0.3', 4);
     assert.deepEqual(results, ['10.0.0.3']);
   });
 
   it('a thread is free again -> only the system is used', () => {
-    const { system, direct, ask } = busyPool();
+    const { system, direct, lookUp } = busyPool();
     system.get('dead2')?.(new Error('EAI_AGAIN'), '');
-    ask('live');
+    lookUp('live');
     assert.deepEqual([system.has('live'), direct.size], [true, 0]);
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type LaunchTraces, showsNohup } from '../../../../src/server/platform/signals.ts';
 
-/** What a process finds that a shell has started. */
+/** A process started from a shell without nohup. */
 const PLAIN: LaunchTraces = {
   startedProgram: '/usr/bin/node',
   parentStatus: 'SigBlk:\t0000000000010000\nSigIgn:\t0000000000380004\nSigCgt:\t000000004b817efb\n',
@@ -10,10 +10,10 @@ const PLAIN: LaunchTraces = {
   stdout: '/var/log/etcd.log',
 };
 
-describe('signals: traces of nohup', () => {
+describe('signals: nohup detection', () => {
   const cases: readonly (readonly [string, Partial<LaunchTraces>, boolean])[] = [
     ['a shell', {}, false],
-    ['a system that tells nothing', { parentStatus: '', stdinInfo: '', stdout: '' }, false],
+    ['a system without /proc', { parentStatus: '', stdinInfo: '', stdout: '' }, false],
     ['nohup in bash', { startedProgram: '/usr/bin/nohup' }, true],
     ['nohup around a script', { parentStatus: 'SigIgn:\t0000000000000001\n' }, true],
     ['nohup with a terminal', { stdinInfo: 'pos:\t0\nflags:\t0100001\n' }, true],

@@ -31,7 +31,7 @@ function open(t: TestContext) {
 }
 
 describe('spool files', () => {
-  it('hold what was written, have no name, and leave nothing when closed', async (t) => {
+  it('store data without a directory entry, and release their space on close', async (t) => {
     const { directory, disk, files } = open(t);
     const file = files.create();
     await Promise.all([file.write(0, [BYTES, BYTES]), file.write(8, [BYTES])]);
@@ -42,7 +42,7 @@ describe('spool files', () => {
     await assert.rejects(file.write(12, [BYTES]));
   });
 
-  it('a file system without O_TMPFILE -> they work, and have no name', async (t) => {
+  it('are created and unlinked if the file system lacks O_TMPFILE', async (t) => {
     const { directory, files } = open(t);
     const { open: openFile } = promises;
     t.mock.method(promises, 'open', (path: string, flags: string | number, mode: number) =>

@@ -10,8 +10,8 @@ import { notifySystemd, type SENDERS } from '../../../../src/server/platform/sys
 
 type Sender = (typeof SENDERS)[number];
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-notify-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-notify-'));
+after(() => rmSync(directory, { recursive: true }));
 
 /** A sender that runs a piece of JavaScript. */
 const script = (code: string): Sender => ({
@@ -22,12 +22,12 @@ const missing: Sender = { command: 'etcd-ts-no-such-program', arguments: () => [
 const notification = { socket: '/run/x', state: 'READY=1', timeoutMs: 20_000 } as const;
 
 describe('notifySystemd', () => {
-  it('a sender that is missing or fails -> the next one', async () => {
+  it('falls back to the next sender if one is missing or fails', async () => {
     const senders = [missing, script('process.exit(3)'), script('')];
     assert.deepEqual(await notifySystemd(notification, senders), { sender: process.execPath });
   });
 
-  it('no sender can -> why not, one by one', async () => {
+  it("reports each sender's error if all fail", async () => {
     const senders = [missing, script('console.error("no socket"); process.exit(1)')];
     const notified = await notifySystemd(notification, senders);
     assert.ok('failures' in notified);
@@ -43,8 +43,8 @@ describe('notifySystemd', () => {
     assert.match(notified.failures.join(), /^[^,]*timed out after \d+ ms$/);
   });
 
-  it('senders get the socket, and nothing else of our environment but the PATH', async () => {
-    const path = join(folder, 'environment');
+  it("a sender's environment has only NOTIFY_SOCKET and PATH", async () => {
+    const path = join(directory, 'environment');
     const code = `require('fs').writeFileSync(${JSON.stringify(path)}, JSON.stringify(process.env))`;
     await notifySystemd(notification, [script(code)]);
     assert.deepEqual(JSON.parse(readFileSync(path, 'utf8')), {

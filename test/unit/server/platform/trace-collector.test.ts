@@ -21,7 +21,7 @@ const REQUEST = encodedSpans({ 'service.name': 'a' }, [
 ]);
 
 describe('sendTraces', () => {
-  it("gRPC's own server gets them", async () => {
+  it('exports spans to a gRPC collector, and reports its error status', async () => {
     const collector = new TraceCollector();
     const address = await collector.listen();
     try {
@@ -38,7 +38,7 @@ describe('sendTraces', () => {
     }
   });
 
-  it('nobody listens, the address is none, or there is never an answer -> TRACE_EXPORT', async () => {
+  it('a closed port, an invalid address or a timeout -> TRACE_EXPORT', async () => {
     const code = 'TRACE_EXPORT';
     await assert.rejects(sendTraces(`127.0.0.1:${await freePort()}`, REQUEST), { code });
     await assert.rejects(sendTraces('no address', REQUEST), { code });

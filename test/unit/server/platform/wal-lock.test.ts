@@ -21,7 +21,7 @@ function walDirectory(t: TestContext, ...segments: string[]) {
 }
 
 describe('WAL lock', () => {
-  it('STORAGE-I15: it follows new segments, and is free after the release', async (t) => {
+  it('STORAGE-I15: the lock moves to new segments, and is free after release', async (t) => {
     const { add, lock } = walDirectory(t, '0.wal');
     const first = lock();
     first.acquire();
@@ -34,7 +34,7 @@ describe('WAL lock', () => {
     lock().acquire();
   });
 
-  it('a segment cannot be locked for another reason -> one warning, and no error', async (t) => {
+  it('a locking failure other than a conflict logs one warning and does not throw', async (t) => {
     const { directory, lock, logger } = walDirectory(t);
     mkdirSync(join(directory, '0.wal'));
     const failing = lock();

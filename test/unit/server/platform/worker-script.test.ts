@@ -10,9 +10,9 @@ import { temporaryFolder } from '../../../support/processes.ts';
 const SOURCE = "require('node:worker_threads').parentPort.postMessage('ran');";
 
 function install(t: TestContext) {
-  const folder = temporaryFolder();
-  t.after(() => rmSync(folder, { recursive: true }));
-  const [path, dependency] = [join(folder, 'worker.cjs'), join(folder, 'package.json')];
+  const directory = temporaryFolder();
+  t.after(() => rmSync(directory, { recursive: true }));
+  const [path, dependency] = [join(directory, 'worker.cjs'), join(directory, 'package.json')];
   writeFileSync(path, SOURCE);
   writeFileSync(dependency, '{}');
   return { path, dependency, script: new WorkerScript(pathToFileURL(path), [dependency]) };

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/server/threads/thread-count.ts';
 
 describe('connection threads', () => {
-  it('none on two cores, at most AUTO_THREADS_MAX', () => {
+  it('auto uses no threads on up to two CPUs, and never more than AUTO_THREADS_MAX', () => {
     assert.deepEqual([0.5, 1, 2, 3, 4, 8, 64].map(threadsFor), [
       0,
       0,
@@ -21,7 +21,7 @@ describe('connection threads', () => {
     ]);
   });
 
-  it('the quota of a container counts, in both versions of cgroups', () => {
+  it('respects the CPU quota of cgroup v1 and v2', () => {
     const cores = (files: Record<string, string>) =>
       usableCores((path) => files[path.split('/').at(-1) ?? ''] ?? '');
     assert.equal(cores({ 'cpu.max': '50000 100000\n' }), 0.5);
@@ -30,11 +30,11 @@ describe('connection threads', () => {
     assert.equal(cores({}), availableParallelism());
   });
 
-  it('the bytes that they hold for connections are one total', () => {
-    const core = new MemoryBudget();
-    const thread = new MemoryBudget(core.bytesMax, core.memory, 32);
-    core.add(5);
+  it('all threads share one memory budget for connections', () => {
+    const main = new MemoryBudget();
+    const thread = new MemoryBudget(main.bytesMax, main.memory, 32);
+    main.add(5);
     thread.add(7);
-    assert.deepEqual([core.bytes, thread.bytes], [12, 12]);
+    assert.deepEqual([main.bytes, thread.bytes], [12, 12]);
   });
 });

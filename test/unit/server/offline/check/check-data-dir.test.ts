@@ -27,7 +27,7 @@ function check(disks: SimDisks): Promise<CheckReport> {
   return checkDataDir(PATHS, ports);
 }
 
-async function stopped(): Promise<SimDisks> {
+async function stoppedMemberDisks(): Promise<SimDisks> {
   const sim = await busyMember();
   await sim.stop();
   return sim.disks;
@@ -55,7 +55,7 @@ const kv = (fields: Partial<KeyValue>): Uint8Array =>
 /** The last revision is 53: the first and only version of `late-9`. */
 const LAST = revisionKey(53, 0);
 
-/** Wrong rows, each with the text that the report must have for it. */
+/** Corrupt rows, each with the finding that the report must contain. */
 const ROWS: readonly (PlantedRow & { readonly finds: RegExp })[] = [
   {
     bucket: Bucket.key,
@@ -151,8 +151,8 @@ const ROWS: readonly (PlantedRow & { readonly finds: RegExp })[] = [
 ];
 
 describe('check of a data directory', () => {
-  it('CHECK-I1: a member that was stopped, or killed, or lost its power -> nothing is wrong', async () => {
-    assert.deepEqual((await check(await stopped())).findings.wrong, []);
+  it('CHECK-I1: passes after a clean stop, a kill or a power loss', async () => {
+    assert.deepEqual((await check(await stoppedMemberDisks())).findings.wrong, []);
     for (const how of ['kill', 'power'] as const) {
       const sim = await busyMember();
       sim.crash(how);
@@ -160,24 +160,24 @@ describe('check of a data directory', () => {
     }
   });
 
-  it('CHECK-I3: a damaged row -> named', async () => {
-    const sound = await stopped();
+  it('CHECK-I3: the report names a corrupt row', async () => {
+    const intact = await stoppedMemberDisks();
     for (const row of ROWS) {
-      const disks = sound.afterProcessDeath();
+      const disks = intact.afterProcessDeath();
       await plant(disks, row);
       assert.match(reportText(await check(disks)), row.finds);
     }
   });
 
-  it('CHECK-I3: a byte of a segment, of a snapshot -> its file, and where in it', async () => {
-    const sound = await stopped();
-    const newest = (folder: string, end: string): string =>
-      `${folder}/${sound.files.list(folder).findLast((name) => name.endsWith(end))}`;
+  it('CHECK-I3: the report locates a corrupt byte in a WAL segment or a .snap file', async () => {
+    const intact = await stoppedMemberDisks();
+    const newest = (directory: string, end: string): string =>
+      `${directory}/${intact.files.list(directory).findLast((name) => name.endsWith(end))}`;
     for (const [path, finds] of [
       [newest(PATHS.wal, '.wal'), /crc mismatch.*in file '[0-9a-f-]+\.wal' at position: \d+/],
       [newest(PATHS.snapshots, '.snap'), /\.snap: snap: crc mismatch/],
     ] as const) {
-      const disks = sound.afterProcessDeath();
+      const disks = intact.afterProcessDeath();
       const file = disks.files.open(path, 'write');
       file.write(utf8Bytes('?'), 200);
       file.close();
@@ -185,7 +185,7 @@ describe('check of a data directory', () => {
     }
   });
 
-  it('an interrupted write that the state does not have -> a note; one that it has -> wrong', async () => {
+  it('a torn WAL write is a note, but a fault if the backend has applied the entry', async () => {
     for (const holds of [true, false]) {
       const sim = await busyMember(2);
       sim.holdsCommits = holds;
@@ -195,7 +195,7 @@ describe('check of a data directory', () => {
       const path = `${PATHS.wal}/${sim.files.list(PATHS.wal).findLast((name) => name.endsWith('.wal'))}`;
       const end = sim.files.readFile(path).findLastIndex((byte) => byte !== 0);
       const file = sim.files.open(path, 'write');
-      // Behind the entry there are up to two commit indexes: one came with it, one with a tick.
+      // Up to two hard state records follow the entry: one written with it, one on a tick.
       file.truncate(end - 100);
       file.close();
       const text = reportText(await check(sim.disks));
@@ -212,15 +212,15 @@ describe('check of a data directory', () => {
     }
   });
 
-  it('a report -> as text and as JSON', async () => {
-    const report = await check(await stopped());
+  it('prints the report as text and as JSON', async () => {
+    const report = await check(await stoppedMemberDisks());
     assert.match(reportText(report), /\nstate: entry 58, revision 53, 22 keys, 45 rows.*\nok\n$/);
     const json = JSON.parse(reportJson(report)) as Record<string, unknown>;
     assert.equal(json['ok'], true);
     assert.equal(json['layout'], 'etcd-ts');
   });
 
-  it('no data -> refused', async () => {
+  it('rejects a directory without a backend', async () => {
     const sim = await busyMember();
     await sim.stop();
     sim.files.removeTree(PATHS.kv);
@@ -229,7 +229,7 @@ describe('check of a data directory', () => {
 });
 
 describe('findings', () => {
-  it('more than the bound -> the first ones, and how many more', () => {
+  it('keeps the first FINDINGS_MAX faults, and counts the rest', () => {
     const findings = new Findings();
     for (let n = 0; n < FINDINGS_MAX + 5; n++) findings.add(`row ${n}`, 'wrong');
     assert.equal(findings.wrong.length, FINDINGS_MAX);

@@ -1,6 +1,6 @@
 /**
- * A start is the judge: what it refuses on damaged files, a check must not call sound. The other
- * way round nothing is asked: a check looks at more.
+ * Uses member startup as the oracle: any corruption that makes a start fail must also fail the
+ * check. The converse is not required, since the check reads more.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -19,7 +19,7 @@ import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stop
 
 const noWait = (): Promise<void> => Promise.resolve();
 
-async function isSound(disks: SimDisks): Promise<boolean> {
+async function passesCheck(disks: SimDisks): Promise<boolean> {
   const ports = {
     ...stoppedPorts(disks),
     yieldTurn: noWait,
@@ -45,10 +45,10 @@ async function starts(disks: SimDisks): Promise<boolean> {
   }
 }
 
-/** Files of the log, of snapshots, and a database. */
+/** The paths of all WAL segments, .snap files and the database. */
 function filesOf({ files }: SimDisks): string[] {
-  return [PATHS.wal, PATHS.snapshots].flatMap((folder) =>
-    files.list(folder).map((name) => `${folder}/${name}`),
+  return [PATHS.wal, PATHS.snapshots].flatMap((directory) =>
+    files.list(directory).map((name) => `${directory}/${name}`),
   );
 }
 
@@ -59,8 +59,8 @@ function rewrite({ files }: SimDisks, path: string, bytes: Uint8Array): void {
   file.close();
 }
 
-/** Damages one file within what was written; the rest of a segment is zeros. */
-function damageFile(disks: SimDisks, random: SeededRandom): string {
+/** Corrupts the written part of a random file, ignoring a segment's trailing zeros. */
+function corruptFile(disks: SimDisks, random: SeededRandom): string {
   const paths = filesOf(disks);
   const path = paths[random.below(paths.length)] as string;
   const bytes = disks.files.readFile(path);
@@ -72,8 +72,8 @@ function damageFile(disks: SimDisks, random: SeededRandom): string {
   return path;
 }
 
-/** Changes or removes one row of our state, or loses a batch. */
-async function damageState(disks: SimDisks, random: SeededRandom): Promise<string> {
+/** Corrupts or removes one backend row, or drops a write batch. */
+async function corruptBackend(disks: SimDisks, random: SeededRandom): Promise<string> {
   const disk = disks.backend;
   if (random.below(4) === 0) {
     const index = random.below(disk.batches.length);
@@ -92,48 +92,52 @@ async function damageState(disks: SimDisks, random: SeededRandom): Promise<strin
   return `row ${JSON.stringify(row)}`;
 }
 
-/** Factor for the number of damaged members: `TIMES=10` by hand. */
+/** Multiplies the number of corruptions. Set `TIMES=10` for a longer manual run. */
 const TIMES = Number(process.env['TIMES'] ?? 1);
 
-type Damage = (disks: SimDisks, random: SeededRandom) => string | Promise<string>;
+type Corrupt = (disks: SimDisks, random: SeededRandom) => string | Promise<string>;
 
-async function judge(sound: SimDisks, damage: Damage, seeds: number): Promise<string> {
-  let [refused, found] = [0, 0];
+async function compareWithStart(
+  intact: SimDisks,
+  corrupt: Corrupt,
+  seeds: number,
+): Promise<string> {
+  let [failedStarts, failedChecks] = [0, 0];
   for (let seed = 1; seed <= seeds; seed++) {
-    const disks = sound.afterProcessDeath();
-    const what = await damage(disks, new SeededRandom(seed));
-    const isStarting = await starts(disks);
-    const isCalledSound = await isSound(disks);
-    assert.ok(isStarting || !isCalledSound, `seed ${seed}: ${what} is refused, and called sound`);
-    if (!isStarting) refused++;
-    if (!isCalledSound) found++;
+    const disks = intact.afterProcessDeath();
+    const what = await corrupt(disks, new SeededRandom(seed));
+    const hasStarted = await starts(disks);
+    const hasPassed = await passesCheck(disks);
+    assert.ok(hasStarted || !hasPassed, `seed ${seed}: ${what} fails the start but not the check`);
+    if (!hasStarted) failedStarts++;
+    if (!hasPassed) failedChecks++;
   }
-  assert.ok(refused > seeds / 10, `a start refused ${refused} of ${seeds}`);
-  return `of ${seeds} damaged ones a start refuses ${refused}, and a check ${found}`;
+  assert.ok(failedStarts > seeds / 10, `only ${failedStarts} of ${seeds} starts failed`);
+  return `of ${seeds} corruptions, ${failedStarts} failed the start and ${failedChecks} the check`;
 }
 
-async function stopped(): Promise<SimDisks> {
+async function killedMemberDisks(): Promise<SimDisks> {
   const sim = await busyMember(8);
   sim.crash('kill');
   return sim.disks;
 }
 
-describe('check of damaged data', () => {
-  it('CHECK-I2: the log and snapshots of ours -> nothing that a start refuses is sound', async (t) => {
-    t.diagnostic(await judge(await stopped(), damageFile, 60 * TIMES));
+describe('check of corrupt data', () => {
+  it('CHECK-I2: detects all WAL and .snap corruption that prevents a start', async (t) => {
+    t.diagnostic(await compareWithStart(await killedMemberDisks(), corruptFile, 60 * TIMES));
   });
 
-  it('CHECK-I2: the rows of ours -> nothing that a start refuses is sound', async (t) => {
-    t.diagnostic(await judge(await stopped(), damageState, 80 * TIMES));
+  it('CHECK-I2: detects all backend row corruption that prevents a start', async (t) => {
+    t.diagnostic(await compareWithStart(await killedMemberDisks(), corruptBackend, 80 * TIMES));
   });
 
-  it('CHECK-I2: a real one, database and all -> nothing that a start refuses is sound', async (t) => {
-    const disks = await stopped();
+  it('CHECK-I2: detects all corruption of an etcd directory that prevents a start', async (t) => {
+    const disks = await killedMemberDisks();
     const target = { major: 3, minor: 6 };
     await migrateOwn(
       { paths: PATHS, target, force: false, segmentBytes: SEGMENT_BYTES },
       { ...stoppedPorts(disks), logger: new RecordingLogger(), yieldTurn: noWait },
     );
-    t.diagnostic(await judge(disks, damageFile, 60 * TIMES));
+    t.diagnostic(await compareWithStart(disks, corruptFile, 60 * TIMES));
   });
 });

@@ -17,8 +17,8 @@ import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stop
 
 const COPY = dataDirPaths('/copy');
 const WALL_MS = 1_700_000_000_000;
-/** Id of the member that a copy names: 40 bits of the time, then a counter. */
-const STRANGER = ((BigInt(WALL_MS) & 0xff_ffff_ffffn) << 8n) + 1n;
+/** The ID of the backup's placeholder member: 40 bits of the time, then a counter. */
+const PLACEHOLDER_ID = ((BigInt(WALL_MS) & 0xff_ffff_ffffn) << 8n) + 1n;
 
 function portsOf(disks: SimDisks) {
   const yieldTurn = (): Promise<void> => Promise.resolve();
@@ -31,8 +31,8 @@ function copy(disks: SimDisks, options: Partial<BackupOptions> = {}): Promise<vo
   return backup({ ...from, ...common, ...options }, portsOf(disks));
 }
 
-/** A member that was killed, with entries that its state does not hold. */
-async function killed(): Promise<SimDisks> {
+/** The disks of a killed member, with WAL entries that are not in its backend. */
+async function killedMemberDisks(): Promise<SimDisks> {
   const sim = await busyMember(4);
   sim.holdsCommits = true;
   for (let n = 0; n < 5; n++) await written(sim, 'in the log', `value ${n}`);
@@ -45,8 +45,8 @@ const changesMembership = ({ type, data }: Entry): boolean =>
   (data !== undefined && decodeEntry(data)?.kind === 'clusterMemberAttrSet');
 
 describe('backup', () => {
-  it('MIGRATE-I5: one of ours -> its keys and leases, the log behind its state, one member', async () => {
-    const disks = await killed();
+  it('MIGRATE-I5: copies keys, leases and unapplied entries, with a single member', async () => {
+    const disks = await killedMemberDisks();
     const before = await rowsOf(disks);
     const source = readStoppedLog(PATHS, disks.files);
     await copy(disks);
@@ -57,21 +57,21 @@ describe('backup', () => {
     assert.deepEqual(rows['cluster'], []);
     assert.deepEqual(
       rows['members']?.map(([id]) => id),
-      [STRANGER.toString(16)],
+      [PLACEHOLDER_ID.toString(16)],
     );
     const log = readStoppedLog(COPY, disks.files);
     assert.equal(WalMetadata.decode(log.metadata).nodeID, FOUNDER.id);
     assert.deepEqual(log.hardState, source.hardState);
     assert.equal(log.entries.length, source.entries.length);
     assert.deepEqual(log.entries.at(-1), source.entries.at(-1));
-    assert.deepEqual(log.snapshot?.metadata.confState.voters, [STRANGER]);
+    assert.deepEqual(log.snapshot?.metadata.confState.voters, [PLACEHOLDER_ID]);
     const document = utf8Text(log.snapshot?.data ?? new Uint8Array(0)) ?? '';
     assert.match(document, /use-flag--force-new-cluster:2080/);
     assert.doesNotMatch(document, new RegExp(FOUNDER.id.toString(16)));
     assert.deepEqual(await rowsOf(disks), before);
   });
 
-  it('MIGRATE-I5: without a snapshot -> the whole log, but for who is in the cluster', async () => {
+  it('MIGRATE-I5: without a snapshot, copies the whole WAL except membership changes', async () => {
     const sim = await busyMember(4, {
       snapshots: {
         snapshotCount: 10_000,
@@ -95,8 +95,8 @@ describe('backup', () => {
     }
   });
 
-  it('MIGRATE-I5: without v3 -> no keys, and no entries of any', async () => {
-    const disks = await killed();
+  it('MIGRATE-I5: without --with-v3, copies no v3 keys, leases or requests', async () => {
+    const disks = await killedMemberDisks();
     await copy(disks, { withV3: false });
     const rows = await rowsOf(disks, COPY);
     assert.deepEqual(rows['key'], []);
@@ -105,8 +105,8 @@ describe('backup', () => {
     assert.ok(log.entries.every(({ data }) => data === undefined || data.length === 0));
   });
 
-  it('MIGRATE-I5: a real one -> the same', async () => {
-    const disks = await killed();
+  it('MIGRATE-I5: copies an etcd directory too, and rejects a non-empty destination', async () => {
+    const disks = await killedMemberDisks();
     const target = { major: 3, minor: 6 };
     const options = { paths: PATHS, target, force: false, segmentBytes: SEGMENT_BYTES };
     await migrateOwn(options, portsOf(disks));

@@ -35,7 +35,7 @@ function migrate(disks: SimDisks, target: Version, force = false): Promise<void>
   return migrateOwn({ paths: PATHS, target, force, segmentBytes: SEGMENT_BYTES }, ports);
 }
 
-/** The log and the snapshot, which a start of etcd reads beside the database. */
+/** Reads the WAL and the newest .snap file, as etcd would at startup. */
 function logOf({ files }: SimDisks) {
   const newest = validSnapshots(files, PATHS.wal).at(-1);
   assert.ok(newest !== undefined);
@@ -52,7 +52,7 @@ function textOf(rows: Rows, bucket: string, key: string): string | undefined {
   return rows[bucket]?.find(([found]) => found === key)?.[1];
 }
 
-/** Makes the state name a second voter, as if the cluster had another member. */
+/** Adds a second voter to the backend's ConfState, as if the cluster had another member. */
 async function addVoter(disks: SimDisks): Promise<void> {
   const backend = await disks.openFolder(`${PATHS.kv}/1`, 'existing');
   const batch = backend.batch();
@@ -62,8 +62,8 @@ async function addVoter(disks: SimDisks): Promise<void> {
   await backend.close();
 }
 
-describe('migrate one of ours', () => {
-  it('MIGRATE-I1: a member that was stopped -> a real one, with the same rows, that begins behind them', async () => {
+describe('migrate an etcd-ts directory', () => {
+  it('MIGRATE-I1: yields an etcd directory with the same rows and nothing to replay', async () => {
     const sim = await busyMember();
     await sim.stop();
     const before = await rowsOf(sim.disks);
@@ -79,7 +79,7 @@ describe('migrate one of ours', () => {
     assert.match(utf8Text(snapshot.data ?? new Uint8Array(0)) ?? '', /"Value":"3.7.0"/);
   });
 
-  it('MIGRATE-I2: a member that was killed -> what only its log held is in the database', async () => {
+  it('MIGRATE-I2: the database includes writes that were only in the WAL at a crash', async () => {
     for (const how of ['kill', 'power'] as const) {
       const sim = await busyMember(3);
       sim.holdsCommits = true;
@@ -95,18 +95,18 @@ describe('migrate one of ours', () => {
     }
   });
 
-  for (const [target, version, named] of [
+  for (const [target, version, storageVersion] of [
     [V35, '3.5.0', undefined],
     [V36, '3.6.0', '3.6.0'],
   ] as const) {
-    it(`MIGRATE-I3: a member that is alone, to ${version} -> its cluster is there, and nothing names a newer version`, async () => {
+    it(`MIGRATE-I3: lowers all stored versions of a single member to ${version}`, async () => {
       const sim = await busyMember();
       await sim.stop();
       const before = await rowsOf(sim.disks);
       assert.equal(textOf(before, 'meta', 'storageVersion'), '3.7.0');
       await migrate(sim.disks, target);
       const after = await rowsOf(sim.disks);
-      assert.equal(textOf(after, 'meta', 'storageVersion'), named);
+      assert.equal(textOf(after, 'meta', 'storageVersion'), storageVersion);
       assert.equal(textOf(after, 'cluster', 'clusterVersion'), version);
       for (const bucket of ['key', 'lease', 'members', 'auth', 'alarm'])
         assert.deepEqual(after[bucket], before[bucket]);
@@ -117,7 +117,7 @@ describe('migrate one of ours', () => {
     });
   }
 
-  it('MIGRATE-I3: one of several, whose cluster is above the target -> refused, with what to do; it still is ours', async () => {
+  it('MIGRATE-I3: rejects a downgrade of one of several members, and says what to do', async () => {
     const sim = await busyMember();
     await sim.stop();
     await addVoter(sim.disks);
@@ -135,7 +135,7 @@ describe('migrate one of ours', () => {
     assert.equal(await layoutOf(PATHS, stoppedPorts(sim.disks)), 'etcd');
   });
 
-  it('MIGRATE-I4: power lost at any file call -> one of ours or a real one, each with all of it; a second run ends it', async () => {
+  it('MIGRATE-I4: a power loss at any call loses no data, and a second run completes', async () => {
     const sim = await busyMember(5);
     sim.holdsCommits = true;
     await written(sim, 'in the log', 'x');
@@ -165,7 +165,7 @@ describe('migrate one of ours', () => {
     assert.deepEqual([...layouts], ['etcd-ts', 'etcd']);
   });
 
-  it('MIGRATE-I2: one of several -> what is not known to be committed stays in the log, and in no file without one', async () => {
+  it('MIGRATE-I2: with several members, uncommitted entries stay in the WAL only', async () => {
     const sim = await busyMember(3);
     sim.holdsCommits = true;
     for (let n = 0; n < 5; n++) await written(sim, 'in the log', `value ${n}`);
@@ -189,7 +189,7 @@ describe('migrate one of ours', () => {
     assert.deepEqual(log.hardState, before.hardState);
   });
 
-  it('a run that was interrupted at its very end -> the next one removes what is left', async () => {
+  it('removes the old backend that an interrupted run left', async () => {
     const sim = await busyMember();
     await sim.stop();
     await migrate(sim.disks, V37);
@@ -199,7 +199,7 @@ describe('migrate one of ours', () => {
     assert.deepEqual(sim.files.list(PATHS.member), ['snap', 'wal']);
   });
 
-  it('a member that never ran -> refused', async () => {
+  it('rejects a member that has no data yet', async () => {
     const sim = new SimMember(1);
     const opened = await sim.open();
     await opened.backend.close();

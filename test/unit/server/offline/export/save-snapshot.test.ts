@@ -26,7 +26,7 @@ function save(disks: SimDisks) {
 }
 
 describe('snapshot save of a stopped member', () => {
-  it('MIGRATE-I6: a member that was killed -> a database with what its log held, and its digest; a start goes on', async () => {
+  it('MIGRATE-I6: includes WAL-only writes and a digest; the member still starts', async () => {
     const sim = await busyMember(6);
     sim.holdsCommits = true;
     for (let n = 0; n < 5; n++) await written(sim, 'in the log', `value ${n}`);
@@ -50,7 +50,7 @@ describe('snapshot save of a stopped member', () => {
     assert.deepEqual(await startedKeys(disks), keys);
   });
 
-  it('the disk fails -> nothing is left under either name, and it can be run again', async () => {
+  it('a disk failure keeps the previous snapshot file and leaves no .part file', async () => {
     const sim = await busyMember(6);
     await sim.stop();
     const { files } = sim.disks;
@@ -65,7 +65,7 @@ describe('snapshot save of a stopped member', () => {
     assert.equal(files.stat(`${FILE}.part`), undefined);
   });
 
-  it('a real one -> refused: it has a database', async () => {
+  it('rejects an etcd data directory', async () => {
     const sim = await busyMember(6);
     await sim.stop();
     const target = { major: 3, minor: 6 };

@@ -11,13 +11,13 @@ import {
 } from '../../../../../src/server/platform/logging/audit-file.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-audit-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-audit-'));
+after(() => rmSync(directory, { recursive: true }));
 const ROTATION = logRotation('{}');
 
 describe('AuditFile', () => {
-  it('lines in order, for the owner alone; closing waits for them', async () => {
-    const path = join(folder, 'a.log');
+  it('writes lines in order to a file with mode 0600, and flushes on close', async () => {
+    const path = join(directory, 'a.log');
     const file = new AuditFile(path, ROTATION, new RecordingLogger());
     for (let i = 0; i < 100; i++) file.write(`${i}\n`);
     await file.close();
@@ -26,8 +26,8 @@ describe('AuditFile', () => {
     assert.equal(statSync(path).mode & 0o777, 0o600);
   });
 
-  it('a full file -> rotated, with its mode and without loss', async () => {
-    const path = join(folder, 'full.log');
+  it('rotates a full file, keeping its mode and losing no lines', async () => {
+    const path = join(directory, 'full.log');
     const file = await AuditFile.open(
       path,
       { ...ROTATION, fileBytesMax: 8 },
@@ -35,18 +35,18 @@ describe('AuditFile', () => {
     );
     for (const line of ['first\n', 'second\n']) file.write(line);
     await file.close();
-    const names = readdirSync(folder)
+    const names = readdirSync(directory)
       .filter((name) => name.startsWith('full'))
       .sort();
     assert.deepEqual(
-      names.map((name) => readFileSync(join(folder, name), 'utf8')),
+      names.map((name) => readFileSync(join(directory, name), 'utf8')),
       ['first\n', 'second\n'],
     );
     assert.equal(statSync(path).mode & 0o777, 0o600);
   });
 
-  it('RECORDS-I3: beyond AUDIT_WAITING_BYTES_MAX -> lost, counted in the file, told once', async () => {
-    const path = join(folder, 'b.log');
+  it('RECORDS-I3: a full queue drops lines, records their count and logs once', async () => {
+    const path = join(directory, 'b.log');
     const logger = new RecordingLogger();
     const file = new AuditFile(path, ROTATION, logger);
     file.write('first\n');
@@ -65,7 +65,7 @@ describe('AuditFile', () => {
     );
   });
 
-  it('RECORDS-I3: a full disk -> told once, and nothing else happens', async () => {
+  it('RECORDS-I3: a full disk logs one error and does not throw', async () => {
     const logger = new RecordingLogger();
     const file = new AuditFile('/dev/full', ROTATION, logger);
     for (const line of ['a\n', 'b\n', 'c\n']) {

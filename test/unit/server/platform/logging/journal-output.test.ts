@@ -9,12 +9,12 @@ import { openJournal } from '../../../../../src/server/platform/logging/journal-
 import { makeLogger } from '../../../../../src/server/platform/logging/logger.ts';
 import { until } from '../../../../support/peer/manual-time.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-journal-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-journal-'));
+after(() => rmSync(directory, { recursive: true }));
 
-/** A journal that keeps the text it is sent. */
+/** A fake journald socket that records what it receives. */
 async function journal(name: string) {
-  const path = join(folder, name);
+  const path = join(directory, name);
   const received = { text: '', socket: undefined as Socket | undefined };
   const server = createServer((socket) => {
     received.socket = socket.unref();
@@ -29,7 +29,7 @@ async function journal(name: string) {
 }
 
 describe('journal-output', () => {
-  it('a head with our name, then each line with the priority of its level', async () => {
+  it('sends the stream header, then each line with its syslog priority', async () => {
     const { path, received, server } = await journal('json');
     const logger = makeLogger({ level: 'debug', format: 'json' }, await openJournal(path), () => 0);
     logger.debug('a');
@@ -56,7 +56,7 @@ describe('journal-output', () => {
     server.close();
   });
 
-  it('the console format with line feeds -> each line has the priority', async () => {
+  it('prefixes every line of a multi-line console message with the priority', async () => {
     const { path, received, server } = await journal('console');
     const sink = await openJournal(path);
     makeLogger({ level: 'info', format: 'console' }, sink, () => 0).error('one\ntwo');
@@ -69,7 +69,7 @@ describe('journal-output', () => {
   });
 
   it('no journal -> LOG_OUTPUT', async () => {
-    await assert.rejects(openJournal(join(folder, 'none')), {
+    await assert.rejects(openJournal(join(directory, 'none')), {
       code: 'LOG_OUTPUT',
       message: /^can't find journal \(connect ENOENT /,
     });

@@ -14,8 +14,8 @@ import {
 } from '../../../../../src/server/platform/logging/logger-outputs.ts';
 import { until } from '../../../../support/peer/manual-time.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-log-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-log-'));
+after(() => rmSync(directory, { recursive: true }));
 
 const PLAIN = {
   logLevel: 'info',
@@ -29,8 +29,8 @@ function fullPipe(): Error {
 }
 
 describe('logger-outputs: files', () => {
-  it('every file gets each line, behind what it holds', () => {
-    const [a, b] = [join(folder, 'a.log'), join(folder, 'b.log')];
+  it('appends each line to every file', () => {
+    const [a, b] = [join(directory, 'a.log'), join(directory, 'b.log')];
     writeFileSync(a, 'before\n');
     const sink = openLogOutputs([a, b]);
     sink('one\n');
@@ -40,14 +40,14 @@ describe('logger-outputs: files', () => {
   });
 
   it('a fatal line is in the file when the logger returns', async () => {
-    const path = join(folder, 'sync.log');
+    const path = join(directory, 'sync.log');
     const logger = await openLogger({ ...PLAIN, logOutputs: [path] });
     logger.fatal('last words');
     assert.match(readFileSync(path, 'utf8'), /^\{"level":"fatal",.*"msg":"last words"\}\n$/);
   });
 
   it('the log thread cannot open its file -> LogOutputError', async () => {
-    const logOutputs = [join(folder, 'missing', 'a.log')];
+    const logOutputs = [join(directory, 'missing', 'a.log')];
     await assert.rejects(openLogger({ ...PLAIN, logOutputs }), { name: 'LogOutputError' });
   });
 
@@ -63,7 +63,7 @@ describe('logger-outputs: files', () => {
   });
 
   it('a file that cannot be opened -> LOG_OUTPUT', () => {
-    const path = join(folder, 'none', 'x.log');
+    const path = join(directory, 'none', 'x.log');
     assert.throws(() => openLogOutputs([path]), {
       code: 'LOG_OUTPUT',
       message: new RegExp(`^open sink "${path}": ENOENT`),
@@ -71,7 +71,7 @@ describe('logger-outputs: files', () => {
   });
 });
 
-/** A pipe that has room for `room` bytes, and its reader. */
+/** A fake pipe that accepts `room` bytes, then throws EAGAIN. */
 function pipe(room: number) {
   const state = { room, text: '', calls: 0 };
   const output = new PipeOutput((rest) => {
@@ -86,7 +86,7 @@ function pipe(room: number) {
 }
 
 describe('logger-outputs: pipes', () => {
-  it('a full pipe -> the call returns; the lines come in order when there is room', async () => {
+  it('a full pipe does not block, and gets the queued lines in order later', async () => {
     const { state, write } = pipe(3);
     write('one\n');
     write('two\n');
@@ -97,7 +97,7 @@ describe('logger-outputs: pipes', () => {
     assert.equal(state.text, 'one\ntwo\nthree\n');
   });
 
-  it('the end of the process -> waits for the reader, PIPE_WAITS_MAX times at most', () => {
+  it('at exit, retries a full pipe at most PIPE_WAITS_MAX times', () => {
     const { state, write } = pipe(0);
     write('one\n');
     state.calls = 0;
@@ -119,7 +119,7 @@ describe('logger-outputs: pipes', () => {
     assert.equal(state.text.length, long.length);
   });
 
-  it('a closed pipe costs the line at once, and nothing else', () => {
+  it('a closed pipe drops the line without retrying or throwing', () => {
     let calls = 0;
     const output = new PipeOutput(() => {
       calls++;

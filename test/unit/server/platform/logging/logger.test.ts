@@ -30,7 +30,7 @@ describe('logger: json', () => {
     ]);
   });
 
-  it('named: the name is the caller', () => {
+  it('named() sets the caller field', () => {
     const { logger, lines } = recorded();
     logger.named('mvcc').named('wal').warn('slow');
     assert.match(lines[0] ?? '', /"caller":"wal","msg":"slow"}\n$/);
@@ -61,7 +61,7 @@ describe('logger: json', () => {
 });
 
 describe('logger: repeated lines', () => {
-  it('beyond SAME_LINES_MAX of one text in a second -> counted, and told before a fatal line', () => {
+  it('suppresses repeats beyond SAME_LINES_MAX, and logs their count before a fatal line', () => {
     const { logger, lines } = recorded();
     const rpc = logger.named('rpc');
     for (let i = 0; i < SAME_LINES_MAX + 3; i++) rpc.warn('m', { i });
@@ -75,7 +75,7 @@ describe('logger: repeated lines', () => {
 
 describe('logger: levels', () => {
   for (const [rank, level] of LOG_LEVELS.entries()) {
-    it(`at ${level}, what is less severe is left out`, () => {
+    it(`level ${level} omits less severe lines`, () => {
       const { logger, lines } = recorded({ level });
       for (const each of ['debug', 'info', 'warn', 'error', 'fatal'] as const) logger[each]('m');
       const written = lines.map((line) => /"level":"(\w+)"/.exec(line)?.[1]);
@@ -86,7 +86,7 @@ describe('logger: levels', () => {
 });
 
 describe('logger: console', () => {
-  it('columns by tabs, fields with spaces, strings untouched', () => {
+  it('separates columns with tabs, and adds spaces to the JSON outside strings', () => {
     const { logger, lines } = recorded({ format: 'console' });
     logger.named('wal').error('a "b":c,d', { x: 'p:q,"r"', list: [1, 2n ** 60n], o: { a: 1 } });
     const fields = '{"x": "p:q,\\"r\\"", "list": [1, 1152921504606846976], "o": {"a": 1}}';

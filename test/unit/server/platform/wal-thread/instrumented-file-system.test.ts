@@ -10,19 +10,19 @@ function sleep(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-/** Files in memory, each changed by `change`. */
+/** An instrumented in-memory file system. `change` can replace each opened file handle. */
 function setup(change: (file: FileHandle) => FileHandle = (file) => file) {
   const files = memoryFiles();
   const open = files.open.bind(files);
   files.open = (path, mode) => change(open(path, mode));
-  for (const folder of ['/m', '/m/snap', '/m/snapper']) files.makeDirectory(folder);
+  for (const directory of ['/m', '/m/snap', '/m/snapper']) files.makeDirectory(directory);
   const meters = new WalMeters();
   const logger = new RecordingLogger();
   return { files: instrumentedFileSystem(files, '/m/snap', { meters, logger }), meters, logger };
 }
 
 describe('instrumentedFileSystem', () => {
-  it('log: writes, their bytes, and the syncs behind them', () => {
+  it('measures WAL writes, written bytes and fsyncs', () => {
     const { files, meters } = setup();
     const file = files.open('/m/snapper/0.wal', 'create');
     file.write(new Uint8Array(10), 0);
@@ -35,7 +35,7 @@ describe('instrumentedFileSystem', () => {
     assert.equal(file.sizeBytes(), 15);
   });
 
-  it('a sync of the log that takes over a second -> is told of, as by etcd', () => {
+  it('warns of a WAL fsync that takes over a second, as etcd does', () => {
     const { files, logger } = setup((file) => {
       const dataSync = (): void => sleep(1010);
       return { path: '', write: () => undefined, dataSync } as unknown as typeof file;
@@ -51,7 +51,7 @@ describe('instrumentedFileSystem', () => {
     assert.equal(line.fields['expected-duration'], '1s');
   });
 
-  it('METRICS-I4: a sync of the log without a write, of a segment that is being made -> not measured', () => {
+  it('METRICS-I4: does not measure the fsync of a segment that is only preallocated', () => {
     const { files, meters } = setup();
     const file = files.open('/m/snapper/1.tmp', 'create');
     file.preallocate(64);
@@ -60,7 +60,7 @@ describe('instrumentedFileSystem', () => {
     assert.equal(meters.writtenBytes, 0);
   });
 
-  it('.snap files: syncs, apart from those of the log', () => {
+  it('measures .snap fsyncs separately from WAL fsyncs', () => {
     const { files, meters } = setup();
     const file = files.open('/m/snap/1.snap', 'create');
     file.write(new Uint8Array(10), 0);
@@ -70,7 +70,7 @@ describe('instrumentedFileSystem', () => {
     assert.equal(meters.writtenBytes, 0);
   });
 
-  it('everything else goes through', () => {
+  it('delegates all other operations unchanged', () => {
     const { files } = setup();
     const file = files.open('/m/a', 'create');
     file.write(Uint8Array.of(1, 2, 3), 0);
@@ -88,7 +88,7 @@ describe('instrumentedFileSystem', () => {
 });
 
 describe('WalMeters', () => {
-  it('on the memory of another -> shows what that one measures, each in its place', () => {
+  it('two instances on the same shared memory see the same value of each metric', () => {
     const written = new WalMeters();
     const read = new WalMeters(written.memory);
     written.writeSeconds.observe(1);
